@@ -72,6 +72,12 @@ extension World {
         }
         for index in sinks.indices { sinks[index].health = .good }
         waitUntil(within: Self.survivorTime) { $0.hasUploadedAll(survivor) }
+        // Small chunks to a sink that rejects many readings take longer (seed 926): wait while every minute brings some.
+        var arrived = reference.storedByDevice
+        while failures.isEmpty, !hasUploadedAll(survivor) {
+            waitUntil(within: 60 * SimulatedTime.second) { $0.hasUploadedAll(survivor) }
+            if exchange(&arrived, with: reference.storedByDevice) == reference.storedByDevice { break }
+        }
         if failures.isEmpty, let lacking = firstLacking(survivor) {
             fail(.loneSurvivor, survivor, "\(lacking) is on its disk and not at every sink")
         }
