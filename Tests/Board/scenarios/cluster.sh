@@ -1,4 +1,5 @@
-# Three boards find each other, share the messages of a broker, and copy their readings. Each loses its power once.
+# Three boards find each other, share the messages of a broker, and copy their readings. They lose their power in turn.
+# COVEY_BOARD_CUTS: the number of cuts (default 3).
 
 site_broker
 key=$(od -An -tx1 -N32 /dev/urandom | tr -d ' \n')
@@ -38,14 +39,15 @@ copied() {
 eventually 20 copied
 say "a toggled line of one board is a reading on another"
 
-publish meter &
+publish meter 0.02 &
 publisher=$!
-for cut in "${boards[@]}"; do
+for number in $(seq "${COVEY_BOARD_CUTS:-3}"); do
+    cut=${boards[(number - 1) % 3]}
     sleep 5
     cut_power "$cut"
     start "$cut"
     eventually 120 everyone is_complete
-    say "the cluster is complete again"
+    say "cut $number: the cluster is complete again"
 done
 touch /dev/shm/meter.end
 wait "$publisher"
