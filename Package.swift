@@ -45,7 +45,12 @@ let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package
 
 let package = Package(
     name: "covey",
-    products: [.executable(name: "covey", targets: ["covey"])],
+    products: [
+        .executable(name: "covey", targets: ["covey"]),
+        .library(name: "SharedState", targets: ["SharedState"]),
+        .library(name: "StateRuntime", targets: ["StateRuntime"]),
+        .library(name: "StateSimulator", targets: ["StateSimulator"]),
+    ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
@@ -79,6 +84,7 @@ let package = Package(
         module("Membership", ["Environment", "Model"], fast + small),
         module("GossipState", ["Environment", "Model"], fast + small),
         module("Replication", ["Environment", "Model"], fast),
+        module("SharedState", ["Environment", "Model"], small),
 
         // Layer 3: what decides, and the shells that need no machine
         module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
@@ -107,6 +113,7 @@ let package = Package(
         module("ControlAPI", ["Model"] + nio, small),
         module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module("MDNS", ["CAvahi", "Model"], small),
+        module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
         module("TOMLConfiguration", ["CTOML", "Devices", "Model"], small),
         module(
             "GatewaySetup",
@@ -141,6 +148,7 @@ let package = Package(
         program("covey-demo", ["TestKit"]),
 
         // For development
+        module("StateSimulator", ["Environment", "Model", "SharedState"]),
         module(
             "Simulator",
             [
@@ -171,6 +179,7 @@ let package = Package(
         program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 
         tests("ModelTests", ["Model"]),
+        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
         tests(
             "ClusterLinkTests",
             ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),

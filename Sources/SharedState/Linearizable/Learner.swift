@@ -1,0 +1,41 @@
+// Pure.
+import Model
+
+/// The latest registers that are known to be chosen. Lists and watchers see these; reads ask the voters.
+struct Learner: Sendable {
+    private(set) var registers: [BucketKey: Register] = [:]
+    /// As counted by ``StateLimits/bucketBytes``.
+    private(set) var bytes = 0
+    private(set) var revisionDigest: UInt64 = 0
+
+    func lacks(_ register: Register, of key: BucketKey) -> Bool {
+        // A register that was never written says nothing new.
+        guard register.value != nil || !register.writes.isEmpty else { return false }
+        return registers[key].map { $0.revision < register.revision } ?? true
+    }
+
+    mutating func learn(_ register: Register, of key: BucketKey, in context: inout ReplicaContext) {
+        if lacks(register, of: key) { set(key, to: register, in: &context) }
+    }
+
+    /// Forgets the keys that a new epoch does not have, and learns the registers with which it began.
+    mutating func enter(_ slots: [BucketKey: Slot], afterLoss: Bool, in context: inout ReplicaContext) {
+        for key in registers.keys.sorted() {
+            let register = slots[key]?.register
+            let wasCollected = register?.value == nil && register?.writes.isEmpty != false
+            if afterLoss || wasCollected || registers[key]?.value == nil { set(key, to: nil, in: &context) }
+        }
+        for (key, slot) in slots.sortedByKey where slot.accepted == Ballot.lowest {
+            learn(slot.register, of: key, in: &context)
+        }
+    }
+
+    private mutating func set(_ key: BucketKey, to new: Register?, in context: inout ReplicaContext) {
+        let (old, hash) = (registers[key], key.description.stableHash)
+        registers[key] = new
+        bytes += StateLimits.size(key, new?.value) - StateLimits.size(key, old?.value)
+        if let old { revisionDigest &-= digest(hash, old.revision) }
+        if let new { revisionDigest &+= digest(hash, new.revision) }
+        if old?.value != nil || new?.value != nil { context.changed(key, to: new?.entry(key)) }
+    }
+}

@@ -1,0 +1,27 @@
+/// Keeps the records of one replica. A store does not interpret them, so every store works with every model.
+public protocol StateStore: Sendable {
+    /// Returns all records. After a loss it must return none, or those of an earlier commit; never a part.
+    func load() async throws -> [BucketKey: [UInt8]]
+    /// Performs all writes or none. Once it has returned, they survive what the store is made to survive.
+    func commit(_ writes: [StoreWrite]) async throws
+}
+
+/// One change of a commit.
+public struct StoreWrite: Hashable, Sendable {
+    /// The key of the record.
+    public let key: BucketKey
+    /// The new record; `nil` deletes it.
+    public let record: [UInt8]?
+}
+
+/// The store `memory`. It keeps nothing, as a running model has all its state; after a restart, peers restore it.
+public struct MemoryStateStore: StateStore {
+    /// Makes a store.
+    public init() {}
+
+    /// Returns no records.
+    public func load() -> [BucketKey: [UInt8]] { [:] }
+
+    /// Does nothing.
+    public func commit(_ writes: [StoreWrite]) {}
+}

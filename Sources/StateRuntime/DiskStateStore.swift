@@ -1,0 +1,41 @@
+import KeyValue
+import Posix
+import SQLiteStore
+public import SharedState
+
+/// The store `disk`: one SQLite file, synced with every commit. A damaged file is renamed to `NAME.damaged-N`, and the
+/// replica continues as after a lost disk.
+public actor DiskStateStore: StateStore {
+    private static let space = KeySpace("state")
+
+    private let path: String
+    private let onDamage: @Sendable (String) -> Void
+    private var file: SQLiteStore?
+
+    /// The file and its folder are created by the first load. Each bucket and model needs a file of its own.
+    /// `onDamage` gets a description of a damaged file that a load has found.
+    public init(path: String, onDamage: @escaping @Sendable (String) -> Void = { _ in }) {
+        self.path = path
+        self.onDamage = onDamage
+    }
+
+    /// Opens the file anew, as the card may have been replaced.
+    public func load() async throws -> [BucketKey: [UInt8]] {
+        await file?.close()
+        if let slash = path.lastIndex(of: "/") { try File.makeDirectory(String(path[..<slash])) }
+        let opened = try await SQLiteStore.open(at: path)
+        file = opened
+        for damaged in opened.setAside { onDamage("\(damaged)") }
+        return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
+    }
+
+    /// One transaction, and one sync.
+    public func commit(_ writes: [StoreWrite]) async throws {
+        guard let file else { throw KeyValueError(.closed, "\(path) is not loaded") }
+        try await file.apply(
+            writes.map { write in
+                write.record.map { .put(Self.space, key: write.key.description, value: $0) }
+                    ?? .delete(Self.space, key: write.key.description)
+            })
+    }
+}

@@ -1,0 +1,122 @@
+import SharedState
+import Testing
+
+@testable import StateSimulator
+
+@Suite struct LinearizableTests {
+    let site = Script(.linearizable())
+
+    @Test func withoutAMajorityTheErrorNamesTheMissingVotersInTime() {
+        site.ask("a", .put("1"))
+        site.stop("b", "c")
+        let began = site.scheduler.now
+        #expect(
+            site.ask("a", .get).error
+                == StateError(.unavailable, "no majority: 2 of 3 voters are needed; missing: b, c"))
+        #expect(site.scheduler.now - began < .milliseconds(5010))
+        #expect(site.ask("a", .put("2")).code == .unknown)
+        #expect(site["a"].replica?.status.missingVoters == ["b", "c"])
+    }
+
+    @Test func aRepeatedWriteIsAppliedOnce() throws {
+        let first = try site.ask("a", .put("1")) { $0.idempotencyKey = "once" }.get()
+        for number in 2...8 { site.ask("a", .put("\(number)")) }
+        #expect(try site.ask("b", .put("1")) { $0.idempotencyKey = "once" }.get() == first)
+        #expect(site.ask("c", .get).entry?.text == "8")
+    }
+
+    /// A register once remembered only its last eight writes, and a proposer that backed off lost track of its own.
+    @Test func writesOfABusyKeyAllSucceed() {
+        var results: [StateResult] = []
+        func write(at node: SimulatedCluster.Node) {
+            site.cluster.submit(StateRequest(.put("x"), "k"), to: node) { result in
+                results.append(result)
+                if results.count < 200 { write(at: node) }
+            }
+        }
+        site.cluster.nodes.forEach(write)
+        site.scheduler.run(for: .seconds(100))
+        #expect(results.compactMap(\.error) == [] && Set(results.map(\.entry?.revision)).count == 202)
+    }
+
+    @Test func collectedKeysStayDeletedAndTheirRevisionsGrow() throws {
+        let site = Script(ShippedModel.linearizable.model)
+        let before = try #require(site.ask("c", .put("old")).entry)
+        site.heal()
+        site.stop("c")
+        site.ask("a", .delete)
+        for number in 0..<20 { site.ask("a", .delete, "other\(number)") }
+        #expect(site["a"].records["k/k"] == nil && site["c"].records["k/k"] != nil)
+        site.stop("b")
+        site.cluster.start(site["c"])
+        site.scheduler.run(for: .seconds(10))
+        #expect(try site.ask("c", .get).get().entry == nil)
+        #expect(try #require(site.ask("c", .put("new")).entry).revision > before.revision)
+    }
+
+    @Test func allVotersCanBeReplaced() throws {
+        let site = Script(.linearizable(voters: ["a"]))
+        site.ask("a", .put("1"))
+        #expect(site.ask("a", .removeVoter("a")).code == .invalid)
+        #expect(site.ask("a", .removeVoter("b")).error?.description == "b is not a voter; the voters are a")
+        #expect(
+            site.ask("a", .addVoter("x")).error?.description == "x does not run with this bucket; these do: a, b, c")
+        for change in [StateRequest.Operation.addVoter("b"), .addVoter("c"), .removeVoter("a")] {
+            _ = try site.ask("a", change).get()
+            site.heal()
+        }
+        site.stop("a")
+        #expect(site.ask("b", .get).entry?.text == "1")
+    }
+
+    @Test func twoLostDisksWaitForTheThirdAndReportALoss() {
+        site.ask("a", .put("1"))
+        site.heal()
+        site.stop("a", "b", "c")
+        for name in ["a", "b"] {
+            site[name].records = [:]
+            site.cluster.start(site[name])
+        }
+        #expect(site.ask("a", .get).code == .unavailable)
+        site.heal()
+        #expect(site.ask("a", .get).entry?.text == "1")
+        #expect(site.cluster.reportedLosses.contains("a majority of the voters lost its stores"))
+    }
+
+    @Test(arguments: [false, true]) func anOldImageIsHarmlessOrReported(witnessIsAway: Bool) {
+        site.ask("a", .put("old"))
+        let image = site["a"].records
+        site.stop("c")
+        site.ask("a", .put("new"))
+        site.scheduler.run(for: .seconds(3))
+        site.stop("a")
+        site["a"].records = image
+        if witnessIsAway { site.isolate("b") }
+        site.cluster.nodes.forEach(site.cluster.start)
+        #expect(site.ask("a", .get).entry?.text == (witnessIsAway ? "old" : "new"))
+        site.heal()
+        #expect(site.cluster.reportedLosses.isEmpty == !witnessIsAway)
+    }
+
+    @Test func aContenderWaitsForTheWholeLeaseOfADeadHolder() throws {
+        func acquire(_ lock: inout Lock) -> (token: UInt64, until: Duration)? {
+            for _ in 0..<1000 {
+                if case .held(let token, let until) = lock.state { return (token, until) }
+                step(&lock)
+            }
+            return nil
+        }
+        func step(_ lock: inout Lock) {
+            site.scheduler.run(for: max(.zero, lock.due - site.scheduler.now))
+            let request = lock.request(now: site.scheduler.now)
+            lock.receive(site.ask("a", .get) { $0 = request }, now: site.scheduler.now)
+        }
+        var (holder, contender) = (
+            Lock("k", owner: "1", lease: .seconds(30)), Lock("k", owner: "2", lease: .seconds(1))
+        )
+        let (first, second) = (try #require(acquire(&holder)), try #require(acquire(&contender)))
+        #expect(second.token > first.token && site.scheduler.now > first.until + .seconds(3))
+        for _ in 0..<2 { step(&holder) }
+        #expect(holder.state == .lost)
+    }
+}
