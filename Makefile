@@ -25,7 +25,7 @@ RUN_PACKAGES   := mosquitto
 # Depends on libgpiod, which the program loads if it has GPIO devices. The package of the library itself is named differently in each Debian
 # release.
 GPIO_PACKAGES  := libgpiod-dev
-BENCH_PACKAGES := serf iproute2 nftables util-linux
+BENCH_PACKAGES := serf etcd-server iproute2 nftables util-linux
 STORE_PACKAGES := influxdb prometheus victoria-metrics liblmdb0 librocksdb-dev curl
 ARM64_PACKAGES := mmdebstrap debian-archive-keyring qemu-user-static binutils git
 DEB_PACKAGES   := binutils python3 apt-utils gnupg
@@ -85,7 +85,7 @@ lab: setup-test
 	Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
 
 lint:
-	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks
+	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks Examples
 	@for suite in $(notdir $(wildcard Tests/*Tests)); do grep -q "\"$$suite\"" Package.swift || \
 	    { echo "Package.swift does not name $$suite: its tests would never run"; exit 1; }; done
 
@@ -98,8 +98,9 @@ test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
 test: lab lint
 	$(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
+	SWIFT="$(SWIFT)" Tests/check-example.sh
 	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
-	$(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs power-cut
+	$(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs power-cut outputs
 
 # Debian 13 with systemd in user-mode Linux. The power is cut CUTS times. With EARLIER, the package of an earlier version, a board with
 # Debian 12 is upgraded from it to PACKAGE and back.
@@ -109,7 +110,7 @@ CUTS    ?= 20
 board: lab $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
-	        first-reading power-cut sandbox clock-1970 full-disk cluster && \
+	        first-reading power-cut outputs sandbox clock-1970 full-disk cluster && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade; fi
 
@@ -118,6 +119,7 @@ SEEDS ?= 1..2000
 sim: setup-build
 	$(SWIFT) build -j $(JOBS) -c release --product covey-sim
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" run --seeds $(SEEDS) --jobs $(JOBS)
+	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" state --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" planted
 
 IMAGES ?= 1000000
@@ -127,7 +129,7 @@ power-loss: setup-build
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" power-loss --images $(IMAGES) --jobs $(JOBS)
 
 format:
-	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks
+	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks Examples
 
 release: setup-build
 	$(SWIFT) build -j $(JOBS) $(RELEASE) --product covey
@@ -166,8 +168,8 @@ test-deb: deb
 install: release
 	$(if $(DESTDIR),,$(call apt_install,$(GPIO_PACKAGES)))
 	install -D -m 755 $(BUILD)/covey $(DESTDIR)$(PREFIX)/bin/covey
-	install -D -m 644 Deploy/covey.service $(DESTDIR)$(PREFIX)/lib/systemd/system/covey.service
-	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey.service
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey.service Deploy/covey-outputs.service
+	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
 	install -D -m 644 Deploy/covey.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/covey.conf
 	install -D -m 644 Deploy/60-covey-gpio.rules $(DESTDIR)$(PREFIX)/lib/udev/rules.d/60-covey-gpio.rules
@@ -206,6 +208,7 @@ bench-covey: setup-test
 	    $(SUDO) env "$$page" ./covey-benchmark durable $(DURABLE) && \
 	    $(SUDO) env "$$page" ./covey-benchmark takeover $(TAKEOVERS) && \
 	    $(SUDO) env "$$page" ./covey-benchmark repair $(REPAIRS) && \
+	    $(SUDO) env "$$page" ./covey-benchmark state && \
 	    $(SUDO) env "$$page" ./membership-benchmark $(SECONDS) $(KILLS) $(SIZES)
 
 MINUTES ?= 30

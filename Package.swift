@@ -95,6 +95,8 @@ let package = Package(
         module("MQTTSession", ["Devices", "Environment", "Model"], fast),
         module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
         module("Sinks", ["Environment", "Model"], fast),
+        module("Commands", ["Model", "SharedState"], small),
+        module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "GatewayCore",
             [
@@ -114,7 +116,9 @@ let package = Package(
         module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module("MDNS", ["CAvahi", "Model"], small),
         module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
-        module("TOMLConfiguration", ["CTOML", "Devices", "Model"], small),
+        module(
+            "OutputService", ["Devices", "Environment", "GPIODriver", "Model", "Outputs", "Posix", "Threads"], small),
+        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs"], small),
         module(
             "GatewaySetup",
             ["Devices", "GatewayCore", "Model", "Replication", "RingLog", "Sinks", "TOMLConfiguration"], small),
@@ -124,16 +128,22 @@ let package = Package(
             "GatewayStatus",
             [
                 "ClusterLink", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS", "MQTTLink",
-                "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "SharedFeeds", "Sinks",
-                "Supervision", "SupervisionCore", "TOMLConfiguration", logging, metrics,
+                "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "SharedFeeds",
+                "SharedState", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", logging, metrics,
             ]),
+        module(
+            "GatewayControl",
+            [
+                "Commands", "ControlAPI", "Devices", "Environment", "GatewayStatus", "MQTTLink", "Model",
+                "OutputService", "Outputs", "SharedState", "StateRuntime", "Supervision", "TOMLConfiguration", logging,
+            ], small),
         module(
             "Gateway",
             [
-                "ClusterLink", "ControlAPI", "Devices", "Environment", "GPIODriver", "GatewayCore", "GatewaySetup",
-                "GatewayStatus", "HTTPSinks", "KeyValue", "LocalSinks", "LogFormat", "MDNS", "MQTTLink", "MQTTSession",
-                "Membership", "Model", "Posix", "Replication", "RingLog", "SQLiteStore", "SharedFeeds", "Sinks",
-                "Supervision", "SupervisionCore", "TOMLConfiguration", "Threads", logging,
+                "ClusterLink", "ControlAPI", "Devices", "Environment", "GPIODriver", "GatewayControl", "GatewayCore",
+                "GatewaySetup", "GatewayStatus", "HTTPSinks", "KeyValue", "LocalSinks", "LogFormat", "MDNS", "MQTTLink",
+                "MQTTSession", "Membership", "Model", "OutputService", "Posix", "Replication", "RingLog", "SQLiteStore",
+                "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Threads", logging,
             ]),
         module("Commissioning", ["Devices", "Model", "TOMLConfiguration"], small),
 
@@ -142,20 +152,22 @@ let package = Package(
             "covey",
             [
                 "CAvahiSearch", "Commissioning", "ControlAPI", "Devices", "Environment", "GPIODriver", "Gateway",
-                "GatewayCore", "GatewayStatus", "HTTPSinks", "LocalSinks", "MQTTLink", "Model", "Posix", "RingLog",
-                "Sinks", "TOMLConfiguration", "Threads", argumentParser, logging,
+                "GatewayCore", "GatewayStatus", "HTTPSinks", "LocalSinks", "MQTTLink", "Model", "OutputService",
+                "Posix", "RingLog", "SharedState", "Sinks", "StateRuntime", "TOMLConfiguration", "Threads",
+                argumentParser, logging,
             ] + nio, small),
         program("covey-demo", ["TestKit"]),
 
         // For development
-        module("StateSimulator", ["Environment", "Model", "SharedState"]),
         module(
             "Simulator",
             [
                 "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
                 "Membership", "Model", "Replication", "RingLog", "Sinks", "TOMLConfiguration",
             ]),
-        program("covey-sim", ["Simulator", argumentParser]),
+        module("StateSimulator", ["Environment", "Model", "SharedState"]),
+        module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
+        program("covey-sim", ["CommandSimulator", "Model", "Simulator", "StateSimulator", argumentParser]),
         module(
             "TestKit",
             ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "TLS", "Threads"] + nio),
@@ -179,7 +191,6 @@ let package = Package(
         program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 
         tests("ModelTests", ["Model"]),
-        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
         tests(
             "ClusterLinkTests",
             ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
@@ -230,6 +241,9 @@ let package = Package(
                 "Replication", "RingLog", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore",
                 "TOMLConfiguration", "TestKit", "covey", logging,
             ]),
+        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
+        tests("CommandsTests", ["CommandSimulator", "Commands", "Environment", "GatewayControl", "Outputs"]),
+        tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests("FieldCaseTests", ["Model", "TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),

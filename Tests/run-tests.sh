@@ -13,8 +13,9 @@ logs=${2:?$usage}
 shift 2
 
 # The targets that take longest start first, so that none of them runs alone at the end.
-real='FieldCaseTests CoveyNetworkTests CoveyProcessTests BadInputTests GatewayTests GPIOChipTests MQTTLinkTests ClusterLinkTests'
-long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SinksTests SharedFeedsTests'
+real='FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests BadInputTests GatewayTests GPIOChipTests'
+real+=' MQTTLinkTests ClusterLinkTests'
+long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests SinksTests SharedFeedsTests'
 processors=$(nproc)
 
 # Without this the library records the stack for each thrown error, which takes up to half of the time in tests of bad input.

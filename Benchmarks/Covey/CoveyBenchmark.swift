@@ -4,8 +4,8 @@ import TestKit
 /// Measures durability, takeover and repair in a cluster of real gateways. Each has its broker and a network namespace
 /// of its own, and a folder on a real disk.
 ///
-/// Usage, as root: `covey-benchmark durable [SECONDS]`, `covey-benchmark takeover [KILLS [SIZE…]]` or
-/// `covey-benchmark repair [READINGS…]`
+/// Usage, as root: `covey-benchmark durable [SECONDS]`, `covey-benchmark takeover [KILLS [SIZE…]]`,
+/// `covey-benchmark repair [READINGS…]` or `covey-benchmark state [REQUESTS]`, which uses the loopback interface.
 @main
 struct CoveyBenchmark {
     /// Parent of the gateways' folders. `/tmp` is often in memory.
@@ -21,9 +21,12 @@ struct CoveyBenchmark {
             let sizes = Array(numbers.dropFirst())
             try await Takeover(kills: numbers.first ?? 10, sizes: sizes.isEmpty ? [3, 5] : sizes).run()
         case "repair": try await Repair(amounts: numbers.isEmpty ? [36_000, 360_000] : numbers).run()
+        case "state": try await SharedState(requests: numbers.first ?? 600).run()
         default:
             throw ChildFailure(
-                description: "usage: covey-benchmark durable [SECONDS] | takeover [KILLS [SIZE…]] | repair [READINGS…]")
+                description:
+                    "usage: covey-benchmark durable [SECONDS] | takeover [KILLS [SIZE…]] | repair [READINGS…] | state [REQUESTS]"
+            )
         }
     }
 

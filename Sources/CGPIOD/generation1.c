@@ -63,6 +63,7 @@ static int request_line(struct gpiod_line *line, const struct covey_gpio_setting
     char consumer[COVEY_GPIO_NAME_SIZE];
     covey_gpio_copy_name(consumer, settings->consumer);
     int flags = request_flags(settings);
+    if (settings->is_output) return library.gpiod_line_request_output_flags(line, consumer, flags, settings->output_level);
     switch (settings->edge) {
     case COVEY_GPIO_EDGE_RISING: return library.gpiod_line_request_rising_edge_events_flags(line, consumer, flags);
     case COVEY_GPIO_EDGE_FALLING: return library.gpiod_line_request_falling_edge_events_flags(line, consumer, flags);
@@ -124,6 +125,10 @@ static uint32_t line_get_buffer_size(const covey_gpio_line *line) { return line-
 
 static int line_get_value(covey_gpio_line *line) { return library.gpiod_line_get_value(line->line); }
 
+static int line_set_value(covey_gpio_line *line, bool is_active) {
+    return library.gpiod_line_set_value(line->line, is_active);
+}
+
 static int line_read_events(covey_gpio_line *line, struct covey_gpio_event *events, size_t capacity) {
     if (line->fd < 0 || capacity == 0) return 0;
     struct gpiod_line_event waiting[KERNEL_EVENTS];
@@ -156,6 +161,7 @@ const covey_gpio_library *covey_gpio_generation1(void *handle) {
         .line_is_debounced = line_is_debounced,
         .line_get_buffer_size = line_get_buffer_size,
         .line_get_value = line_get_value,
+        .line_set_value = line_set_value,
         .line_read_events = line_read_events,
     };
     return &result;

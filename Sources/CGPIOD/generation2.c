@@ -61,8 +61,12 @@ static unsigned int bias_of(enum covey_gpio_bias bias) {
     return GPIOD_LINE_BIAS_AS_IS;
 }
 
+static int value_of(bool is_active) { return is_active ? GPIOD_LINE_VALUE_ACTIVE : GPIOD_LINE_VALUE_INACTIVE; }
+
 static int configure(struct gpiod_line_settings *target, const struct covey_gpio_settings *settings) {
-    if (library.gpiod_line_settings_set_direction(target, GPIOD_LINE_DIRECTION_INPUT) < 0) return -1;
+    unsigned int direction = settings->is_output ? GPIOD_LINE_DIRECTION_OUTPUT : GPIOD_LINE_DIRECTION_INPUT;
+    if (library.gpiod_line_settings_set_direction(target, direction) < 0) return -1;
+    if (library.gpiod_line_settings_set_output_value(target, value_of(settings->output_level)) < 0) return -1;
     if (library.gpiod_line_settings_set_edge_detection(target, edge_of(settings->edge)) < 0) return -1;
     if (library.gpiod_line_settings_set_bias(target, bias_of(settings->bias)) < 0) return -1;
     if (library.gpiod_line_settings_set_event_clock(target, GPIOD_LINE_CLOCK_MONOTONIC) < 0) return -1;
@@ -160,6 +164,10 @@ static int line_get_value(covey_gpio_line *line) {
     return -1;
 }
 
+static int line_set_value(covey_gpio_line *line, bool is_active) {
+    return library.gpiod_line_request_set_value(line->request, line->number, value_of(is_active));
+}
+
 static int line_read_events(covey_gpio_line *line, struct covey_gpio_event *events, size_t capacity) {
     if (!line->has_edges || capacity == 0) return 0;
     size_t limit = capacity < line->buffer_size ? capacity : line->buffer_size;
@@ -192,6 +200,7 @@ const covey_gpio_library *covey_gpio_generation2(void *handle) {
         .line_is_debounced = line_is_debounced,
         .line_get_buffer_size = line_get_buffer_size,
         .line_get_value = line_get_value,
+        .line_set_value = line_set_value,
         .line_read_events = line_read_events,
     };
     return &result;

@@ -43,6 +43,9 @@ struct gpiod_line_event {
              (struct gpiod_line *line, const char *consumer, int flags)) \
     FUNCTION(int, gpiod_line_request_both_edges_events_flags, \
              (struct gpiod_line *line, const char *consumer, int flags)) \
+    FUNCTION(int, gpiod_line_request_output_flags, \
+             (struct gpiod_line *line, const char *consumer, int flags, int default_val)) \
+    FUNCTION(int, gpiod_line_set_value, (struct gpiod_line *line, int value)) \
     FUNCTION(void, gpiod_line_release, (struct gpiod_line *line)) \
     FUNCTION(int, gpiod_line_get_value, (struct gpiod_line *line)) \
     FUNCTION(int, gpiod_line_event_get_fd, (struct gpiod_line *line)) \

@@ -21,6 +21,7 @@ struct gpiod_request_config;
     CONSTANT(GPIOD_LINE_VALUE_INACTIVE, 0) \
     CONSTANT(GPIOD_LINE_VALUE_ACTIVE, 1) \
     CONSTANT(GPIOD_LINE_DIRECTION_INPUT, 2) \
+    CONSTANT(GPIOD_LINE_DIRECTION_OUTPUT, 3) \
     CONSTANT(GPIOD_LINE_EDGE_NONE, 1) \
     CONSTANT(GPIOD_LINE_EDGE_RISING, 2) \
     CONSTANT(GPIOD_LINE_EDGE_FALLING, 3) \
@@ -56,6 +57,7 @@ struct gpiod_request_config;
     FUNCTION(int, gpiod_line_settings_set_edge_detection, (struct gpiod_line_settings *settings, unsigned int edge)) \
     FUNCTION(int, gpiod_line_settings_set_bias, (struct gpiod_line_settings *settings, unsigned int bias)) \
     FUNCTION(int, gpiod_line_settings_set_event_clock, (struct gpiod_line_settings *settings, unsigned int clock)) \
+    FUNCTION(int, gpiod_line_settings_set_output_value, (struct gpiod_line_settings *settings, int value)) \
     FUNCTION(void, gpiod_line_settings_set_active_low, (struct gpiod_line_settings *settings, bool active_low)) \
     FUNCTION(void, gpiod_line_settings_set_debounce_period_us, \
              (struct gpiod_line_settings *settings, unsigned long period)) \
@@ -72,6 +74,7 @@ struct gpiod_request_config;
              (struct gpiod_chip *chip, struct gpiod_request_config *request, struct gpiod_line_config *lines)) \
     FUNCTION(void, gpiod_line_request_release, (struct gpiod_line_request *request)) \
     FUNCTION(int, gpiod_line_request_get_value, (struct gpiod_line_request *request, unsigned int offset)) \
+    FUNCTION(int, gpiod_line_request_set_value, (struct gpiod_line_request *request, unsigned int offset, int value)) \
     FUNCTION(int, gpiod_line_request_get_fd, (struct gpiod_line_request *request)) \
     FUNCTION(int, gpiod_line_request_read_edge_events, \
              (struct gpiod_line_request *request, struct gpiod_edge_event_buffer *buffer, size_t max_events)) \

@@ -238,7 +238,7 @@ package final class ClusterLink: Sendable {
                     onHello: { peer, channel in
                         self.pending.leave(id)
                         self.greeted(peer, channel)
-                    }, deliver: self.receiver.frame))
+                    }, receiver: self.receiver))
         }
     }
 

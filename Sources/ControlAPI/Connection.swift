@@ -61,8 +61,8 @@ struct Connection: Sendable {
                         .unavailable, "\(limits.connections) connections are open already", hint: "close one of them"))
             }
             var parts = inbound.makeAsyncIterator()
-            while let head = try await nextRequest(&parts) {
-                guard try await responder.answer(head) else { return }
+            while let (head, body) = try await nextRequest(&parts) {
+                guard try await responder.answer(head, body: body) else { return }
             }
         }
     }
@@ -71,7 +71,7 @@ struct Connection: Sendable {
     /// `nil`.
     private func nextRequest(
         _ parts: inout NIOAsyncChannelInboundStream<HTTPServerRequestPart>.AsyncIterator
-    ) async throws -> HTTPRequestHead? {
+    ) async throws -> (HTTPRequestHead, body: [UInt8])? {
         let timer = channel.eventLoop.scheduleTask(in: TimeAmount(limits.requestTime)) { channel.close(promise: nil) }
         defer { timer.cancel() }
         do {
@@ -90,21 +90,21 @@ struct Connection: Sendable {
 
     private func readRequest(
         _ parts: inout NIOAsyncChannelInboundStream<HTTPServerRequestPart>.AsyncIterator
-    ) async throws -> HTTPRequestHead? {
+    ) async throws -> (HTTPRequestHead, body: [UInt8])? {
         guard case .head(let head)? = try await parts.next() else { return nil }
         guard head.uri.utf8.count <= limits.headBytes else {
             throw ControlError(.headTooLarge, "a request line has at most \(limits.headBytes) bytes")
         }
-        var bodyBytes = 0
+        var body: [UInt8] = []
         while let part = try await parts.next() {
             switch part {
             case .head: throw ControlError(.badRequest, "a request within a request")
             case .body(let bytes):
-                bodyBytes += bytes.readableBytes
-                guard bodyBytes <= limits.bodyBytes else {
+                body += bytes.readableBytesView
+                guard body.count <= limits.bodyBytes else {
                     throw ControlError(.bodyTooLarge, "a request's body has at most \(limits.bodyBytes) bytes")
                 }
-            case .end: return head
+            case .end: return (head, body)
             }
         }
         return nil

@@ -30,6 +30,8 @@ package protocol ControlBackend: Sendable {
     func metrics() async throws -> [UInt8]
     /// Starts an order. Returns one object with its result or progress.
     func perform(_ order: ControlCommand) async throws -> [UInt8]
+    /// Shared state and device commands. A command may take up to ``ControlLimits/commandTime``.
+    func respond(to request: ResourceRequest) async throws -> ResourceResponse
 }
 
 /// A request for stored readings.

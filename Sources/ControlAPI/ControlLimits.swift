@@ -7,7 +7,7 @@ package struct ControlLimits: Sendable {
     /// Bytes of a request's line and header fields. The line has room for 64 globs of the greatest length. The parser
     /// stops at this limit or slightly above it.
     package var headBytes = 32 * 1024
-    /// Bytes of a request's body. No request needs one, so it is read and ignored.
+    /// Bytes of a request's body. Only values of shared state need one.
     package var bodyBytes = 16 * 1024
     /// Patterns in one request. Each is matched against every series.
     package var globs = 64
@@ -25,6 +25,8 @@ package struct ControlLimits: Sendable {
     package var requestTime: Duration = .seconds(60)
     /// Time for the gateway to answer, or to produce the next chunk of an answer.
     package var answerTime: Duration = .seconds(10)
+    /// The same for a device command: more than its longest expiry and the longest wait for the device.
+    package var commandTime: Duration = .seconds(4500)
     /// Time for a client to receive one chunk.
     package var writeTime: Duration = .seconds(30)
     /// Interval of blank lines in an idle tail, which let either side notice that the other is gone.

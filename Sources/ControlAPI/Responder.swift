@@ -17,8 +17,11 @@ struct Responder: Sendable {
 
     /// Answers a request. Returns `true` if the connection can be used for another one. Throws if the connection failed
     /// or the task was cancelled.
-    func answer(_ request: HTTPRequestHead) async throws -> Bool {
+    func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool {
         do {
+            if let resource = try ResourceRequest(request, body: body, limits: limits) {
+                return try await answer(resource, request)
+            }
             switch request.method {
             case .GET, .HEAD: return try await answer(Route(target: request.uri, limits: limits), request)
             case .POST: return try await perform(ControlCommand(target: request.uri, limits: limits), request)
@@ -80,9 +83,25 @@ struct Responder: Sendable {
         return try await send(.ok, Self.json, ask { try await backend.perform(order) }, for: request)
     }
 
-    private func ask<Answer: Sendable>(_ body: @escaping @Sendable () async throws -> Answer) async throws -> Answer {
+    private func answer(_ resource: ResourceRequest, _ request: HTTPRequestHead) async throws -> Bool {
+        guard acceptsCommands || resource.method == "GET" else {
+            throw ControlError(
+                .forbidden, "writes and commands are accepted on the Unix socket only",
+                hint: "covey state, covey command")
+        }
+        let time = resource.path == ["command"] ? limits.commandTime : nil
+        switch try await ask(within: time, { [backend] in try await backend.respond(to: resource) }) {
+        case .document(let status, let fields, let json):
+            return try await send(HTTPResponseStatus(statusCode: status), Self.json, json, fields: fields, for: request)
+        case .events(let events): return try await stream(events, "text/event-stream", for: request, isLive: true)
+        }
+    }
+
+    private func ask<Answer: Sendable>(
+        within time: Duration? = nil, _ body: @escaping @Sendable () async throws -> Answer
+    ) async throws -> Answer {
         do {
-            return try await gate.call(on: channel.eventLoop, body)
+            return try await gate.call(on: channel.eventLoop, within: time ?? limits.answerTime, body)
         } catch let error as CancellationError where Task.isCancelled {
             throw error
         } catch {
@@ -93,16 +112,15 @@ struct Responder: Sendable {
     // MARK: Writing
 
     private func send(
-        _ status: HTTPResponseStatus, _ type: String, _ body: [UInt8], for request: HTTPRequestHead
+        _ status: HTTPResponseStatus, _ type: String, _ body: [UInt8], fields: [(String, String)] = [],
+        for request: HTTPRequestHead
     ) async throws -> Bool {
         var head = head(status, type, for: request)
         head.headers.add(name: "content-length", value: String(body.count))
-        if status == .methodNotAllowed { head.headers.add(name: "allow", value: allowed(request)) }
-        channel.write(HTTPServerResponsePart.head(head), promise: nil)
-        if request.method != .HEAD, !body.isEmpty {
-            channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
-        }
-        try await write(.end(nil))
+        head.headers.add(contentsOf: fields)
+        if status == .methodNotAllowed, fields.isEmpty { head.headers.add(name: "allow", value: allowed(request)) }
+        try await write(
+            .end(nil), after: [.head(head)] + (request.method == .HEAD || body.isEmpty ? [] : [chunk(body)]))
         return request.isKeepAlive
     }
 
@@ -110,8 +128,10 @@ struct Responder: Sendable {
         ControlCommand.paths.contains { request.uri == $0 || request.uri.hasPrefix($0 + "?") } ? "POST" : "GET, HEAD"
     }
 
-    private func stream(_ lines: LineStream, for request: HTTPRequestHead, isLive: Bool) async throws -> Bool {
-        var head = head(.ok, "application/x-ndjson", for: request)
+    private func stream(
+        _ lines: LineStream, _ type: String = "application/x-ndjson", for request: HTTPRequestHead, isLive: Bool
+    ) async throws -> Bool {
+        var head = head(.ok, type, for: request)
         guard request.method != .HEAD else {
             // The encoder would send a final chunk, which the client would read as the beginning of the next answer.
             head.headers.replaceOrAdd(name: "connection", value: "close")
@@ -170,12 +190,16 @@ struct Responder: Sendable {
     private func chunk(_ bytes: [UInt8]) -> HTTPServerResponsePart { .body(.byteBuffer(ByteBuffer(bytes: bytes))) }
 
     /// Returns once the kernel has the data, so that a slow reader's back-pressure reaches the producer.
-    private func write(_ part: HTTPServerResponsePart) async throws {
-        let channel = channel
-        let timer = channel.eventLoop.scheduleTask(in: TimeAmount(limits.writeTime)) { channel.close(promise: nil) }
-        defer { timer.cancel() }
+    private func write(_ part: HTTPServerResponsePart, after others: [HTTPServerResponsePart] = []) async throws {
+        let (channel, limit) = (channel, TimeAmount(limits.writeTime))
+        // In one task of the event loop, as each task from outside wakes its thread.
+        let written = channel.eventLoop.flatSubmit {
+            let timer = channel.eventLoop.scheduleTask(in: limit) { channel.close(promise: nil) }
+            for other in others { channel.write(other, promise: nil) }
+            return channel.writeAndFlush(part).always { _ in timer.cancel() }
+        }
         try await withTaskCancellationHandler {
-            try await channel.writeAndFlush(part).get()
+            try await written.get()
         } onCancel: {
             channel.close(promise: nil)
         }

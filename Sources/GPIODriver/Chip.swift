@@ -28,17 +28,20 @@ struct Chip: ~Copyable {
 
     deinit { library.chip_close(handle) }
 
-    /// Requests the configured line as an input.
-    func request(_ settings: GPIOSettings, bufferedEdges: Int) throws(GPIOError) -> RequestedLine {
+    /// Requests the configured line: as an output with `outputLevel`, otherwise as an input.
+    func request(_ settings: GPIOSettings, bufferedEdges: Int, outputLevel: Bool? = nil) throws(GPIOError)
+        -> RequestedLine
+    {
         let place = settings.place
         let number = try number(of: settings.line, place: place)
         var request = covey_gpio_settings()
         request.edge = settings.watchedEdge.inC
         request.bias = settings.bias.inC
         request.is_active_low = settings.activeLow
+        (request.is_output, request.output_level) = (outputLevel != nil, outputLevel ?? false)
         request.debounce_us = UInt32(settings.kernelDebounce.nanoseconds / 1000)
         request.event_buffer_size = UInt32(clamping: bufferedEdges)
-        let line = "covey".withCString { consumer in
+        let line = (outputLevel == nil ? "covey" : "covey-outputs").withCString { consumer in
             request.consumer = consumer
             return library.line_request(handle, number, &request)
         }

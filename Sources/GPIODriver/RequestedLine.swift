@@ -2,7 +2,7 @@ import CGPIOD
 import Glibc
 import Threads
 
-/// A requested input line. It is released when this value ends. Belongs to one thread.
+/// A requested line. It is released when this value ends. Belongs to one thread.
 struct RequestedLine: ~Copyable {
     let isDebouncedByKernel: Bool
     /// Size of the kernel's buffer. If one read returns this many edges without sequence numbers, some may be lost.
@@ -33,6 +33,10 @@ struct RequestedLine: ~Copyable {
         let value = library.line_get_value(line)
         guard value >= 0 else { throw failure(errno) }
         return value == 1
+    }
+
+    func setLevel(_ isActive: Bool) throws(GPIOError) {
+        guard library.line_set_value(line, isActive) == 0 else { throw failure(errno) }
     }
 
     /// Waits for an edge, the wake-up or the timeout, whichever comes first.
@@ -82,7 +86,7 @@ struct RequestedLine: ~Copyable {
                 .chipVanished, place: place,
                 message: "the chip was removed (\(describe(errno: code))): was its driver or overlay unloaded?")
         default:
-            GPIOError(.system, place: place, message: "cannot read the line: \(describe(errno: code))")
+            GPIOError(.system, place: place, message: "cannot use the line: \(describe(errno: code))")
         }
     }
 }

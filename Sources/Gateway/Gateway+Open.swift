@@ -2,6 +2,7 @@ import ClusterLink
 import ControlAPI
 package import Devices
 import Environment
+import GatewayControl
 import GatewayCore
 import GatewaySetup
 import GatewayStatus
@@ -93,8 +94,13 @@ private struct Assembly {
         let news = SharedBrokers.makeNews()
         let queries = RunningQueries()
         let deferred = DeferredWriter(store: storage.store, log: log)
-        var outlets = outlets(queues, topics, tails, instruments, deferred, peerLink, departure, news)
+        var outlets = outlets(queues, topics, tails, instruments, deferred, peerLink, departure)
         outlets.query = { queries.deliver($0) }
+        let memberChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+        outlets.brokers = { item in
+            news.offer(item)
+            if case .view = item { memberChanges.offer(()) }
+        }
         let directory = DeviceDirectory()
         outlets.pressure = { directory.pressure.percent = $0 }
         let (gateway, directives) = await makeCore(seed: seed, outlets: outlets, cluster: peerLink.map(clusterSetup))
@@ -142,7 +148,10 @@ private struct Assembly {
             instruments: instruments,
             ingestLinks: ingestLinks, sharing: sharing, publishLinks: publishLinks, sinks: sinks, makeSink: makeSink,
             intake: Intake(directory: directory, gateway: gateway, clock: clock, log: log), discovery: discovery,
-            firstContact: contact, findings: storage.findings)
+            firstContact: contact, findings: storage.findings,
+            control: ControlService(
+                configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log),
+            memberChanges: memberChanges)
     }
 
     // MARK: Core
@@ -153,6 +162,7 @@ private struct Assembly {
             node: storage.node, name: String(decoding: name.utf8.prefix(MembershipLimits.nameBytes), as: UTF8.self),
             address: link.address, sinks: configuration.uploads.map { $0.sinkID(node: storage.node) })
         setup.acks = configuration.storage.acks
+        setup.features |= ClusterFeature.control
         if link.isKeyed { setup.identifyKey = { KeySecret.identify($0) } }
         switch configuration.cluster?.replicas {
         case .count(let count): setup.replication.copies = .number(count)
@@ -191,8 +201,7 @@ private struct Assembly {
 
     private func outlets(
         _ queues: [Mailbox<GatewayActor.SendOrder>], _ topics: LocalTopics, _ tails: TailHub,
-        _ instruments: Instruments, _ deferred: DeferredWriter, _ peerLink: PeerLink?, _ departure: ClusterLeave,
-        _ news: SharedBrokers.News
+        _ instruments: Instruments, _ deferred: DeferredWriter, _ peerLink: PeerLink?, _ departure: ClusterLeave
     ) -> GatewayActor.DirectiveHandlers {
         let log = log
         let owner = LogOwners.Owner(node: storage.node, name: name)
@@ -218,7 +227,6 @@ private struct Assembly {
             outlets.left = { departure.announced() }
             outlets.storeKeys = { peerLink.storeKeys($0) }
             outlets.peersWithPrimaryKey = { peerLink.setPeersWithPrimaryKey(to: $0) }
-            outlets.brokers = { news.offer($0) }
         }
         return outlets
     }

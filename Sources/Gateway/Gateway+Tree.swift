@@ -1,6 +1,7 @@
 import ControlAPI
 import Devices
 import Environment
+import GatewayControl
 import GatewayCore
 import KeyValue
 import Logging
@@ -32,6 +33,9 @@ extension Gateway {
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", children: uploadChildren),
             .supervisor("covey") { self.clusterChildren() },
+            .supervisor("control", policy: SupervisorPolicy(stopOrder: .together, maximumChildren: Limits.devices)) {
+                self.controlChildren()
+            },
             .supervisor("devices", policy: SupervisorPolicy(stopOrder: .together, maximumChildren: Limits.devices)) {
                 self.deviceChildren()
             },
@@ -55,7 +59,9 @@ extension Gateway {
     /// The child of one device: its driver, or a passive child if a broker's link provides its messages.
     func deviceChild(_ id: DeviceID) -> ChildSpec? {
         guard parts.directory[id] != nil else { return nil }
-        guard let driver = drivers[id] ?? parts.live.current.driver(of: id) else { return .passive(id.rawValue) }
+        guard let driver = drivers[id] ?? parts.control.drivers[id.rawValue] ?? parts.live.current.driver(of: id) else {
+            return .passive(id.rawValue)
+        }
         let intake = parts.intake
         return ChildSpec(
             id.rawValue, placement: driver.blocksThread ? .ownThread : .pool,
@@ -118,13 +124,13 @@ extension Gateway {
 
     private func clusterChildren() -> [ChildSpec] {
         guard let link = parts.peerLink, let cluster = configuration.cluster else { return [] }
-        let (gateway, logger) = (parts.gateway, logger)
+        let (gateway, control, logger) = (parts.gateway, parts.control, logger)
         let list = SeedList(gateway: gateway, link: link)
         let finder = SeedFinder(
             seeds: cluster.seeds, joined: parts.joined, link: link, list: list, clock: parts.clock, log: parts.log)
         var children = [
             ChildSpec("link", backoff: Self.backoff, exceeded: Self.linkCoolDown, intensity: Self.tries) { _ in
-                try await link.run(gateway) {
+                try await link.run(gateway, control: control) {
                     logger.notice("the cluster reaches this gateway at \(link.address), port \($0)")
                 }
             },
@@ -152,6 +158,19 @@ extension Gateway {
             children.append(child)
         }
         return children
+    }
+
+    // MARK: Shared state and commands
+
+    private func controlChildren() -> [ChildSpec] {
+        var workers = parts.control.workers
+        if parts.peerLink != nil { workers.append(("members", followMembers)) }
+        return workers.map { worker in
+            ChildSpec(
+                worker.name, shutdownDeadline: .milliseconds(500), backoff: Self.backoff, exceeded: Self.linkCoolDown,
+                intensity: Self.tries
+            ) { _ in try await worker.run() }
+        }
     }
 
     // MARK: Control API
@@ -186,12 +205,12 @@ extension Gateway {
 }
 
 extension GatewayConfiguration {
-    /// The driver of a configured device; `nil` if a broker's link provides its messages.
+    /// The driver of a configured input; `nil` for outputs, and if a broker's link provides the messages.
     func driver(of id: DeviceID) -> (any Driver)? {
         switch devices.first(where: { $0.id == id.rawValue })?.source {
         case .gpio(let source): source.driver
         case .simulated(let settings): SimulatedDriver(settings)
-        case .mqtt, nil: nil
+        case .mqtt, .output, nil: nil
         }
     }
 }

@@ -1,6 +1,7 @@
 import ControlAPI
 import Devices
 import Environment
+import GatewayControl
 import GatewayCore
 import GatewayStatus
 import Glibc
@@ -58,6 +59,9 @@ package final class Gateway: Sendable {
         let discovery: Discovery
         let firstContact: FirstSubscription
         let findings: [String]
+        let control: ControlService
+        /// Has an element when the members may have changed.
+        let memberChanges: Mailbox<Void>
 
         /// Runs `body` on a thread that may block on the disk.
         func onReader<Result: Sendable>(_ body: @escaping @Sendable (any Disk) -> Result) async -> Result {

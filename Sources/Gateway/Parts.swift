@@ -5,6 +5,7 @@ package import HTTPSinks
 package import LocalSinks
 import Model
 package import MQTTLink
+package import OutputService
 import Posix
 import Sinks
 package import TOMLConfiguration
@@ -15,11 +16,6 @@ extension DeviceConfiguration.GPIOSource {
     var driver: GPIODriver { GPIODriver(settings) }
 
     package var settings: GPIOSettings {
-        let line: GPIOSettings.Line =
-            switch self.line {
-            case .number(let number): .number(UInt32(number))
-            case .name(let name): .name(name)
-            }
         let mode: GPIOSettings.Mode =
             switch self.mode {
             case .level: .level
@@ -41,8 +37,29 @@ extension DeviceConfiguration.GPIOSource {
             case .pullDown: .pullDown
             }
         return GPIOSettings(
-            chip: chip, line: line, mode: mode, edge: edge, bias: bias, activeLow: activeLow, debounce: debounce,
+            chip: chip, line: line.settings, mode: mode, edge: edge, bias: bias, activeLow: activeLow,
+            debounce: debounce,
             interval: interval)
+    }
+}
+
+extension DeviceConfiguration.Line {
+    fileprivate var settings: GPIOSettings.Line {
+        switch self {
+        case .number(let number): .number(UInt32(number))
+        case .name(let name): .name(name)
+        }
+    }
+}
+
+extension GatewayConfiguration {
+    package var outputs: [OutputSettings] {
+        devices.compactMap { device in
+            guard case .output(let pin, let rules) = device.source else { return nil }
+            return OutputSettings(
+                name: device.id, line: GPIOSettings(chip: pin.chip, line: pin.line.settings, activeLow: pin.activeLow),
+                rules: rules)
+        }
     }
 }
 

@@ -6,13 +6,13 @@ package import TOMLConfiguration
 ///
 /// | section | result of a reload |
 /// |---|---|
-/// | `[[device]]` | applied |
+/// | `[[device]]` | applied; those that accept commands need a restart |
 /// | `[[broker]]` | applied; a new `client_id` needs a restart, as the broker queues messages for the old one |
 /// | `[[upload]]` | files, headers, proxy, `timeout` and `gzip` are applied; the rest needs a restart |
 /// | `[storage]` | `commit_window` is applied; the rest needs a restart |
 /// | `[log]` | applied |
 /// | `[cluster]` | its key file and certificates are read again; the rest needs a restart |
-/// | `[gateway]`, `[api]` | need a restart |
+/// | `[gateway]`, `[api]`, `[[state]]` | need a restart |
 package struct ConfigurationChange: Equatable, Sendable {
     /// The configuration that is now in effect: the new settings where they can be applied, and otherwise those of the
     /// start.
@@ -25,8 +25,15 @@ package struct ConfigurationChange: Equatable, Sendable {
     ///   - new: The new content of the file.
     package init(started: GatewayConfiguration, new: GatewayConfiguration) {
         var applied = started
-        applied.devices = new.devices
+        let (commanded, asked) = (started.devices.filter(\.acceptsCommands), new.devices.filter(\.acceptsCommands))
+        let changedDevices = Self.names(commanded, asked) { $0.id }
+        applied.devices =
+            new.devices.filter { !changedDevices.contains($0.id) }
+            + started.devices.filter { changedDevices.contains($0.id) }
         applied.brokers = new.brokers.map { $0.keepingClientIDs(of: started.brokers) }
+        applied.brokers += started.brokers.filter { old in
+            applied.reads(from: old.name) && !new.brokers.contains { $0.name == old.name }
+        }
         applied.uploads = started.uploads.map { old in
             new.uploads.first { $0.name == old.name && $0.isSameSink(as: old) } ?? old
         }
@@ -46,6 +53,12 @@ package struct ConfigurationChange: Equatable, Sendable {
         }
         let (published, publishing) = (started.publishingBrokers.map(\.name), applied.publishingBrokers.map(\.name))
         waiting += Self.names(published, publishing) { $0 }.map { "[[broker]] \($0): whether it is published to" }
+        waiting += changedDevices.map { "[[device]] \($0)" }
+        waiting += Self.names(started.buckets, new.buckets) { $0.name }.map { "[[state]] \($0)" }
+        for broker in new.brokers
+        where started.brokers.contains(where: { $0.name == broker.name && $0.control != broker.control }) {
+            waiting.append("[[broker]] \(broker.name): control")
+        }
         self.waiting = waiting
     }
 
@@ -85,11 +98,18 @@ extension UploadConfiguration {
 }
 
 extension GatewayConfiguration {
-    /// Brokers to which the gateway publishes local topics or the batches of an upload.
+    /// Brokers to which the gateway publishes local topics, commands or the batches of an upload.
     package var publishingBrokers: [BrokerConfiguration] { brokers.filter(isPublishing) }
 
     package func isPublishing(_ broker: BrokerConfiguration) -> Bool {
         broker.publish
+            || devices.contains {
+                if case .mqtt(let source) = $0.source {
+                    source.broker == broker.name && $0.acceptsCommands
+                } else {
+                    false
+                }
+            }
             || uploads.contains {
                 if case .mqtt(let target) = $0.target { target.broker == broker.name } else { false }
             }

@@ -29,6 +29,7 @@ package struct StatusDocument: Sendable {
     let unreadable: [(device: DeviceID, fault: Rejection)]
     /// `nil` without `[cluster]`.
     package let cluster: ClusterDocument?
+    let control: ControlDocument
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
     let configuration: RunningConfiguration
@@ -37,7 +38,8 @@ package struct StatusDocument: Sendable {
     package init(
         gateway: String, node: NodeID, version: String, uptime: Duration, core: GatewayCore, commitAge: Duration?,
         tree: TreeNode, brokers: [BrokerDocument], unreadable: [(device: DeviceID, fault: Rejection)],
-        cluster: ClusterDocument?, recovery: [String], configuration: RunningConfiguration, now: MonotonicInstant
+        cluster: ClusterDocument?, control: ControlDocument, recovery: [String], configuration: RunningConfiguration,
+        now: MonotonicInstant
     ) {
         self.gateway = gateway
         self.node = node
@@ -49,6 +51,7 @@ package struct StatusDocument: Sendable {
         self.brokers = brokers
         self.unreadable = unreadable
         self.cluster = cluster
+        self.control = control
         self.recovery = recovery
         self.configuration = configuration
         self.now = now
@@ -90,6 +93,7 @@ package struct StatusDocument: Sendable {
             }
         }
         reasons += cluster?.reasons(now: now) ?? []
+        reasons += control.reasons
         reasons.append(contentsOf: Self.quarantined(tree))
         if let first = configuration.faults.first {
             let more = configuration.faults.count > 1 ? " (and \(configuration.faults.count - 1) more faults)" : ""
@@ -135,6 +139,7 @@ package struct StatusDocument: Sendable {
             core.writePeers(to: &json, now: now)
             json.key("covey")
             if let cluster { cluster.write(to: &json) } else { json.null() }
+            control.writeMembers(to: &json)
         }
     }
 }

@@ -16,7 +16,7 @@ struct Covey: AsyncParsableCommand {
             RunCommand.self, CheckCommand.self, StatusCommand.self, InitCommand.self, DoctorCommand.self,
             RestoreCommand.self,
             DevicesCommand.self, PeersCommand.self, UploadsCommand.self, QueryCommand.self, RingCommand.self,
-            LatestCommand.self, TailCommand.self,
+            LatestCommand.self, TailCommand.self, StateCommand.self, DeviceCommand.self, OutputsCommand.self,
             KeyCommand.self,
             JoinCommand.self, LeaveCommand.self, ForgetCommand.self, VersionCommand.self,
         ])
@@ -34,7 +34,7 @@ enum Program {
             if let complaint = CommandSuggestion.errorMessage(Array(CommandLine.arguments.dropFirst())) {
                 throw Failure(.usage, complaint)
             }
-            var command = try Covey.parseAsRoot()
+            var command = try Covey.parseAsRoot(NegativeNumbers.escaped(Array(CommandLine.arguments.dropFirst())))
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()
             } else {

@@ -27,6 +27,9 @@ indirect enum JSONValue: Hashable {
         return members.first { $0.name == name }?.value
     }
 
+    /// The member with this name if it is a text; otherwise empty.
+    func text(_ name: String) -> String { self[name]?.string ?? "" }
+
     var members: [Member] { if case .object(let members) = self { members } else { [] } }
     var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
     var integer: Int64? {

@@ -13,10 +13,10 @@ struct LastConfiguration {
     let path: String
 
     /// Returns the copy if the file is damaged in one of these ways. Messages about the copy name ``path``. Returns
-    /// `nil` if the file is intact or has faults that a person made.
-    func recovered() -> (configuration: GatewayConfiguration, copy: String)? {
+    /// `nil` if the file is intact or has faults that a person made, unless `always` is set.
+    func recovered(always: Bool = false) -> (configuration: GatewayConfiguration, copy: String)? {
         let bytes = (try? File.read(path, limit: Self.limit)) ?? []
-        guard isDamaged(bytes) else { return nil }
+        guard always || isDamaged(bytes) else { return nil }
         for folder in folders(in: bytes) {
             let copy = folder + "/" + Self.name
             guard let text = try? File.read(copy, limit: Self.limit), !text.isEmpty,

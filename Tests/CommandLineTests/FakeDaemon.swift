@@ -41,6 +41,10 @@ struct FakeDaemon: ControlBackend {
         return Array("[\(wanted.joined(separator: ","))]".utf8)
     }
     func health() async throws -> HealthReport { HealthReport(.ok) }
+    func respond(to request: ResourceRequest) -> ResourceResponse {
+        .document(status: 200, fields: [], json: Array("[]".utf8))
+    }
+
     func metrics() async throws -> [UInt8] { [] }
     func perform(_ order: ControlCommand) async throws -> [UInt8] { try await commands.next(order) }
 

@@ -42,6 +42,10 @@ final class FakeBackend: ControlBackend {
         if case .forget("alive") = order { throw ControlError(.conflict, "it is alive") }
         return Array(#"{"did":"\#(order)"}"#.utf8)
     }
+    func respond(to request: ResourceRequest) -> ResourceResponse {
+        .document(status: 200, fields: [], json: Array("[]".utf8))
+    }
+
     func metrics() async throws -> [UInt8] { Array("covey_received_total 7\n".utf8) }
 }
 

@@ -20,6 +20,17 @@ struct ChipTests {
         #expect(version.hasPrefix(dlopen("libgpiod.so.3", RTLD_NOW) == nil ? "1." : "2."))
     }
 
+    @Test func anOutputHasItsLevelFromTheRequestOn() throws {
+        let chip = try SimulatedChip()
+        for (activeLow, level) in [(false, false), (false, true), (true, false), (true, true)] {
+            let line = try OutputLine(
+                GPIOSettings(chip: chip.device, line: .number(2), activeLow: activeLow), level: level)
+            #expect(try chip.isHigh(2) == (level != activeLow))
+            try line.set(!level)
+            #expect(try chip.isHigh(2) == (line.level != activeLow) && line.level != level)
+        }
+    }
+
     @Test func theFirstLevelAndEveryEdgeAreReadings() async throws {
         let chip = try SimulatedChip()
         let driver = RunningDriver(GPIOSettings(chip: chip.device, line: .number(3)))

@@ -63,6 +63,12 @@ final class SimulatedChip: Sendable {
         try Self.write(up ? "pull-up" : "pull-down", to: "/sys/devices/platform/\(device)/\(chip)/sim_gpio\(line)/pull")
     }
 
+    /// The physical level of a line.
+    func isHigh(_ line: Int) throws -> Bool {
+        let (device, chip) = names.withLock { $0 }
+        return try Self.read("/sys/devices/platform/\(device)/\(chip)/sim_gpio\(line)/value") == "1"
+    }
+
     /// gpio-sim raises interrupts at the next kernel tick, 10 ms apart. It loses shorter edges, like any interrupt that
     /// is not handled in time.
     static let edgeWidth = Duration.milliseconds(20)

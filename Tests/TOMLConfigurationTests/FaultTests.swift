@@ -109,7 +109,7 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "1:3: unknown section `devices` (did you mean [[device]]?)"),
         FaultCase(
             "an unknown section similar to none", "[weather]\n",
-            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [[broker]], [[device]], [[upload]])"
+            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [[broker]], [[device]], [[upload]], [[state]])"
         ),
         FaultCase(
             "a key before the first section", "name = \"x\"\n",

@@ -50,6 +50,9 @@ struct covey_gpio_settings {
     enum covey_gpio_edge edge;
     enum covey_gpio_bias bias;
     bool is_active_low;
+    // An output has no edges. It is active from the request on if output_level is true.
+    bool is_output;
+    bool output_level;
     // Debounce period for the kernel; 0 for none. See line_is_debounced.
     uint32_t debounce_us;
     // Requested size of the kernel's buffer in events, at most COVEY_GPIO_EVENTS_MAX. libgpiod 1.x always has 16.
@@ -70,7 +73,7 @@ struct covey_gpio_event {
 
 // An open chip.
 typedef struct gpiod_chip covey_gpio_chip;
-// A requested input line. It may outlive its chip.
+// A requested line. It may outlive its chip.
 typedef struct covey_gpio_line covey_gpio_line;
 
 // The functions of the loaded library. They return NULL or -1 on failure and set errno. An object must not be used by
@@ -88,7 +91,7 @@ typedef struct {
     // EINVAL if the number is out of range.
     int (*chip_get_line_info)(covey_gpio_chip *chip, uint32_t number, struct covey_gpio_line_info *info);
 
-    // Requests one line as an input. EBUSY: the line is in use; EINVAL: out of range; ENODEV: the chip was removed.
+    // Requests one line. EBUSY: the line is in use; EINVAL: out of range; ENODEV: the chip was removed.
     covey_gpio_line *(*line_request)(
         covey_gpio_chip *chip, uint32_t number, const struct covey_gpio_settings *settings);
     void (*line_release)(covey_gpio_line *line);
@@ -101,6 +104,8 @@ typedef struct {
     uint32_t (*line_get_buffer_size)(const covey_gpio_line *line);
     // 1 if active, 0 if inactive, -1 on error; ENODEV: the chip was removed.
     int (*line_get_value)(covey_gpio_line *line);
+    // For outputs.
+    int (*line_set_value)(covey_gpio_line *line, bool is_active);
     // Reads the available events, oldest first, and never blocks. Returns their number, or 0 if there are none; ENODEV:
     // the chip was removed.
     int (*line_read_events)(covey_gpio_line *line, struct covey_gpio_event *events, size_t capacity);

@@ -17,7 +17,7 @@ final class InboundStream: ChannelInboundHandler {
     private let usesDerivedCertificates: Bool
     private let counters: LinkCounters
     private let onHello: @Sendable (PeerAddress, any Channel) -> Void
-    private let deliver: @Sendable ([UInt8], PeerAddress) async -> Void
+    private let receiver: ClusterLink.Receiver
     private var peer: PeerAddress?
     private var waiting: [[UInt8]] = []
     private var isDelivering = false
@@ -27,13 +27,13 @@ final class InboundStream: ChannelInboundHandler {
     init(
         own: (node: NodeID, start: StartID), usesDerivedCertificates: Bool, counters: LinkCounters,
         onHello: @escaping @Sendable (PeerAddress, any Channel) -> Void,
-        deliver: @escaping @Sendable ([UInt8], PeerAddress) async -> Void
+        receiver: ClusterLink.Receiver
     ) {
         self.own = own
         self.usesDerivedCertificates = usesDerivedCertificates
         self.counters = counters
         self.onHello = onHello
-        self.deliver = deliver
+        self.receiver = receiver
     }
 
     func handlerAdded(context: ChannelHandlerContext) { watch(context, Self.helloTimeout) }
@@ -63,11 +63,12 @@ final class InboundStream: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = Array(unwrapInboundIn(data).readableBytesView)
         hasReceived = true
-        guard peer != nil else { return greet(bytes, context) }
+        guard let peer else { return greet(bytes, context) }
         counters.add {
             $0.framesReceived += 1
             $0.frameBytesReceived += UInt64(bytes.count)
         }
+        if receiver.intercept(bytes, peer) { return }
         waiting.append(bytes)
         // Messages that are decoded already still arrive; nothing more is read.
         if waiting.count == 1 { context.channel.setOption(.autoRead, value: false).whenFailure { _ in } }
@@ -97,7 +98,7 @@ final class InboundStream: ChannelInboundHandler {
         isDelivering = true
         let bytes = waiting.removeFirst()
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        let (loop, deliver) = (context.eventLoop, deliver)
+        let (loop, deliver) = (context.eventLoop, receiver.frame)
         Task {
             await deliver(bytes, peer)
             loop.execute {

@@ -1,6 +1,7 @@
 import ControlAPI
 import Devices
 import Environment
+import GatewayControl
 import GatewayCore
 import GatewayStatus
 import LogFormat
@@ -117,6 +118,10 @@ struct GatewayBackend: ControlBackend {
         return readings.filter { reading in globs.isEmpty || globs.contains { $0.matches(reading.series) } }
     }
 
+    func respond(to request: ResourceRequest) async throws -> ResourceResponse {
+        try await parts.control.respond(to: request)
+    }
+
     func tail(_ globs: [Glob]) async throws -> LineStream { try parts.tails.follow(globs) }
 
     func query(_ request: QueryRequest) async throws -> LineStream {
@@ -178,6 +183,7 @@ struct GatewayBackend: ControlBackend {
                     linkFailure: tree["covey"]?["link"]?.lastFailure, departure: parts.departure.state,
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
-            recovery: parts.findings, configuration: parts.live.snapshot, now: parts.clock.now)
+            control: parts.control.document, recovery: parts.findings, configuration: parts.live.snapshot,
+            now: parts.clock.now)
     }
 }

@@ -1,5 +1,6 @@
 import ClusterLink
 import Environment
+import GatewayControl
 import GatewayCore
 import MDNS
 import Model
@@ -54,14 +55,14 @@ final class PeerLink: Sendable {
     /// `true` if the cluster has a key of its own, which can be rotated.
     var isKeyed: Bool { vault != nil }
 
-    func run(_ gateway: GatewayActor, ready: @escaping @Sendable (Int) -> Void) async throws {
+    func run(_ gateway: GatewayActor, control: ControlService, ready: @escaping @Sendable (Int) -> Void) async throws {
         let keys = try vault?.load()
-        let made = try ClusterLink(
-            settings(), keys: keys?.ring ?? .loopback,
-            receiver: ClusterLink.Receiver(
-                datagram: { await gateway.handle(.datagram($0, from: $1)) },
-                frame: { await gateway.handle(.frame($0, from: $1)) },
-                unreachable: { peer in Task { await gateway.handle(.unreachable(peer)) } }))
+        var receiver = ClusterLink.Receiver(
+            datagram: { await gateway.handle(.datagram($0, from: $1)) },
+            frame: { await gateway.handle(.frame($0, from: $1)) },
+            unreachable: { peer in Task { await gateway.handle(.unreachable(peer)) } })
+        receiver.intercept = control.receive
+        let made = try ClusterLink(settings(), keys: keys?.ring ?? .loopback, receiver: receiver)
         link.withLock { $0 = made }
         defer { link.withLock { $0 = nil } }
         if let keys, await gateway.read({ $0.cluster?.keyRotation == nil }) { await gateway.handle(.keysLoaded(keys)) }

@@ -61,6 +61,8 @@ package enum ClusterFeature {
     package static let keyRotation: UInt64 = 1
     /// Answers questions for its readings (``QueryFrame``).
     package static let queries: UInt64 = 2
+    /// Understands messages for shared state and commands.
+    package static let control: UInt64 = 4
 }
 
 /// The parts of the gossiped state. Raw values are part of the protocol.

@@ -20,6 +20,7 @@ enum Envelope {
         case keys = 4
         case brokers = 5
         case queries = 6
+        // 7 is for shared state and commands. Their frames do not pass the core.
     }
 
     struct Sender: Hashable {

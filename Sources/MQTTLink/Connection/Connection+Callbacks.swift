@@ -79,6 +79,17 @@ extension Connection {
         }
     }
 
+    /// Subscribes with QoS 0, so that no message comes twice. `keepsRetainFlag` needs MQTT 5.
+    func subscribeAtMostOnce(_ filter: String, keepsRetainFlag: Bool) -> Result<Int32, LinkFailure> {
+        let options = keepsRetainFlag ? Int32(MQTT_SUB_OPT_RETAIN_AS_PUBLISHED.rawValue) : 0
+        return request([filter]) { mosquitto_subscribe_multiple(client, $0, $1, $2, 0, options, nil) }
+    }
+
+    /// Queues one message with QoS 0, not retained. Returns `false` if the library refuses it.
+    func publishAtMostOnce(topic: String, payload: [UInt8]) -> Bool {
+        mosquitto_publish(client, nil, topic, Int32(payload.count), payload, 0, false) == MOSQ_ERR_SUCCESS.result
+    }
+
     func unsubscribe(_ filters: [String]) -> Result<Int32, LinkFailure> {
         request(filters) { messageID, count, pointers in
             mosquitto_unsubscribe_multiple(client, messageID, count, pointers, nil)

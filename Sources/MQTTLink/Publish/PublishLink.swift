@@ -53,6 +53,8 @@ package final class PublishLink: Sendable {
         var status = PublishStatus()
         var wakeup: Wakeup?
         var settings: BrokerSettings
+        var listener: Listener?
+        var unsent: [(topic: String, payload: [UInt8], deadline: MonotonicInstant?)] = []
     }
 
     let presence: Presence?
@@ -61,8 +63,8 @@ package final class PublishLink: Sendable {
     let shared: Mutex<Shared>
 
     /// `settings.clientID` must differ from that of the ingest link. `seed`: for the random reconnect delays. `events`
-    /// is called on the link's thread and must not block. It receives only the connecting, connected and disconnected
-    /// events of ``LinkEvent``.
+    /// is called on the link's thread and must not block. It receives only the connecting, connected, refused and
+    /// disconnected events of ``LinkEvent``.
     package init(
         settings: BrokerSettings, presence: Presence?, limits: PublishLimits = PublishLimits(), seed: UInt64,
         events: @escaping @Sendable (LinkEvent) -> Void

@@ -1,4 +1,5 @@
 import CMosquitto
+import Devices
 import Environment
 import Glibc
 import Model
@@ -17,11 +18,15 @@ final class PublishSession: ConnectionOwner {
     private var lastTick = MonotonicInstant(nanoseconds: 0)
     /// Id of the offline message whose acknowledgement a stop waits for.
     private var offlineMessageID: Int32?
+    private let listener: PublishLink.Listener?
+    /// The filters that the broker has not answered yet, by packet id.
+    private var subscribing: [Int32: String] = [:]
 
     init(link: PublishLink, thread: LinkThread) {
         self.link = link
         self.thread = thread
         settings = link.settings
+        listener = link.shared.withLock { $0.listener }
         attempts = Attempts(settings, seed: link.seed)
     }
 
@@ -71,6 +76,7 @@ final class PublishSession: ConnectionOwner {
     /// Runs from the accepted connection to its end. It always ends by throwing.
     private func serve() throws(LinkEnd) {
         guard let connection else { throw .failure(LinkFailure(.lost, "there is no connection")) }
+        subscribe(connection)
         if let presence = link.presence {
             _ = connection.publish(topic: presence.topic, payload: presence.online, retain: true)
         }
@@ -102,8 +108,25 @@ final class PublishSession: ConnectionOwner {
         try connection.tick()
     }
 
+    private func subscribe(_ connection: Connection) {
+        guard let listener else { return }
+        subscribing = [:]
+        for filter in listener.filters + listener.orderFilters {
+            switch connection.subscribeAtMostOnce(filter, keepsRetainFlag: listener.orderFilters.contains(filter)) {
+            case .success(let messageID): subscribing[messageID] = filter
+            case .failure(let failure): link.events(.refused(filter: filter, reason: failure.message))
+            }
+        }
+    }
+
     /// Passes queued messages to the library while the window has room.
     private func pump(_ connection: Connection) {
+        for (topic, payload, deadline) in link.shared.withLock({ exchange(&$0.unsent, with: []) }) {
+            if let deadline, deadline <= monotonicNow() { continue }
+            if !connection.publishAtMostOnce(topic: topic, payload: payload) {
+                link.shared.withLock { $0.status.refused += 1 }
+            }
+        }
         while let item = link.shared.withLock({ $0.queue.next() }) {
             switch connection.publish(topic: item.topic, payload: item.payload, retain: item.retain) {
             case .success(let messageID): link.shared.withLock { $0.queue.sent(item, messageID: messageID) }
@@ -141,14 +164,16 @@ final class PublishSession: ConnectionOwner {
     }
 
     private func setDisconnected(_ reason: String, _ change: (inout PublishStatus) -> Void) {
-        let tickets = link.shared.withLock { shared in
+        let tickets = link.shared.withLock { shared -> [PublishQueue.Ticket]? in
             // If this thread was abandoned during a stop, a newer run may already be connected.
-            guard shared.wakeup === thread.wakeup else { return [PublishQueue.Ticket]() }
-            shared.unavailableReason = reason
+            guard shared.wakeup === thread.wakeup else { return nil }
+            (shared.unavailableReason, shared.unsent) = (reason, [])
             change(&shared.status)
             return shared.queue.disconnected()
         }
+        guard let tickets else { return }
         link.answer(tickets, .disconnected(reason))
+        listener?.obstacle(reason)
     }
 
     /// Publishes the offline presence before a regular disconnect, because the broker then discards the last will.
@@ -171,9 +196,23 @@ final class PublishSession: ConnectionOwner {
 
     // MARK: Events of the connection
 
-    func received(_ message: mosquitto_message, identifiers: [UInt32]) {}
+    func received(_ message: mosquitto_message, identifiers: [UInt32]) {
+        // One byte beyond the limit shows that the payload is too long.
+        let payload = UnsafeRawBufferPointer(start: message.payload, count: Int(message.payloadlen)).prefix(
+            Limits.payloadBytes + 1)
+        listener?.message(
+            Message(topic: String(cString: message.topic), payload: Array(payload), isRetained: message.retain))
+    }
+
     func logged(_ line: UnsafePointer<CChar>) {}
-    func subscribed(messageID: Int32, codes: [Int32]) {}
+
+    func subscribed(messageID: Int32, codes: [Int32]) {
+        guard let filter = subscribing.removeValue(forKey: messageID) else { return }
+        if let code = codes.first, code >= 128 {
+            link.events(.refused(filter: filter, reason: String(cString: mosquitto_reason_string(code))))
+        }
+        if subscribing.isEmpty { listener?.obstacle(nil) }
+    }
 
     func published(messageID: Int32, code: Int32) {
         if messageID == offlineMessageID { offlineMessageID = nil }

@@ -42,6 +42,7 @@ extension GatewayConfiguration {
         for device in devices { device.write(to: &writer) }
         if let cluster { cluster.write(to: &writer) }
         for upload in uploads { upload.write(to: &writer) }
+        for bucket in buckets { bucket.write(to: &writer) }
         return writer.output
     }
 }
@@ -90,6 +91,7 @@ extension BrokerConfiguration {
         if let silentAlarm { writer.duration("silent_alarm", silentAlarm) } else { writer.text("silent_alarm", "off") }
         writer.raw("publish", "\(publish)")
         writer.raw("shared", "\(shared)")
+        if let control { writer.raw("control", "\(control)") }
     }
 }
 
@@ -98,9 +100,20 @@ extension DeviceConfiguration {
         writer.section("[[device]]")
         writer.text("id", id)
         writer.text("driver", source.driver.rawValue)
+        if let (chip, line) = source.pin {
+            writer.text("chip", chip)
+            switch line {
+            case .number(let number): writer.raw("line", "\(number)")
+            case .name(let name): writer.text("line", name)
+            }
+        }
         switch source {
         case .mqtt(let mqtt): mqtt.write(to: &writer)
         case .gpio(let gpio): gpio.write(to: &writer)
+        case .output(let pin, let rules):
+            writer.text("mode", "output")
+            writer.raw("active_low", "\(pin.activeLow)")
+            rules.write(to: &writer)
         case .simulated(let simulated): simulated.write(to: &writer)
         }
         writer.duration("commit_window", commitWindow)
@@ -117,8 +130,8 @@ extension DeviceConfiguration {
 extension DeviceConfiguration.MQTTSource {
     fileprivate func write(to writer: inout TOMLWriter) {
         writer.text("broker", broker)
-        if topics.count == 1 { writer.text("topic", topics[0]) } else { writer.raw("topic", Self.list(topics)) }
-        if !devicePath.isEmpty { writer.raw("device_path", Self.list(devicePath)) }
+        if topics.count == 1 { writer.text("topic", topics[0]) } else { writer.raw("topic", TOMLWriter.list(topics)) }
+        if !devicePath.isEmpty { writer.raw("device_path", TOMLWriter.list(devicePath)) }
         writer.text("decoder", decoder.rawValue)
         if decoder.isPlain { writer.text("metric", decoding.metric) }
         if decoder == .number { writer.text("unit", decoding.unit) }
@@ -130,11 +143,12 @@ extension DeviceConfiguration.MQTTSource {
         if !decoder.isPlain { writer.text("time_zone", decoding.zone.name) }
         if decoder == .json { writer.text("time_path", decoding.timePath) }
         if decoder == .zigbee2mqtt { writer.text("base_topic", decoding.baseTopic) }
+        commands?.write(to: &writer)
     }
 
     private var paths: String {
         if decoding.paths.allSatisfy({ $0.metric == nil }) {
-            return Self.list(decoding.paths.map(\.path))
+            return TOMLWriter.list(decoding.paths.map(\.path))
         }
         let entries = decoding.paths.map { path in
             var members = [("path", TOMLWriter.quoted(path.path))]
@@ -145,19 +159,10 @@ extension DeviceConfiguration.MQTTSource {
         }
         return TOMLWriter.table(entries)
     }
-
-    private static func list(_ texts: [String]) -> String {
-        "[" + texts.map { TOMLWriter.quoted($0) }.joined(separator: ", ") + "]"
-    }
 }
 
 extension DeviceConfiguration.GPIOSource {
     fileprivate func write(to writer: inout TOMLWriter) {
-        writer.text("chip", chip)
-        switch line {
-        case .number(let number): writer.raw("line", "\(number)")
-        case .name(let name): writer.text("line", name)
-        }
         writer.text("mode", mode.rawValue)
         writer.text("edge", edge.rawValue)
         writer.text("bias", bias.rawValue)

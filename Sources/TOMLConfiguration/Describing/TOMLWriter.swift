@@ -52,6 +52,10 @@ struct TOMLWriter {
         return "\(size.rawValue >> unit.shift) \(unit.name)"
     }
 
+    static func list(_ texts: [String]) -> String {
+        "[" + texts.map { TOMLWriter.quoted($0) }.joined(separator: ", ") + "]"
+    }
+
     static func table(_ members: [(key: String, value: String)]) -> String {
         "{ " + members.map { "\(quoted($0.key)) = \($0.value)" }.joined(separator: ", ") + " }"
     }

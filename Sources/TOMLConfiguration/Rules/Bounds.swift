@@ -56,6 +56,16 @@ enum Bounds {
     /// Number of payload members that together name a device.
     static let nameParts = 4
     static let paths = Limits.readingsPerMessage
+    /// Each bucket on disk has a file and a thread.
+    static let buckets = 32
+    /// As many as a bucket may have later.
+    static let voters = 7
+    /// The claims of all of them fit one bucket.
+    static let commandDevices = 100
+    static let verbs = 32
+    static let channel: ClosedRange<Int64> = 0...255
+    static let commandTimeout = Duration.milliseconds(100)...Duration.seconds(600)
+    static let minimumTime = Duration.zero...Duration.seconds(86_400)
 }
 
 /// The default values, with their reasons.

@@ -12,7 +12,7 @@ struct CrossChecks {
 
     func run() {
         reportDuplicates(of: devices, "two devices read") { device in
-            guard case .gpio(let gpio) = device.source else { return [] }
+            guard let gpio = device.source.pin else { return [] }
             return switch gpio.line {
             case .number(let number): ["line \(number) of \(gpio.chip)"]
             case .name(let name): ["line \(name) of \(gpio.chip)"]

@@ -21,13 +21,29 @@ enum Names {
     /// A name of letters, digits, `-`, `_` and `.`, for names that appear in paths and tables.
     static func plain(_ item: TOMLItem) throws(InvalidValue) -> String {
         let name = try Read.text(item)
-        let isPlain = name.utf8.allSatisfy { byte in
-            (48...57).contains(byte) || (97...122).contains(byte | 0x20) && byte >= 65 || "-_.".utf8.contains(byte)
-        }
-        guard isPlain, name.utf8.count <= Bounds.nameBytes else {
+        guard isPlain(name) else {
             throw InvalidValue("must be 1 to \(Bounds.nameBytes) letters, digits, '-', '_' or '.', not \(quoted(name))")
         }
         return name
+    }
+
+    static func isPlain(_ name: String) -> Bool {
+        (1...Bounds.nameBytes).contains(name.utf8.count)
+            && name.utf8.allSatisfy { byte in
+                (48...57).contains(byte) || (97...122).contains(byte | 0x20) && byte >= 65 || "-_.".utf8.contains(byte)
+            }
+    }
+
+    /// One name, or an array of distinct names.
+    static func list(_ item: TOMLItem, limit: Int, _ read: (TOMLItem) throws(InvalidValue) -> String)
+        throws(InvalidValue) -> [String]
+    {
+        guard case .array(let items) = item.value else { return [try read(item)] }
+        let names = try items.map(read)
+        guard (1...limit).contains(names.count), Set(names).count == names.count else {
+            throw InvalidValue("must contain 1 to \(limit) different names")
+        }
+        return names
     }
 
     /// A device's id, or a pattern with one `{device}`.

@@ -47,6 +47,10 @@ struct BrokerReader {
         let silentAlarm = reader.duration("silent_alarm", in: Bounds.silentAlarm, words: [("off", .zero)])
         let publish = reader.flag("publish", default: true)
         let shared = reader.flag("shared", default: true)
+        let control = reader.value("control", Read.flag)
+        if let control, control.value, !publish {
+            reader.findings.fault(at: control.position, "`control` needs publish = true")
+        }
         reader.finish(hints: [
             "password": "write the password to a file, and its path to password_file",
             "host": "write url = \"mqtt://HOST:PORT\"", "port": "write url = \"mqtt://HOST:PORT\"",
@@ -59,7 +63,7 @@ struct BrokerReader {
             clientID: clientID, publishClientID: publishClientID, alpn: alpn, version: version,
             keepAlive: keepAlive ?? Defaults.keepAlive,
             sessionExpiry: sessionExpiry ?? Defaults.sessionExpiry, receiveMaximum: receiveMaximum,
-            silentAlarm: Self.alarm(silentAlarm), publish: publish, shared: shared)
+            silentAlarm: Self.alarm(silentAlarm), publish: publish, shared: shared, control: control?.value)
     }
 
     private static func clientID(_ item: TOMLItem) throws(InvalidValue) -> String {

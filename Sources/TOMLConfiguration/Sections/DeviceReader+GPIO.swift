@@ -2,7 +2,11 @@ import Model
 
 /// The keys of `driver = "gpio"`.
 extension DeviceReader {
-    func gpio() -> DeviceConfiguration.GPIOSource? {
+    private enum Mode: String, CaseIterable {
+        case level, count, frequency, output
+    }
+
+    func gpio() -> DeviceConfiguration.Source? {
         let chip = reader.value("chip") { (item) throws(InvalidValue) in
             let chip = try Read.text(item)
             guard !chip.contains(" "), chip.hasPrefix("/") || !chip.contains("/") else {
@@ -11,7 +15,13 @@ extension DeviceReader {
             return chip
         }
         let line = reader.required("line", example: "line = 3, or its name: line = \"DOOR\"", Self.line)
-        let mode = reader.choice("mode", default: DeviceConfiguration.Mode.level)
+        let activeLow = reader.flag("active_low", default: false)
+        guard let mode = DeviceConfiguration.Mode(rawValue: reader.choice("mode", default: Mode.level).rawValue) else {
+            let rules = outputRules()
+            return line.map {
+                .output(.init(chip: chip?.value ?? Defaults.chip, line: $0.value, activeLow: activeLow), rules)
+            }
+        }
         let edge = reader.value("edge") { (item) throws(InvalidValue) in
             try Read.choice(item, DeviceConfiguration.Edge.self)
         }
@@ -22,15 +32,15 @@ extension DeviceReader {
                 suggestion: "use \"both\" to report all changes")
         }
         let bias = reader.choice("bias", default: DeviceConfiguration.Bias.asIs)
-        let activeLow = reader.flag("active_low", default: false)
         let debounce = reader.duration("debounce", in: Bounds.debounce)
         let interval = reader.duration("interval", in: Bounds.interval)
         checkSampling(mode: mode, edge: edge?.value)
         guard let line else { return nil }
-        return DeviceConfiguration.GPIOSource(
+        let input = DeviceConfiguration.GPIOSource(
             chip: chip?.value ?? Defaults.chip, line: line.value, mode: mode,
             edge: edge?.value ?? (mode == .level ? .both : .rising), bias: bias, activeLow: activeLow,
             debounce: debounce ?? .zero, interval: interval ?? Defaults.interval)
+        return .gpio(input)
     }
 
     /// Reports settings that have no effect: levels are reported at their edges or sampled, and counts and frequencies

@@ -13,9 +13,11 @@ extension DeviceReader {
             try Read.choice(item, DecoderKind.self, later: Self.laterDecoders)
         }
         let decoding = decoding(decoder?.value)
+        let commands = commands(readings: topics?.value.first)
         guard let broker, let topics, let decoder else { return nil }
         return DeviceConfiguration.MQTTSource(
-            broker: broker, topics: topics.value, devicePath: devicePath, decoder: decoder.value, decoding: decoding)
+            broker: broker, topics: topics.value, devicePath: devicePath, decoder: decoder.value, decoding: decoding,
+            commands: commands)
     }
 
     /// One topic, or an array of them.

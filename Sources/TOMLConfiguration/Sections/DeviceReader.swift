@@ -20,6 +20,7 @@ struct DeviceReader {
     private static let later = ["exec", "sysfs", "iio", "hwmon", "w1", "system"]
     private static let mqttKeys = [
         "broker", "topic", "device_path", "decoder", "paths", "units", "time_zone", "time_path", "base_topic",
+        "commands",
     ]
     private static let gpioKeys = ["chip", "line", "edge", "mode", "bias", "active_low", "debounce"]
     private static let sharedKeys = ["metric", "unit", "interval"]
@@ -38,7 +39,8 @@ struct DeviceReader {
         guard let driver else {
             reader.finish(
                 unless: "driver", is: Self.later,
-                accepting: Self.mqttKeys + Self.gpioKeys + Self.simulatedKeys + Self.sharedKeys)
+                accepting: Self.mqttKeys + Self.gpioKeys + Self.simulatedKeys + Self.sharedKeys + Self.outputKeys
+                    + Self.commandKeys)
             return nil
         }
         let source = source(driver.value)
@@ -58,12 +60,16 @@ struct DeviceReader {
             (.simulated, simulatedKeys + ["metric", "unit", "interval"]),
         ]
         return owners.filter { $0.0 != kind }.map { (keys: $0.1, owner: "driver = \"\($0.0.rawValue)\"") }
+            + [
+                (outputKeys, "driver = \"gpio\" with mode = \"output\""),
+                (commandKeys, "driver = \"mqtt\" with `commands`"),
+            ]
     }
 
     private func source(_ driver: DeviceConfiguration.DriverKind) -> DeviceConfiguration.Source? {
         switch driver {
         case .mqtt: mqtt().map { .mqtt($0) }
-        case .gpio: gpio().map { .gpio($0) }
+        case .gpio: gpio()
         case .simulated: .simulated(simulated())
         }
     }

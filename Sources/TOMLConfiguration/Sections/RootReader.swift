@@ -29,12 +29,17 @@ struct RootReader {
         let uploads = each("upload", by: "name", in: root, limit: Bounds.uploads) { table in
             UploadReader(table, findings: findings, folder: folder, brokers: names).read()
         }
+        let buckets = each("state", by: "name", in: root, limit: Bounds.buckets) { table in
+            StateReader(table, findings: findings, folder: folder).read(
+                gateway: gateway.name, isClustered: root["cluster"] != nil)
+        }
         let configuration = GatewayConfiguration(
             gateway: gateway, api: api(single("api", in: root)), storage: storage,
             brokers: brokers.compactMap { $0?.value },
             devices: devices.compactMap { $0?.value }, cluster: cluster(root),
             uploads: uploads.compactMap { $0?.value },
-            log: log(single("log", in: root)))
+            log: log(single("log", in: root)), buckets: buckets.compactMap { $0?.value })
+        CommandChecks(findings: findings, configuration: configuration).run(devices.compactMap(\.self))
         CrossChecks(
             findings: findings, gateway: gateway.name, brokers: brokers.compactMap(\.self),
             devices: devices.compactMap(\.self), uploads: uploads.compactMap(\.self),
@@ -44,7 +49,7 @@ struct RootReader {
     }
 
     private static let singles = ["gateway", "api", "storage", "cluster", "log"]
-    private static let repeated = ["broker", "device", "upload"]
+    private static let repeated = ["broker", "device", "upload", "state"]
 
     private func reportUnknownSections(_ root: TOMLTable) {
         let sections = Self.singles + Self.repeated

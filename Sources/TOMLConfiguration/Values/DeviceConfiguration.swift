@@ -1,4 +1,5 @@
 package import Devices
+package import Outputs
 
 /// One `[[device]]`.
 package struct DeviceConfiguration: Hashable, Sendable {
@@ -18,13 +19,24 @@ package struct DeviceConfiguration: Hashable, Sendable {
     package enum Source: Hashable, Sendable {
         case mqtt(MQTTSource)
         case gpio(GPIOSource)
+        /// `driver = "gpio"` with `mode = "output"`.
+        case output(OutputPin, OutputRules)
         case simulated(SimulatedSettings)
+
+        /// The chip and line of a GPIO input or output.
+        package var pin: (chip: String, line: Line)? {
+            switch self {
+            case .gpio(let input): (input.chip, input.line)
+            case .output(let output, _): (output.chip, output.line)
+            case .mqtt, .simulated: nil
+            }
+        }
 
         /// The driver's name in the configuration.
         package var driver: DriverKind {
             switch self {
             case .mqtt: .mqtt
-            case .gpio: .gpio
+            case .gpio, .output: .gpio
             case .simulated: .simulated
             }
         }
@@ -46,6 +58,8 @@ package struct DeviceConfiguration: Hashable, Sendable {
         package var devicePath: [String]
         package var decoder: DecoderKind
         package var decoding: DecoderSettings
+        /// `nil` if the device accepts no commands.
+        package var commands: MQTTOutput?
 
         /// The route and decoder settings of each topic for the device with this id.
         package func routes(id: String) throws(TopicFilterError) -> [(route: TopicRoute, decoding: DecoderSettings)] {
@@ -81,6 +95,13 @@ package struct DeviceConfiguration: Hashable, Sendable {
         package var debounce: Duration
         /// Time between readings of a count, a frequency or a sampled level.
         package var interval: Duration
+    }
+
+    /// See ``GPIOSource``.
+    package struct OutputPin: Hashable, Sendable {
+        package var chip: String
+        package var line: Line
+        package var activeLow: Bool
     }
 
     package enum Line: Hashable, Sendable {

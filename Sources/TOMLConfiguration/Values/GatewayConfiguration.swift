@@ -15,6 +15,8 @@ package struct GatewayConfiguration: Hashable, Sendable {
     /// In the order of the file; names are distinct.
     package var uploads: [UploadConfiguration]
     package var log: LogConfiguration
+    /// In the order of the file; names are distinct.
+    package var buckets: [StateConfiguration]
     /// Notes that are not faults, in the order of the file.
     package var notes: [Fault] = []
 }

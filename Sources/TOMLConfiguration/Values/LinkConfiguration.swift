@@ -27,6 +27,8 @@ package struct BrokerConfiguration: Hashable, Sendable {
     package var publish: Bool
     /// `true` if the gateways of a cluster share the processing of this broker's messages.
     package var shared: Bool
+    /// `nil` for the default; see ``GatewayConfiguration/hasControlTopics(at:)``.
+    package var control: Bool?
 }
 
 /// One `[[upload]]`.

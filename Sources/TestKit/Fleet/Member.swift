@@ -37,7 +37,7 @@ package final class Member: Sendable {
     package var process: ChildProcess? { running.withLock { $0 } }
 
     package var configuration: String { "\(directory)/\(name).toml" }
-    private var socket: String { "\(directory)/\(name).sock" }
+    package var socket: String { "\(directory)/\(name).sock" }
     /// The broker's Unix socket; only if the member is in a ``LabNetwork``.
     package var brokerSocket: String { Self.brokerSocket(name, in: directory) }
 
@@ -106,6 +106,11 @@ package final class Member: Sendable {
 
             """
         try MosquittoBroker.write(text, to: configuration)
+    }
+
+    /// Appends TOML to the configuration.
+    package func addConfiguration(_ text: String) throws {
+        try MosquittoBroker.write(MosquittoBroker.read(configuration) + text + "\n", to: configuration)
     }
 
     /// Starts the gateway, and returns when it is ready.

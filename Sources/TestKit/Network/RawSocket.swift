@@ -40,6 +40,17 @@ package enum RawSocket {
         }
     }
 
+    /// Waits for some bytes. Throws at the end of the connection.
+    package static func read(from socket: Descriptor) throws(ChildFailure) -> [UInt8] {
+        var count = 0
+        let bytes = [UInt8](unsafeUninitializedCapacity: 16_384) { buffer, filled in
+            count = recv(socket.number, buffer.baseAddress, buffer.count, 0)
+            filled = max(count, 0)
+        }
+        guard count > 0 else { throw ChildFailure("read", count == 0 ? ECONNRESET : errno) }
+        return bytes
+    }
+
     package static func write(_ bytes: [UInt8], to socket: Descriptor) {
         _ = send(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL))
     }

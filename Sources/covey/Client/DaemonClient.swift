@@ -25,27 +25,37 @@ struct DaemonClient {
     /// Longest wait for the next bytes. The daemon answers within 10 s, if only with an error.
     var timeout = Duration.seconds(20)
 
-    /// Returns the body of the answer to a GET request.
-    func get(_ target: String) throws -> [UInt8] {
-        var answer = try open(target)
-        var body: [UInt8] = []
-        while let bytes = try answer.next() {
-            body.append(contentsOf: bytes)
-            guard body.count <= Self.documentBytes else { throw broken("the answer is too long") }
+    /// A JSON answer with any status.
+    struct Answer {
+        let status: Int
+        let bytes: [UInt8]
+        let json: JSONValue
+
+        /// The daemon's error, if this is one.
+        var failure: Failure? {
+            guard status != 200, let error = json["error"]?.string else { return nil }
+            let hint = json["hint"]?.string.map { "; \($0)" } ?? ""
+            return Failure((400..<500).contains(status) ? .usage : .unhealthy, error + hint)
         }
-        return body
     }
+
+    /// Returns the body of the answer to a GET request.
+    func get(_ target: String) throws -> [UInt8] { try body(of: open(target)) }
 
     /// Sends a POST request. Returns its answer, which must be JSON.
     func post(_ target: String) throws -> JSONValue {
-        var answer = try open(target, method: "POST")
-        var body: [UInt8] = []
-        while let bytes = try answer.next() {
-            body.append(contentsOf: bytes)
-            guard body.count <= Self.documentBytes else { throw broken("the answer is too long") }
-        }
-        guard let value = JSONValue(body) else { throw broken("the answer is not JSON") }
-        return value
+        let answer = try exchange("POST", target)
+        if let failure = answer.failure { throw failure }
+        return answer.json
+    }
+
+    /// Sends any request. Fields without a value are left out.
+    func exchange(_ method: String, _ target: String, fields: [(String, String?)] = [], body: String = "") throws
+        -> Answer
+    {
+        var response = try send(method, target, fields: fields, body: body)
+        let status = try response.readHead()
+        return try answer(status, response)
     }
 
     /// Returns the answer to a GET request, which must be JSON.
@@ -76,20 +86,46 @@ struct DaemonClient {
         }
     }
 
-    private func open(_ target: String, method: String = "GET") throws -> HTTPResponse {
-        let connection = try connect()
-        try connection.send("\(method) \(target) HTTP/1.1\r\nHost: covey\r\nConnection: close\r\n\r\n")
-        var answer = HTTPResponse(connection)
-        let status = try answer.readHead()
-        if status == 200 { return answer }
-        var body: [UInt8] = []
-        while body.count < 65536, let bytes = try answer.next() { body.append(contentsOf: bytes) }
-        let document = JSONValue(body)
-        guard let error = document?["error"]?.string else {
-            throw broken("the program at this socket is not a covey daemon (HTTP status \(status))")
+    private func open(_ target: String) throws -> HTTPResponse {
+        var response = try send("GET", target)
+        let status = try response.readHead()
+        if status != 200, let failure = try answer(status, response).failure { throw failure }
+        return response
+    }
+
+    private func send(_ method: String, _ target: String, fields: [(String, String?)] = [], body: String = "") throws
+        -> HTTPResponse
+    {
+        var head = "\(method) \(target) HTTP/1.1\r\nHost: covey\r\nConnection: close\r\n"
+        for case (let name, let value?) in fields + [("Content-Length", body.isEmpty ? nil : "\(body.utf8.count)")] {
+            guard value.utf8.allSatisfy({ $0 >= 0x20 }) else {
+                throw Failure(.usage, "\(value) contains control characters")
+            }
+            head += "\(name): \(value)\r\n"
         }
-        let hint = document?["hint"]?.string.map { "; \($0)" } ?? ""
-        throw Failure((400..<500).contains(status) ? .usage : .unhealthy, error + hint)
+        let connection = try connect()
+        try connection.send(head + "\r\n" + body)
+        return HTTPResponse(connection)
+    }
+
+    private func body(of response: HTTPResponse) throws -> [UInt8] {
+        var (response, body) = (response, [UInt8]())
+        while let bytes = try response.next() {
+            body.append(contentsOf: bytes)
+            guard body.count <= Self.documentBytes else { throw broken("the answer is too long") }
+        }
+        return body
+    }
+
+    private func answer(_ status: Int, _ response: HTTPResponse) throws -> Answer {
+        let bytes = try body(of: response)
+        guard let json = JSONValue(bytes), status == 200 || json["error"]?.string != nil else {
+            throw broken(
+                status == 200
+                    ? "the answer is not JSON"
+                    : "the program at this socket is not a covey daemon (HTTP status \(status))")
+        }
+        return Answer(status: status, bytes: bytes, json: json)
     }
 
     private func connect() throws -> SocketConnection {

@@ -38,7 +38,7 @@ struct CheckCommand: ParsableCommand {
                 try output.write(configuration.describe())
             } else {
                 try output.line("\(config): no faults")
-                for sentence in configuration.advice { try output.line(sentence) }
+                for sentence in configuration.advice + configuration.installationAdvice { try output.line(sentence) }
                 for line in Self.capacity(configuration.storage.ringSize) { try output.line(line) }
             }
             try output.flush()

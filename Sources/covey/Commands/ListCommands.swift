@@ -2,7 +2,7 @@ import ArgumentParser
 import Model
 
 /// Prints one of the daemon's JSON arrays, as it is or as a table.
-private func list(
+func list(
     _ options: DaemonOptions, _ path: String, asJSON: Bool, empty: String, _ table: ([JSONValue], Milliseconds) -> Table
 ) throws {
     Progress.begin("waiting for the daemon")

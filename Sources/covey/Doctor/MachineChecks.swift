@@ -94,7 +94,7 @@ extension GatewayConfiguration {
     /// Devices of the configured chips; those that are named by their label are left to the check of the lines.
     fileprivate var chipPaths: [String] {
         let chips = devices.compactMap { device -> String? in
-            guard case .gpio(let source) = device.source else { return nil }
+            guard let source = device.source.pin else { return nil }
             return source.chip.hasPrefix("/") ? source.chip : "/dev/" + source.chip
         }
         return Set(chips).sorted()

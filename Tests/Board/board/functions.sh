@@ -6,6 +6,11 @@ pull() {
     echo "pull-$1" >"/sys/devices/platform/$(cat $chip/dev_name)/$(cat $chip/bank0/chip_name)/sim_gpio4/pull"
 }
 
+# level LINE: prints the physical level of a line, 0 or 1.
+level() {
+    cat /sys/devices/platform/gpio-sim.*/gpiochip*/"sim_gpio$1/value"
+}
+
 # clock_synchronized: tells the kernel what a time service tells it once the time is right.
 clock_synchronized() {
     # adjtimex (159) with a `struct timex`: modes ADJ_MAXERROR | ADJ_ESTERROR | ADJ_STATUS, and zero in all three.

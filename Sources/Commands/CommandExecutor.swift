@@ -1,0 +1,188 @@
+// Pure.
+import Model
+import SharedState
+
+/// Runs the commands of one device, one at a time: claim, record, send once, wait for the report, release.
+///
+/// | the key of the device has | action |
+/// |---|---|
+/// | no claim | answer as before if the id is finished; otherwise claim it |
+/// | this command's claim, whose answer was lost | continue |
+/// | a claim of this run that is over | finish it with its outcome |
+/// | a claim of an earlier run of this gateway | finish it as unknown |
+/// | a claim of another gateway | wait; once that can no longer send it, finish it as unknown |
+///
+/// A claim is never taken over, as a relay checks no fencing token.
+struct CommandExecutor: Sendable {
+    struct Job: Sendable {
+        let ticket: UInt64
+        let command: Command
+        let deadline: Duration
+        /// The earliest time of its claim, once that was requested.
+        var claimedAt: Duration?
+    }
+
+    private enum Phase: Sendable {
+        case idle
+        case waiting(until: Duration)
+        /// A read or write of the claims is under way. `abandoned` is the claim that it finishes as unknown.
+        case asking(abandoned: Claims.Claim?)
+        case recording(Claims, until: Duration)
+        case sent(Claims, until: Duration)
+    }
+
+    let target: CommandTarget
+    /// Why the device cannot be reached now.
+    var obstacle: String? = "not connected yet"
+    private(set) var queue: [Job] = []
+    /// The first read finishes a claim that a crash has left.
+    private var phase = Phase.waiting(until: .zero)
+    private var askedAt = Duration.zero
+    private var watched: (condition: StateRequest.Condition, since: Duration)?
+    /// The last command that this run has claimed, or tried to.
+    private var last: (id: String, state: CommandOutcome.State)?
+
+    init(_ target: CommandTarget) { self.target = target }
+
+    /// Commands that may have a claim end by their phases.
+    private var expiries: [Duration] { queue.dropFirst(isFirstClaimed ? 1 : 0).map(\.deadline) }
+
+    private var isFirstClaimed: Bool {
+        switch phase {
+        case .recording, .sent: true
+        case .idle, .waiting, .asking: false
+        }
+    }
+
+    var nextTick: Duration? {
+        switch phase {
+        case .waiting(let until), .recording(_, let until), .sent(_, let until): (expiries + [until]).min()
+        case .idle, .asking: expiries.min()
+        }
+    }
+
+    mutating func add(_ job: Job, in context: inout CommandContext) {
+        queue.append(job)
+        switch phase {
+        case .idle, .waiting: read(in: &context)
+        default: break
+        }
+    }
+
+    mutating func tick(in context: inout CommandContext) {
+        for index in queue.indices.dropFirst(isFirstClaimed ? 1 : 0).reversed()
+        where queue[index].deadline <= context.now {
+            end(
+                at: index, CommandOutcome(.expired, obstacle ?? "the device was busy, or its claim took too long"),
+                in: &context)
+        }
+        switch phase {
+        case .waiting(let until) where until <= context.now: read(in: &context)
+        case .recording(let claims, let until) where until <= context.now:
+            let state: CommandOutcome.State = queue[0].deadline <= context.now ? .expired : .failed
+            release(claims, CommandOutcome(state, "the attempt was not stored in time"), in: &context)
+        case .sent(let claims, let until) where until <= context.now:
+            release(
+                claims,
+                CommandOutcome(
+                    .unknown, "sent, but the device did not report the result within \(target.timeout.text)"),
+                in: &context)
+        default: break
+        }
+    }
+
+    mutating func receive(_ result: StateResult, in context: inout CommandContext) {
+        guard case .asking(let abandoned) = phase else { return }
+        switch result {
+        case .success(let response):
+            if let abandoned { context.audit(abandoned.summary, .unknown, of: target.device) }
+            decide(Claims(response.entry), in: &context)
+        case .failure(let error) where error.code == .conflict: read(in: &context)
+        case .failure(let error):
+            if !queue.isEmpty, error.code != .unknown {
+                end(at: 0, CommandOutcome(.failed, "not sent, as it cannot be claimed: \(error)"), in: &context)
+            }
+            phase = .waiting(until: context.now + (queue.isEmpty ? .seconds(5) : .milliseconds(50)))
+        }
+    }
+
+    mutating func recorded(_ ticket: UInt64, in context: inout CommandContext) {
+        guard case .recording(let claims, let until) = phase, queue[0].ticket == ticket else { return }
+        guard context.now < until else { return tick(in: &context) }
+        context.directives.append(.perform(ticket, queue[0].command, before: min(until, context.now + target.timeout)))
+        phase = .sent(claims, until: context.now + target.timeout)
+    }
+
+    mutating func reported(_ ticket: UInt64, _ outcome: CommandOutcome, in context: inout CommandContext) {
+        if case .sent(let claims, _) = phase, queue[0].ticket == ticket { release(claims, outcome, in: &context) }
+    }
+
+    private mutating func decide(_ claims: Claims, in context: inout CommandContext) {
+        if let claim = claims.current { return resolve(claim, of: claims, in: &context) }
+        while let job = queue.first, let state = claims.state(of: job.command.id) {
+            context.finished.append(
+                (job.ticket, CommandOutcome(state, "the outcome of an earlier command with this id")))
+            queue.removeFirst()
+        }
+        guard let job = queue.first, obstacle == nil else {
+            phase = queue.isEmpty ? .idle : .waiting(until: context.now + .milliseconds(500))
+            return
+        }
+        var claimed = claims
+        claimed.current = Claims.Claim(gateway: context.name, run: context.run, summary: job.command.summary)
+        // Other gateways cannot have seen the claim before the request that has just found none.
+        queue[0].claimedAt = askedAt
+        write(claimed, in: &context)
+    }
+
+    private mutating func resolve(_ claim: Claims.Claim, of claims: Claims, in context: inout CommandContext) {
+        var finished = claims
+        if claim.run == context.run {
+            if let job = queue.first, let claimedAt = job.claimedAt, job.command.id == claim.id {
+                context.directives.append(
+                    .audit(device: target.device, job.command.summary + " attempt", ticket: job.ticket))
+                phase = .recording(claims, until: min(job.deadline, claimedAt + CommandLimits.sendWindow))
+                return
+            }
+            finished.finish(as: last.flatMap { $0.id == claim.id ? $0.state : nil } ?? .unknown)
+            return write(finished, in: &context)
+        }
+        if watched?.condition != claims.condition { watched = (claims.condition, context.now) }
+        let waited = context.now - (watched?.since ?? context.now)
+        guard claim.gateway == context.name || waited > CommandLimits.sendWindow + target.timeout + .seconds(1) else {
+            phase = .waiting(
+                until: context.now
+                    + (queue.isEmpty ? .seconds(5) : min(.milliseconds(10) + waited / 4, .milliseconds(500))))
+            return
+        }
+        finished.finish(as: .unknown)
+        write(finished, abandoned: claim, in: &context)
+    }
+
+    private mutating func release(_ claims: Claims, _ outcome: CommandOutcome, in context: inout CommandContext) {
+        end(at: 0, outcome, in: &context)
+        var finished = claims
+        finished.finish(as: outcome.state)
+        write(finished, in: &context)
+    }
+
+    private mutating func end(at index: Int, _ outcome: CommandOutcome, in context: inout CommandContext) {
+        let job = queue.remove(at: index)
+        if job.claimedAt != nil { last = (job.command.id, outcome.state) }
+        context.audit(job.command.summary, outcome.state, of: target.device)
+        context.finished.append((job.ticket, outcome))
+    }
+
+    private mutating func read(in context: inout CommandContext) {
+        context.directives.append(.claims(device: target.device, StateRequest(.get, Claims.key(of: target.device))))
+        (phase, askedAt) = (.asking(abandoned: nil), context.now)
+    }
+
+    private mutating func write(_ claims: Claims, abandoned: Claims.Claim? = nil, in context: inout CommandContext) {
+        context.directives.append(
+            .claims(
+                device: target.device,
+                StateRequest(.put(claims.text), Claims.key(of: target.device), if: claims.condition)))
+        (phase, askedAt) = (.asking(abandoned: abandoned), context.now)
+    }
+}

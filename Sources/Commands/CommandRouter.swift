@@ -1,0 +1,141 @@
+// Pure.
+import Model
+
+/// Finds a gateway for each command that this one has accepted, and hands the command to that one only.
+/// The commands of a device keep their order.
+struct CommandRouter: Sendable {
+    private struct Route: Sendable {
+        let ticket: UInt64
+        let command: Command
+        let deadline: Duration
+        /// The beginning of the search, or the latest answer of the server; `nil` behind another command.
+        var heardAt: Duration?
+        var due: Duration
+        var server: (name: String, message: CommandMessage.Body)?
+        /// The devices of the gateways that do not have this one.
+        var others: [String: [String]] = [:]
+        var obstacle: String?
+    }
+
+    private static let repeatInterval = Duration.milliseconds(500)
+    /// After this time without a gateway that has the device, its name counts as a mistake.
+    private static let searchTime = Duration.seconds(3)
+    private static let silenceLimit = Duration.seconds(10)
+    private static let listedDevices = 40
+
+    var peers: [String] = []
+    var members: [String] = []
+    private var routes: [Route] = []
+
+    var nextTick: Duration? { routes.lazy.map(\.due).min() }
+
+    mutating func submit(_ command: Command, ticket: UInt64, expiry: Duration, in context: inout CommandContext) {
+        let range = CommandLimits.expiry
+        if let fault = command.fault
+            ?? (range.contains(expiry)
+                ? nil : "the expiry must be \(range.lowerBound.text) to \(range.upperBound.text)")
+        {
+            return context.directives.append(.answer(ticket, CommandOutcome(.invalid, fault)))
+        }
+        guard routes.count < CommandLimits.pending,
+            routes.count(where: { $0.command.device == command.device }) < CommandLimits.queued
+        else {
+            return context.directives.append(.answer(ticket, CommandOutcome(.failed, "too many commands wait already")))
+        }
+        routes.append(
+            Route(ticket: ticket, command: command, deadline: context.now + expiry, due: context.now + expiry))
+        beginNext(of: command.device, in: &context)
+    }
+
+    mutating func receive(_ message: CommandMessage, from peer: String, in context: inout CommandContext) {
+        guard let index = routes.firstIndex(where: { $0.ticket == message.ticket }) else { return }
+        let route = routes[index]
+        switch (message.body, route.server?.name) {
+        case (.offer(let offer), nil):
+            routes[index].server = (
+                peer, .execute(route.command, offer, remaining: (route.deadline - context.now).nanoseconds)
+            )
+            routes[index].heardAt = context.now
+            send(index, in: &context)
+        case (.notReady(let reason), nil):
+            routes[index].obstacle = "\(peer): \(reason)"
+            if peer == context.name { askPeers(route, in: &context) }
+        case (.devices(let names), nil):
+            routes[index].others[peer] = names
+            if peer == context.name { askPeers(route, in: &context) }
+            if (members + [context.name]).allSatisfy({ routes[index].others[$0] != nil }) {
+                end(index, notFound(routes[index]), in: &context)
+            }
+        case (.running, peer): routes[index].heardAt = context.now
+        case (.outcome(let outcome), peer), (.outcome(let outcome), nil): end(index, outcome, in: &context)
+        default: break
+        }
+    }
+
+    mutating func tick(in context: inout CommandContext) {
+        while let index = routes.firstIndex(where: { $0.due <= context.now }) {
+            let route = routes[index]
+            let silence = context.now - (route.heardAt ?? context.now)
+            if let server = route.server, silence > Self.silenceLimit {
+                context.audit(route.command.summary, .unknown, of: route.command.device)
+                end(
+                    index, CommandOutcome(.unknown, "\(server.name) was given the command, and does not answer"),
+                    in: &context)
+            } else if route.server == nil, route.deadline <= context.now {
+                // A name that no gateway has confirmed must not become a series.
+                let exists = routes.contains {
+                    $0.command.device == route.command.device && ($0.obstacle != nil || $0.server != nil)
+                }
+                if exists { context.audit(route.command.summary, .expired, of: route.command.device) }
+                end(index, CommandOutcome(.expired, route.obstacle ?? "no gateway was ready to send it"), in: &context)
+            } else if route.server == nil, route.obstacle == nil, silence > Self.searchTime {
+                end(index, notFound(route), in: &context)
+            } else {
+                send(index, in: &context)
+            }
+        }
+    }
+
+    /// This gateway is asked first, and peers only if it cannot send the command.
+    private mutating func send(_ index: Int, in context: inout CommandContext) {
+        let route = routes[index]
+        context.send(
+            route.server?.message ?? .locate(route.command), route.ticket, to: route.server?.name ?? context.name)
+        let again = context.now + Self.repeatInterval
+        routes[index].due = route.server == nil ? min(again, route.deadline) : again
+    }
+
+    private func askPeers(_ route: Route, in context: inout CommandContext) {
+        for peer in peers where route.others[peer] == nil {
+            context.send(.locate(route.command), route.ticket, to: peer)
+        }
+    }
+
+    private func notFound(_ route: Route) -> CommandOutcome {
+        let names = Set(route.others.values.joined()).sorted()
+        let list =
+            names.prefix(Self.listedDevices).joined(separator: ", ") + (names.count > Self.listedDevices ? ", …" : "")
+        let reason =
+            "no device \"\(route.command.device)\" accepts commands; "
+            + (names.isEmpty ? "none is configured to" : "these do: " + list)
+        let silent = members.filter { route.others[$0] == nil }
+        guard !silent.isEmpty else { return CommandOutcome(.invalid, reason) }
+        return CommandOutcome(.failed, reason + "; no answer from " + silent.joined(separator: ", "))
+    }
+
+    private mutating func end(_ index: Int, _ outcome: CommandOutcome, in context: inout CommandContext) {
+        let route = routes.remove(at: index)
+        var outcome = outcome
+        outcome.gateway = route.server?.name
+        context.directives.append(.answer(route.ticket, outcome))
+        beginNext(of: route.command.device, in: &context)
+    }
+
+    private mutating func beginNext(of device: String, in context: inout CommandContext) {
+        guard let index = routes.firstIndex(where: { $0.command.device == device }), routes[index].heardAt == nil else {
+            return
+        }
+        routes[index].heardAt = context.now
+        send(index, in: &context)
+    }
+}

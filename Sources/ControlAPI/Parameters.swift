@@ -1,0 +1,88 @@
+import Model
+
+/// The parameters of a target. Reading one removes it, so that ``finish()`` finds those that are unknown.
+package struct Parameters: Sendable {
+    private var rest: [(name: String, value: String)] = []
+    private let limits: ControlLimits
+
+    init(_ text: Substring, limits: ControlLimits) throws(ControlError) {
+        self.limits = limits
+        for part in text.split(separator: "&") {
+            let halves = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            guard let name = percentDecoded(halves[0]), let value = percentDecoded(halves.count > 1 ? halves[1] : "")
+            else {
+                throw ControlError(.badRequest, "\(shown(part)) is not percent-encoded UTF-8")
+            }
+            rest.append((name, value))
+        }
+    }
+
+    mutating func globs() throws(ControlError) -> [Glob] {
+        let patterns = rest.filter { $0.name == "glob" }.map(\.value)
+        rest.removeAll { $0.name == "glob" }
+        guard patterns.count <= limits.globs else {
+            throw ControlError(.badRequest, "\(patterns.count) globs; the limit is \(limits.globs)")
+        }
+        for pattern in patterns where pattern.isEmpty || pattern.utf8.count > limits.globBytes {
+            throw ControlError(.badRequest, "a glob has 1 to \(limits.globBytes) bytes; this has \(pattern.utf8.count)")
+        }
+        return patterns.map(Glob.init)
+    }
+
+    /// Returns the values of all parameters with this name.
+    mutating func texts(_ name: String, limit: Int) throws(ControlError) -> [String] {
+        let values = rest.filter { $0.name == name }.map(\.value)
+        rest.removeAll { $0.name == name }
+        guard values.count <= limit else {
+            throw ControlError(.badRequest, "\(name)= stands \(values.count) times; the limit is \(limit)")
+        }
+        if values.contains("") { throw ControlError(.badRequest, "\(name)= is empty") }
+        return values
+    }
+
+    package mutating func text(_ name: String) -> String? {
+        guard let index = rest.firstIndex(where: { $0.name == name }) else { return nil }
+        return rest.remove(at: index).value
+    }
+
+    package mutating func integer(_ name: String, in range: ClosedRange<Int64>) throws(ControlError) -> Int64? {
+        guard let index = rest.firstIndex(where: { $0.name == name }) else { return nil }
+        let text = rest.remove(at: index).value
+        guard let value = Int64(text), range.contains(value) else {
+            let bounds = range.lowerBound == .min ? "" : " from \(range.lowerBound) to \(range.upperBound)"
+            throw ControlError(.badRequest, "\(name)=\(shown(text)) is not a whole number\(bounds)")
+        }
+        return value
+    }
+
+    package func finish() throws(ControlError) {
+        guard let left = rest.first else { return }
+        throw ControlError(.badRequest, "parameter \(shown(left.name)) is unknown here, or stands twice")
+    }
+}
+
+/// `nil` if an escape is invalid or the result is not UTF-8. A plus sign stays one, because series names may have it.
+func percentDecoded(_ text: Substring) -> String? {
+    var bytes: [UInt8] = []
+    var rest = text.utf8[...]
+    while let byte = rest.popFirst() {
+        if byte == UInt8(ascii: "%") {
+            guard let high = rest.popFirst().flatMap(hexadecimalValue),
+                let low = rest.popFirst().flatMap(hexadecimalValue)
+            else { return nil }
+            bytes.append(high << 4 | low)
+        } else {
+            bytes.append(byte)
+        }
+    }
+    return String(validating: bytes, as: UTF8.self)
+}
+
+private func hexadecimalValue(_ byte: UInt8) -> UInt8? {
+    Character(Unicode.Scalar(byte)).hexDigitValue.map(UInt8.init)
+}
+
+/// Untrusted text for a message: quoted, and cut after 60 characters.
+func shown(_ text: some StringProtocol) -> String {
+    "\"\(text.prefix(60))\(text.count > 60 ? "…" : "")\""
+}

@@ -1,0 +1,38 @@
+import NIOHTTP1
+
+/// A request for `/v1/state…` or `/v1/command`. Unlike the other routes, these use methods, fields and bodies.
+package struct ResourceRequest: Sendable {
+    /// `GET` stands for `HEAD` too.
+    package let method: String
+    /// The levels after `/v1/`, decoded: the resource, a bucket, and all the rest as a key.
+    package let path: [String]
+    package var parameters: Parameters
+    package let body: [UInt8]
+    private let fields: HTTPHeaders
+
+    /// `nil` for other targets.
+    init?(_ head: HTTPRequestHead, body: [UInt8], limits: ControlLimits) throws(ControlError) {
+        guard head.uri.hasPrefix("/v1/") else { return nil }
+        let halves = head.uri.utf8.dropFirst(4).split(
+            separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
+        let levels = halves[0].split(separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false).map(
+            Substring.init)
+        guard levels[0] == "state" || levels == ["command"] else { return nil }
+        path = levels.compactMap(percentDecoded)
+        guard path.count == levels.count else {
+            throw ControlError(.badRequest, "the path is not percent-encoded UTF-8")
+        }
+        method = head.method == .HEAD ? "GET" : head.method.rawValue
+        parameters = try Parameters(halves.count > 1 ? Substring(halves[1]) : "", limits: limits)
+        self.body = body
+        fields = head.headers
+    }
+
+    package func field(_ name: String) -> String? { fields.first(name: name) }
+}
+
+package enum ResourceResponse: Sendable {
+    case document(status: Int, fields: [(String, String)], json: [UInt8])
+    /// Each chunk is one or more whole server-sent events.
+    case events(LineStream)
+}

@@ -1,0 +1,81 @@
+import Commands
+import Devices
+import GatewayStatus
+import MQTTLink
+import Model
+import Outputs
+import SharedState
+
+/// Passes the messages of one broker to buckets, commands and the actuators that wait for them.
+struct BrokerControl: Sendable {
+    let broker: String
+    let gateway: String
+    let link: PublishLink
+    /// `false` if the broker only has devices.
+    let acceptsOrders: Bool
+    let buckets: [StateTopics]
+    let actuators: [String: MQTTActuator]
+    let commands: CommandService
+    let reject: @Sendable (_ topic: String, _ reason: String) -> Void
+
+    private var commandPrefix: BucketKey { "covey-set/\(gateway)/" }
+
+    func listen() {
+        var filters = Set(actuators.values.flatMap(\.output.reports).map(\.topic)).sorted()
+        var orders = acceptsOrders ? ["\(commandPrefix)#"] : []
+        if !buckets.isEmpty {
+            filters += [StateTopics.presenceFilter] + buckets.map(\.filter)
+            orders.append("\(StateTopics.setPrefix)#")
+        }
+        link.listen(
+            PublishLink.Listener(filters: filters, orderFilters: orders, message: receive, obstacle: setObstacle))
+    }
+
+    private func setObstacle(_ reason: String?) {
+        for device in actuators.keys {
+            commands.handle(.obstacle(device: device, reason.map { "broker \(broker): \($0)" }))
+        }
+        for bucket in buckets where reason != nil { bucket.disconnected() }
+    }
+
+    private func receive(_ message: Message) {
+        let topic = BucketKey(message.topic)
+        guard acceptsOrders, topic.hasPrefix(commandPrefix) || topic.hasPrefix(StateTopics.setPrefix) else {
+            for bucket in buckets { bucket.observe(message) }
+            for (device, actuator) in actuators {
+                if let ticket = actuator.confirmed(by: message) {
+                    commands.handle(.reported(device: device, ticket: ticket, CommandOutcome(.done)))
+                }
+            }
+            return
+        }
+        if message.isRetained {
+            return reject(
+                message.topic, "it is retained, and would be repeated with every connection: publish it without retain")
+        }
+        if let device = topic.removingPrefix(commandPrefix) { return submit(message, to: device.description) }
+        for topics in buckets {
+            if let key = topic.removingPrefix("\(StateTopics.setPrefix)\(topics.bucket.name)/") {
+                return topics.write(key, message)
+            }
+        }
+        reject(
+            message.topic,
+            "unknown bucket, or no key; the buckets are " + buckets.map(\.bucket.name).joined(separator: ", "))
+    }
+
+    private func submit(_ message: Message, to device: String) {
+        let answer = { @Sendable (command: Command, outcome: CommandOutcome) in
+            if outcome.state == .invalid { reject(message.topic, outcome.reason ?? "") }
+            var json = JSONWriter()
+            json.outcome(outcome, of: command)
+            link.sendOnce(topic: "covey-result/\(gateway)/\(device)", payload: json.bytes)
+        }
+        do {
+            let order = try CommandOrder(device: device, newID: .random(in: .min ... .max), payload: message.payload)
+            commands.submit(order) { answer(order.command, $0) }
+        } catch {
+            answer(Command(id: "", device: device, verb: ""), CommandOutcome(.invalid, error.description))
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import Commands
+import Environment
+import Model
+import Outputs
+import SharedState
+import StateRuntime
+import Synchronization
+
+/// Performs the directives of the ``CommandMachine``.
+final class CommandService: Sendable {
+    static let channel = "commands"
+
+    /// A device, and the bucket with its claims.
+    struct Target {
+        let actuator: any Actuator
+        let claims: Bucket
+    }
+
+    private struct State {
+        var machine: CommandMachine?
+        var targets: [String: Target] = [:]
+        var callers: [UInt64: @Sendable (CommandOutcome) -> Void] = [:]
+        var outcomes: [String: Int] = [:]
+        var alarm = Alarm()
+    }
+
+    private let link: ControlLink
+    private let audit: AuditTrail
+    private let state = Mutex(State())
+
+    init(link: ControlLink, audit: AuditTrail) {
+        self.link = link
+        self.audit = audit
+    }
+
+    /// Call it once, before anything else. Actuators need the service to report to.
+    func begin(gateway: String, targets: [String: Target]) {
+        let described = targets.map { device, target in
+            CommandTarget(device: device, timeout: target.actuator.timeout) { command in
+                do throws(Refusal) { try target.actuator.check(command) } catch { return "device \(device): \(error)" }
+                return nil
+            }
+        }
+        state.withLock {
+            $0 = State(
+                machine: CommandMachine(name: gateway, run: .random(in: .min ... .max), targets: described),
+                targets: targets)
+        }
+    }
+
+    var obstacles: [(key: String, value: String)] { state.withLock { $0.machine?.obstacles ?? [] } }
+    /// The commands that this gateway has accepted, by their final states.
+    var outcomes: [String: Int] { state.withLock { $0.outcomes } }
+    var ignoredMessages: Int { state.withLock { $0.machine?.ignoredMessages ?? 0 } }
+
+    /// `answer` is called once, under a lock.
+    func submit(_ order: CommandOrder, answer: @escaping @Sendable (CommandOutcome) -> Void) {
+        let ticket = UInt64.random(in: .min ... .max)
+        state.withLock { state in
+            state.callers[ticket] = answer
+            step(.submit(order.command, ticket: ticket, expiry: order.expiry), &state)
+        }
+    }
+
+    func handle(_ event: CommandMachine.Event) { state.withLock { step(event, &$0) } }
+
+    private func step(_ event: CommandMachine.Event, _ state: inout State) {
+        if case .tick = event { state.alarm.clear() }
+        for directive in state.machine?.step(event, now: Alarm.now) ?? [] {
+            switch directive {
+            case .send(let message, let peer): link.send(message, on: Self.channel, to: peer)
+            case .answer(let ticket, let outcome):
+                state.outcomes[outcome.state.rawValue, default: 0] += 1
+                state.callers.removeValue(forKey: ticket)?(outcome)
+            case .claims(let device, let request):
+                guard let bucket = state.targets[device]?.claims else { continue }
+                Task.detached { self.handle(.claims(device: device, await bucket.perform(request))) }
+            case .audit(let device, let text, let ticket):
+                audit.record(text, of: device) {
+                    if let ticket { self.handle(.recorded(device: device, ticket: ticket)) }
+                }
+            case .perform(let ticket, let command, let before):
+                let deadline = MonotonicInstant(nanoseconds: before.nanoseconds)
+                if state.targets[command.device]?.actuator.send(command, ticket: ticket, before: deadline) == true {
+                    continue
+                }
+                step(
+                    .reported(
+                        device: command.device, ticket: ticket,
+                        CommandOutcome(.failed, "not sent: the connection was lost")), &state)
+            }
+        }
+        state.alarm.set(state.machine?.nextTick) { [weak self] in self?.handle(.tick) }
+    }
+}

@@ -1,0 +1,189 @@
+import Commands
+package import ControlAPI
+package import Devices
+package import Environment
+package import GatewayStatus
+package import Logging
+package import MQTTLink
+package import Model
+package import OutputService
+import Outputs
+import SharedState
+import StateRuntime
+import Synchronization
+package import TOMLConfiguration
+
+/// Shared state and device commands of one gateway. It connects them with peers, brokers and the HTTP API.
+package final class ControlService: Sendable {
+    package typealias Log = @Sendable (Logger.Level, _ source: String, _ text: String) -> Void
+    /// A task for the supervisor.
+    package typealias Worker = (name: String, run: @Sendable () async throws -> Void)
+
+    /// The functions of the rest of the gateway.
+    package struct Outlets: Sendable {
+        let clock: any Environment.Clock
+        let send: @Sendable ([UInt8], PeerAddress) -> Void
+        /// Returns when the readings are durable.
+        let store: @Sendable ([Reading]) async -> Void
+        /// Returns if the core answers.
+        let probe: @Sendable () async -> Void
+        let log: Log
+
+        package init(
+            clock: any Environment.Clock, send: @escaping @Sendable ([UInt8], PeerAddress) -> Void,
+            store: @escaping @Sendable ([Reading]) async -> Void, probe: @escaping @Sendable () async -> Void,
+            log: @escaping Log
+        ) {
+            self.clock = clock
+            self.send = send
+            self.store = store
+            self.probe = probe
+            self.log = log
+        }
+    }
+
+    private final class Rejections: Sendable {
+        let count = Mutex(0)
+    }
+
+    package let workers: [Worker]
+    /// The drivers of GPIO outputs, by device.
+    package let drivers: [String: any Driver]
+    private let link: ControlLink
+    private let buckets: [HostedBucket]
+    private let commands: CommandService
+    private let rejections = Rejections()
+    private let isConfigured: Bool
+
+    /// `publishers` are the publishing links by broker. They must not run yet.
+    package init(
+        _ configuration: GatewayConfiguration, outputs: [OutputSettings], publishers: [String: PublishLink],
+        outlets: Outlets
+    ) {
+        let (name, audit) = (configuration.gateway.name, AuditTrail(outlets: outlets))
+        let link = ControlLink(name: name, send: outlets.send)
+        let buckets = configuration.buckets.map { HostedBucket($0, of: configuration, link: link, log: outlets.log) }
+        let commands = CommandService(link: link, audit: audit)
+        var workers: [Worker] = [("audit", audit.run)] + buckets.map { ("state/\($0.name)", $0.bucket.run) }
+
+        let localClaims = Self.localClaims(in: configuration.gateway.dataDirectory, log: outlets.log)
+        var targets: [String: CommandService.Target] = [:]
+        for output in outputs {
+            let driver = OutputDriver(output, socket: configuration.outputsSocket, probe: outlets.probe) {
+                commands.handle(.init($0, of: output.name))
+            }
+            targets[output.name] = .init(actuator: driver, claims: localClaims)
+        }
+        for device in configuration.devices {
+            guard case .mqtt(let source) = device.source, let output = source.commands,
+                let publisher = publishers[source.broker],
+                let claims = configuration.isShared(device) ? buckets.first(where: \.isReserved)?.bucket : localClaims
+            else { continue }
+            targets[device.id] = .init(actuator: MQTTActuator(output, link: publisher), claims: claims)
+        }
+        if targets.values.contains(where: { $0.claims === localClaims }) { workers.append(("claims", localClaims.run)) }
+        commands.begin(gateway: name, targets: targets)
+
+        for broker in configuration.brokers {
+            guard let publisher = publishers[broker.name] else { continue }
+            let reject = { @Sendable [rejections] (topic: String, reason: String) in
+                rejections.count.withLock { $0 += 1 }
+                outlets.log(.warning, "broker \(broker.name)", "\(topic.prefix(200)) is rejected: \(reason)")
+            }
+            let acceptsOrders = configuration.hasControlTopics(at: broker)
+            let topics = buckets.filter { acceptsOrders && !$0.isReserved }.map {
+                StateTopics($0, gateway: name, link: publisher, reject: reject)
+            }
+            workers += topics.map { ("state/\($0.bucket.name)/\(broker.name)", $0.run) }
+            BrokerControl(
+                broker: broker.name, gateway: name, link: publisher, acceptsOrders: acceptsOrders, buckets: topics,
+                actuators: targets.compactMapValues { $0.actuator as? MQTTActuator }.filter {
+                    $0.value.link === publisher
+                },
+                commands: commands, reject: reject
+            ).listen()
+        }
+        (self.link, self.buckets, self.commands, self.workers) = (link, buckets, commands, workers)
+        drivers = targets.compactMapValues { $0.actuator as? OutputDriver }
+        isConfigured = !buckets.isEmpty || !targets.isEmpty
+    }
+
+    /// The claims of devices that only this gateway reaches: a bucket with one voter, and no peers.
+    private static func localClaims(in folder: String, log: @escaping Log) -> Bucket {
+        let store = DiskStateStore(path: folder + "/state/claims.db") {
+            log(.error, "commands", "the damaged store of their ids is \($0)")
+        }
+        return Bucket(replica: "local", model: .linearizable(voters: ["local"]), store: store) { _ in }
+    }
+
+    // MARK: Peers
+
+    package func update(_ peers: [ControlPeer]) {
+        guard let (alive, known) = link.update(peers) else { return }
+        for hosted in buckets { hosted.bucket.setPeers(alive: alive, known: known) }
+        commands.handle(.peers(alive: alive, known: known))
+    }
+
+    /// Returns `false` if the frame is of another kind. Does not block.
+    package func receive(_ frame: [UInt8], from address: PeerAddress) -> Bool {
+        guard frame.first == ControlFrames.marker else { return false }
+        guard let (peer, channel, message) = link.receive(frame, from: address) else { return true }
+        if let slash = channel.firstIndex(of: "/") {
+            buckets.first { $0.name == channel[..<slash] }?.receive(
+                message, model: channel[slash...].dropFirst(), from: peer)
+        } else if channel == CommandService.channel {
+            commands.handle(.message(message, from: peer))
+        }
+        return true
+    }
+
+    // MARK: API
+
+    package func respond(to request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
+        guard request.path == ["command"] else { return try await StateRoutes(buckets: buckets).respond(to: request) }
+        guard request.method == "POST" else { return .methodNotAllowed("POST") }
+        var parameters = request.parameters
+        guard let device = parameters.text("device") else {
+            throw ControlError(.badRequest, "device= must name the device")
+        }
+        let order: CommandOrder
+        do {
+            order = try CommandOrder(device: device, newID: .random(in: .min ... .max)) { parameters.text($0) }
+        } catch {
+            throw ControlError(.badRequest, error.description)
+        }
+        try parameters.finish()
+        // A stream, so that the call ends with its client. The command goes on.
+        let outcomes = AsyncStream(bufferingPolicy: .bufferingOldest(1)) { caller in
+            commands.submit(order) { caller.yield($0) }
+        }
+        let outcome = await outcomes.first { _ in true } ?? CommandOutcome(.unknown)
+        if outcome.state == .invalid { return .error(400, outcome.reason ?? "", code: "invalid") }
+        return .json { $0.outcome(outcome, of: order.command) }
+    }
+
+    package var document: ControlDocument {
+        let problems =
+            commands.obstacles.map { "device \($0.key) accepts no commands: \($0.value)" }
+            + link.ambiguousNames.map {
+                "several gateways are named \($0), and take no part in shared state and commands: rename one"
+            }
+        return ControlDocument(
+            buckets: buckets.map(\.document), commands: commands.outcomes,
+            rejectedOrders: rejections.count.withLock { $0 },
+            ignoredMessages: buckets.reduce(link.ignoredFrames + commands.ignoredMessages) {
+                $0 + $1.bucket.ignoredMessages
+            },
+            problems: isConfigured ? problems : [])
+    }
+}
+
+extension CommandMachine.Event {
+    fileprivate init(_ event: OutputDriver.Event, of device: String) {
+        switch event {
+        case .obstacle(let reason): self = .obstacle(device: device, reason)
+        case .result(let ticket, let refusal):
+            self = .reported(device: device, ticket: ticket, CommandOutcome(refusal == nil ? .done : .failed, refusal))
+        }
+    }
+}

@@ -1,0 +1,139 @@
+import Devices
+import MQTTLink
+import Model
+import SharedState
+import StateRuntime
+import Supervision
+import Synchronization
+
+/// The topics of one bucket at one broker: retained `covey-state/BUCKET/KEY`, and `covey-state-set/BUCKET/KEY`.
+///
+/// Of the bucket's gateways whose `covey/GATEWAY/status` is online at this broker, the first by name serves them. If
+/// all did, each write would be applied several times, and subscribers would see old values return.
+final class StateTopics: Sendable {
+    static let setPrefix: BucketKey = "covey-state-set/"
+    static let presenceFilter = "covey/+/status"
+
+    private struct State {
+        var online: Set<String> = []
+        /// A hash of each payload that the broker retains, as far as is known.
+        var retained: [BucketKey: UInt64] = [:]
+    }
+
+    /// Of gateways and of retained topics, which any client of the broker can make up.
+    private static let rememberedLimit = 4096
+    /// Of the comparison with the retained topics. The first one waits as long, so that peers have restored the bucket.
+    private static let repairInterval = Duration.seconds(10)
+
+    let bucket: HostedBucket
+    private let gateway: String
+    private let link: PublishLink
+    private let reject: @Sendable (_ topic: String, _ reason: String) -> Void
+    private let prefix: BucketKey
+    private let state = Mutex(State())
+    private let writes = Mailbox<StateRequest>(capacity: 1024, overflow: .refuse)
+
+    init(
+        _ bucket: HostedBucket, gateway: String, link: PublishLink, reject: @escaping @Sendable (String, String) -> Void
+    ) {
+        self.bucket = bucket
+        self.gateway = gateway
+        self.link = link
+        self.reject = reject
+        prefix = "covey-state/\(bucket.name)/"
+    }
+
+    var filter: String { "\(prefix)#" }
+
+    private var isServer: Bool {
+        let earlier = state.withLock { $0.online.filter { $0 < gateway } }
+        return earlier.isEmpty || earlier.isDisjoint(with: bucket.replicas.keys)
+    }
+
+    /// The broker may return without its retained messages.
+    func disconnected() { state.withLock { $0 = State() } }
+
+    /// Follows the retained topics.
+    func observe(_ message: Message) {
+        let levels = message.topic.split(separator: "/")
+        state.withLock { state in
+            if let key = BucketKey(message.topic).removingPrefix(prefix) {
+                guard state.retained[key] != nil || state.retained.count < Self.rememberedLimit else { return }
+                state.retained[key] = message.payload.isEmpty ? nil : Self.fingerprint(message.payload)
+            } else if levels.count == 3, levels[0] == "covey", levels[2] == "status" {
+                state.online.remove(String(levels[1]))
+                if message.payload == Array("online".utf8), state.online.count < Self.rememberedLimit {
+                    state.online.insert(String(levels[1]))
+                }
+            }
+        }
+    }
+
+    /// An empty payload deletes the key.
+    func write(_ key: BucketKey, _ message: Message) {
+        guard isServer else { return }
+        guard message.payload.count <= StateLimits.valueBytes,
+            let text = String(validating: message.payload, as: UTF8.self)
+        else {
+            return reject(message.topic, "a value must be UTF-8 text of at most \(StateLimits.valueBytes) bytes")
+        }
+        if writes.offer(StateRequest(text.isEmpty ? .delete : .put(text), key)) != nil {
+            reject(message.topic, "\(writes.capacity) writes wait already")
+        }
+    }
+
+    func run() async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { try await self.performWrites() }
+            group.addTask { try await self.publishChanges() }
+            while true {
+                try await Task.sleep(for: Self.repairInterval)
+                // A bucket without its store or its voters may lack values that the broker still has.
+                guard bucket.bucket.status.unavailable == nil else { continue }
+                publish(Array(bucket.view.entries.keys) + state.withLock { Array($0.retained.keys) })
+            }
+        }
+    }
+
+    private func performWrites() async throws {
+        while let request = try await writes.next(upTo: 1)?.first {
+            if case .failure(let error) = await bucket.perform(request) {
+                reject("\(Self.setPrefix)\(bucket.name)/\(request.key)", "\(error)")
+            }
+        }
+    }
+
+    private func publishChanges() async throws {
+        while let watch = bucket.view.watch(prefix: "", limit: .max) {
+            defer { withExtendedLifetime(watch) {} }
+            while let changes = try await watch.changes.next(upTo: 256) {
+                // Values from the store may be older than those at the broker, until peers have answered.
+                publish(changes.filter(\.isNews).map(\.key), evenIfRetained: true)
+            }
+        }
+    }
+
+    private func publish(_ keys: [BucketKey], evenIfRetained: Bool = false) {
+        guard isServer, link.status.state == .connected else { return }
+        state.withLock { state in
+            for key in keys {
+                let payload = bucket.view[key].map(Self.payload) ?? []
+                let fingerprint = payload.isEmpty ? nil : Self.fingerprint(payload)
+                guard evenIfRetained || state.retained[key] != fingerprint else { continue }
+                state.retained[key] = fingerprint
+                link.offerLatest(topic: "\(prefix)\(key)", payload: payload)
+            }
+        }
+    }
+
+    private static func fingerprint(_ payload: [UInt8]) -> UInt64 {
+        String(decoding: payload, as: UTF8.self).stableHash
+    }
+
+    private static func payload(_ entry: StateEntry) -> [UInt8] {
+        if let text = entry.text { return Array(text.utf8) }
+        var json = JSONWriter()
+        json.stateValue(entry.value)
+        return json.bytes
+    }
+}

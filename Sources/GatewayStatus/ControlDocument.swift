@@ -1,0 +1,107 @@
+package import Model
+import PrometheusMetrics
+package import SharedState
+package import TOMLConfiguration
+
+/// The status of shared state and commands.
+package struct ControlDocument: Sendable {
+    let buckets: [BucketDocument]
+    /// The commands that this gateway has accepted, by their final states.
+    let commands: [String: Int]
+    /// MQTT messages for buckets and devices that were invalid or failed.
+    let rejectedOrders: Int
+    let ignoredMessages: Int
+    let problems: [String]
+
+    package init(
+        buckets: [BucketDocument], commands: [String: Int], rejectedOrders: Int, ignoredMessages: Int,
+        problems: [String]
+    ) {
+        self.buckets = buckets
+        self.commands = commands
+        self.rejectedOrders = rejectedOrders
+        self.ignoredMessages = ignoredMessages
+        self.problems = problems
+    }
+
+    var reasons: [String] { buckets.flatMap(\.reasons) + problems }
+
+    func writeMembers(to json: inout JSONWriter) {
+        json.key("state")
+        json.array { json in for bucket in buckets { bucket.write(to: &json) } }
+        json.key("commands")
+        json.object { json in for (state, count) in commands.sortedByKey { json.member(state, count) } }
+    }
+
+    func write(_ text: inout PrometheusText) {
+        for bucket in buckets { bucket.write(&text) }
+        for (state, count) in commands.sortedByKey {
+            text.counter(
+                "covey_commands_total", "Commands that this gateway accepted.", UInt64(count), [("state", state)])
+        }
+        text.counter(
+            "covey_control_rejected_total", "MQTT writes and commands that were rejected.", UInt64(rejectedOrders))
+        text.counter(
+            "covey_control_ignored_total", "Messages of peers for state and commands that were ignored.",
+            UInt64(ignoredMessages))
+    }
+}
+
+/// One element of `/v1/state`.
+package struct BucketDocument: Sendable {
+    private let configuration: StateConfiguration
+    private let status: ModelStatus
+    private let keys: Int
+    private let losses: Int
+    /// By result.
+    private let requests: [String: Int]
+    private let warnings: [String]
+
+    package init(
+        _ configuration: StateConfiguration, status: ModelStatus, keys: Int, losses: Int, requests: [String: Int],
+        warnings: [String]
+    ) {
+        self.configuration = configuration
+        self.status = status
+        self.keys = keys
+        self.losses = losses
+        self.requests = requests
+        self.warnings = warnings
+    }
+
+    var reasons: [String] {
+        let missing =
+            status.missingVoters.isEmpty ? [] : [" lacks the votes of " + status.missingVoters.joined(separator: ", ")]
+        let endings = (status.unavailable.map { [" is unavailable: \($0)"] } ?? missing) + warnings.map { ": \($0)" }
+        return endings.map { "bucket \(configuration.name)\($0)" }
+    }
+
+    package func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.member("name", configuration.name)
+            json.member("model", configuration.model.rawValue)
+            json.member("store", configuration.store.rawValue)
+            json.member("keys", keys)
+            json.member("available", status.unavailable == nil)
+            json.list("reasons", reasons)
+            json.list("voters", status.voters)
+            json.list("missing_voters", status.missingVoters)
+            json.member("losses", losses)
+        }
+    }
+
+    fileprivate func write(_ text: inout PrometheusText) {
+        let labels = [(name: "bucket", value: configuration.name)]
+        text.gauge(
+            "covey_state_available", "1 if the bucket answers requests.", status.unavailable == nil ? 1 : 0, labels)
+        text.gauge("covey_state_keys", "Keys with a value.", keys, labels)
+        text.gauge("covey_state_missing_voters", "Voters that do not vote.", status.missingVoters.count, labels)
+        text.counter(
+            "covey_state_losses_total", "Faults after which acknowledged writes may be lost.", UInt64(losses), labels)
+        for (result, count) in requests.sortedByKey {
+            text.counter(
+                "covey_state_requests_total", "Requests of this gateway's clients.", UInt64(count),
+                labels + [("result", result)])
+        }
+    }
+}

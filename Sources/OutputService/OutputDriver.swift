@@ -1,0 +1,79 @@
+package import Devices
+package import Environment
+import Model
+import Outputs
+import Posix
+import Synchronization
+
+/// The gateway's side of one output. It sends the heartbeats and commands, and emits each level as a reading.
+/// If its supervisor stops it, or it hangs, the line returns to its safe level.
+package final class OutputDriver: Driver {
+    package enum Event: Sendable {
+        /// Why the output cannot be switched; `nil` if it can.
+        case obstacle(String?)
+        case result(ticket: UInt64, refusal: String?)
+    }
+
+    package let blocksThread = true
+    private let settings: OutputSettings
+    private let path: String
+    private let probe: @Sendable () async -> Void
+    private let events: @Sendable (Event) -> Void
+    private let connection = Mutex<PacketSocket?>(nil)
+
+    /// `probe` precedes each heartbeat, and must return only if the gateway works.
+    package init(
+        _ settings: OutputSettings, socket: String, probe: @escaping @Sendable () async -> Void,
+        events: @escaping @Sendable (Event) -> Void
+    ) {
+        self.settings = settings
+        path = socket
+        self.probe = probe
+        self.events = events
+    }
+
+    /// Returns `false` if the command was not sent.
+    package func perform(ticket: UInt64, verb: String, argument: String?, before: MonotonicInstant) -> Bool {
+        connection.withLock {
+            $0?.send(.perform(ticket: ticket, verb: verb, argument: argument, before: before)) ?? false
+        }
+    }
+
+    /// Reconnects by itself: a quarantine would keep the output unusable long after the service is back.
+    package func run(_ port: DriverPort) async throws {
+        while true {
+            port.heartbeat()
+            do {
+                events(.obstacle("output service: " + (await serve(try PacketSocket.connected(to: path), port))))
+            } catch {
+                events(
+                    .obstacle(
+                        "the output service does not run (\(error)): systemctl start covey-outputs, or run covey outputs"
+                    ))
+            }
+            try await port.clock.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Returns the reason for the end of the connection.
+    private func serve(_ socket: PacketSocket, _ port: DriverPort) async -> String {
+        socket.send(.open(settings.name, fingerprint: settings.fingerprint))
+        connection.withLock { $0 = socket }
+        defer { connection.withLock { if $0 === socket { $0 = nil } } }
+        while !Task.isCancelled {
+            PacketSocket.wait(for: [socket.descriptor], nanoseconds: OutputMachine.heartbeatInterval.nanoseconds)
+            switch socket.receive() {
+            case .level(let level):
+                port.emit([Sample(metric: "level", value: .flag(level), stamp: port.clock.stamp)])
+                events(.obstacle(nil))
+            case .result(let ticket, let refusal): events(.result(ticket: ticket, refusal: refusal))
+            case .closed(let reason): return reason
+            default: break
+            }
+            await probe()
+            port.heartbeat()
+            socket.send(.heartbeat)
+        }
+        return "disconnected, as the driver was stopped"
+    }
+}

@@ -1,0 +1,64 @@
+import Environment
+package import GPIODriver
+import Model
+package import Outputs
+
+/// One output line as configured.
+package struct OutputSettings: Hashable, Sendable {
+    package let name: String
+    package let line: GPIOSettings
+    package let rules: OutputRules
+
+    package init(name: String, line: GPIOSettings, rules: OutputRules) {
+        self.name = name
+        self.line = line
+        self.rules = rules
+    }
+
+    /// Equal in both processes if they have read the same settings.
+    var fingerprint: UInt64 {
+        "\(line.chip) \(line.line) \(line.activeLow) \(rules.safeLevel) \(rules.minimumOn) \(rules.minimumOff) \(rules.interlock)"
+            .stableHash
+    }
+}
+
+/// A message between the gateway and the output service: fields with tabs between them. Each output has a connection.
+enum OutputPacket {
+    case open(String, fingerprint: UInt64)
+    case heartbeat
+    /// Both processes have the same monotonic clock.
+    case perform(ticket: UInt64, verb: String, argument: String?, before: MonotonicInstant)
+
+    case level(Bool)
+    /// With a refusal, the line has not changed.
+    case result(ticket: UInt64, refusal: String?)
+    case closed(String)
+
+    var text: String {
+        switch self {
+        case .open(let name, let fingerprint): "open\t\(fingerprint)\t\(name)"
+        case .heartbeat: "heartbeat"
+        case .perform(let ticket, let verb, let argument, let before):
+            "perform\t\(ticket)\t\(before.nanoseconds)\t\(verb)\t\(argument ?? "")"
+        case .level(let level): "level\t\(level ? 1 : 0)"
+        case .result(let ticket, let refusal): "result\t\(ticket)\t\(refusal ?? "")"
+        case .closed(let reason): "closed\t\(reason)"
+        }
+    }
+
+    init?(_ text: String) {
+        let fields = text.split(separator: "\t").map(String.init)
+        switch (fields.first, fields.dropFirst().first.flatMap { UInt64($0) }, fields.count) {
+        case ("open", let fingerprint?, 3): self = .open(fields[2], fingerprint: fingerprint)
+        case ("heartbeat", _, _): self = .heartbeat
+        case ("perform", let ticket?, 4...):
+            self = .perform(
+                ticket: ticket, verb: fields[3], argument: fields.dropFirst(4).first,
+                before: MonotonicInstant(nanoseconds: Int64(fields[2]) ?? 0))
+        case ("level", let level?, _): self = .level(level == 1)
+        case ("result", let ticket?, _): self = .result(ticket: ticket, refusal: fields.dropFirst(2).first)
+        case ("closed", _, 2...): self = .closed(fields[1])
+        default: return nil
+        }
+    }
+}

@@ -1,0 +1,49 @@
+// Pure.
+import Model
+
+/// The rules that protect the equipment at one output line.
+package struct OutputRules: Hashable, Sendable {
+    /// The level without a running gateway; `true` for on.
+    package var safeLevel = false
+    package var minimumOn = Duration.zero
+    package var minimumOff = Duration.zero
+    /// Outputs that must be off while this one is on.
+    package var interlock: [String] = []
+
+    package init() {}
+}
+
+/// A command for an output line.
+package enum OutputAction: Hashable, Sendable {
+    case on
+    case off
+    /// On now, and off after this time.
+    case pulse(Duration)
+
+    private static let pulses = Duration.milliseconds(1)...Duration.seconds(86_400)
+
+    package init(verb: String, argument: String?) throws(Refusal) {
+        switch (verb, argument) {
+        case ("on", nil): self = .on
+        case ("off", nil): self = .off
+        case ("on", _), ("off", _): throw Refusal("\(verb) has no argument")
+        case ("pulse", _):
+            guard let length = argument.flatMap(Duration.init(text:)), Self.pulses.contains(length) else {
+                throw Refusal("pulse needs a duration from 1ms to 1d, such as 5s")
+            }
+            self = .pulse(length)
+        default: throw Refusal(unknown: verb, verbs: ["on", "off", "pulse"])
+        }
+    }
+}
+
+/// The reason why an output does not perform a command.
+package struct Refusal: Error, Hashable, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+
+    init(unknown verb: String, verbs: [String]) {
+        description = "unknown verb \"\(verb)\"; the verbs are " + verbs.joined(separator: ", ")
+    }
+}

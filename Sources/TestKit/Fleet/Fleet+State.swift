@@ -1,0 +1,36 @@
+import FoundationEssentials
+
+extension Fleet {
+    /// Adds a bucket `MODEL-STORE` of each combination to all configurations, and returns their names.
+    package func addBuckets() throws -> [String] {
+        try ["eventual", "causal", "linearizable"].flatMap { model in
+            try ["disk", "memory"].map { store in
+                for member in members {
+                    try member.addConfiguration(
+                        "[[state]]\nname = '\(model)-\(store)'\nmodel = '\(model)'\nstore = '\(store)'")
+                }
+                return "\(model)-\(store)"
+            }
+        }
+    }
+
+    /// Returns when all buckets have all their voters, on every gateway.
+    package func waitForBuckets() async throws {
+        struct Bucket: Decodable {
+            let reasons: [String]
+        }
+        for member in members {
+            var reasons: [String] = []
+            do {
+                try await until("the buckets of \(member.name) are well", every: .milliseconds(100)) {
+                    reasons = try JSONDecoder().decode(
+                        [Bucket].self, from: await controlDocument("/v1/state", socket: member.socket)
+                    ).flatMap(\.reasons)
+                    return reasons.isEmpty
+                }
+            } catch {
+                throw WaitTimeout(description: "\(error): \(reasons)\n" + lastLogLines)
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import ArgumentParser
+import Gateway
+import Glibc
+import Logging
+import OutputService
+import Posix
+import Synchronization
+import TOMLConfiguration
+import Threads
+
+/// `covey outputs`: the service beside the daemon that holds the output lines.
+struct OutputsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "outputs", abstract: "Hold the GPIO outputs for the gateway, until SIGTERM or Ctrl-C.",
+        discussion:
+            "Sets their safe levels whenever the gateway stops, crashes or hangs. systemd runs it as covey-outputs.service."
+    )
+
+    @Option(help: "The gateway's configuration file.", completion: .file(extensions: ["toml"]))
+    var config = "/etc/covey/covey.toml"
+
+    func run() throws {
+        let logger = Logger(label: "covey") { _ in LogOutput(LogThreshold(.notice)) }
+        guard let configuration = load() else {
+            throw Failure(.unhealthy, "the configuration has faults: covey check \(config)")
+        }
+        guard !configuration.outputs.isEmpty else {
+            ServiceManager().ready(status: "no outputs")
+            return logger.notice("no device has mode = \"output\"")
+        }
+        let wakeup = try Wakeup()
+        let signals = try ProcessSignals.arrivals([SIGHUP, SIGINT, SIGTERM])
+        Task.detached {
+            for await _ in signals.prefix(1) {}
+            isStopping.store(true, ordering: .releasing)
+            wakeup.signal()
+        }
+        signal(SIGPIPE, SIG_IGN)
+        let socket = configuration.outputsSocket
+        if let slash = socket.lastIndex(of: "/") { try File.makeDirectory(String(socket[..<slash])) }
+        let server = try OutputServer(
+            configuration.outputs, socket: socket, reload: { load()?.outputs }, log: { logger.notice("\($0)") })
+        server.run(wakeup: wakeup) { isStopping.load(ordering: .acquiring) }
+    }
+
+    /// Lines need their safe levels also while a mistake in the file keeps the gateway from starting.
+    private func load() -> GatewayConfiguration? {
+        let last = LastConfiguration(path: config)
+        return last.recovered()?.configuration ?? (try? GatewayConfiguration.load(path: config, files: .none).get())
+            ?? last.recovered(always: true)?.configuration
+    }
+}
+
+private let isStopping = Atomic(false)

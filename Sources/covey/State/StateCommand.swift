@@ -1,0 +1,95 @@
+import ArgumentParser
+import Glibc
+import SharedState
+
+struct StateCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "state", abstract: "Read and write values that all gateways share.",
+        discussion: "Exits with 1 if the key has no value, a condition does not hold, or the bucket is unavailable.",
+        subcommands: [
+            List.self, Get.self, Put.self, Delete.self, Add.self, Insert.self, Remove.self, Watch.self,
+            LockCommand.self, Voters.self,
+        ])
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "The buckets, or the keys of one as this gateway has them.")
+
+        @Argument(help: "The name of a [[state]].")
+        var bucket: String?
+
+        @Argument(help: "Only keys that begin with this.")
+        var prefix: String?
+
+        @OptionGroup var daemon: DaemonOptions
+
+        @Flag(help: "Print the daemon's own JSON array.")
+        var json = false
+
+        func run() throws {
+            guard let bucket else {
+                return try list(
+                    daemon, "/v1/state", asJSON: json, empty: "no buckets: add a [[state]] to the configuration"
+                ) { buckets, _ in StateText.buckets(buckets) }
+            }
+            let path =
+                StateClient(daemon: daemon.client, bucket: bucket).path + "?prefix=" + percentEncoded(prefix ?? "")
+            try list(daemon, path, asJSON: json, empty: "no keys") { entries, _ in StateText.entries(entries) }
+        }
+    }
+
+    struct Watch: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "The present values, and then every change, until Ctrl-C.")
+
+        @OptionGroup var options: BucketOptions
+
+        @Argument(help: "Only keys that begin with this.")
+        var prefix: String?
+
+        @Flag(help: "Print one JSON object per line.")
+        var json = false
+
+        func run() throws {
+            for number in [SIGINT, SIGTERM] { signal(number) { _ in _exit(0) } }
+            let (client, output) = (options.client, Output())
+            try client.daemon.lines(
+                client.path + "?watch&prefix=" + percentEncoded(prefix ?? ""), begin: {},
+                line: { line in
+                    let data = line.dropFirst("data: ".utf8.count)
+                    guard let entry = JSONValue(data) else { return }
+                    try output.line(json ? String(decoding: data, as: UTF8.self) : StateText.change(entry))
+                }, pause: output.flush)
+            throw Failure(
+                .noDaemon, "the daemon ended the stream: it stopped, or this command did not read for too long")
+        }
+    }
+
+    struct Voters: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Add or remove a voter of a linearizable bucket.",
+            discussion:
+                "A gateway that returns under its name with a new card rejoins by itself. covey state list shows the voters."
+        )
+
+        enum Change: String, CaseIterable, ExpressibleByArgument {
+            case add, remove
+        }
+
+        @OptionGroup var options: BucketOptions
+
+        @Argument(help: "The change.")
+        var change: Change
+
+        @Argument(help: "The gateway's name.")
+        var gateway: String
+
+        func run() throws {
+            try options.client.print(
+                StateRequest(change == .add ? .addVoter(gateway) : .removeVoter(gateway)), asJSON: false
+            ) {
+                ["voters: " + printable(StateText.joined($0["voters"]))]
+            }
+        }
+    }
+}

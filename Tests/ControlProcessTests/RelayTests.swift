@@ -1,0 +1,127 @@
+import FoundationEssentials
+import Glibc
+import Model
+import TestKit
+import Testing
+
+@Suite struct RelayTests {
+    private struct Outcome: Decodable {
+        let id, state: String
+        let gateway: String?
+    }
+
+    /// `COVEY_COMMANDS` sets their number.
+    @Test func twoGatewaysThatCannotReachEachOtherRunNoCommandTwice() async throws {
+        let count = getenv("COVEY_COMMANDS").flatMap { Int(String(cString: $0)) } ?? 100
+        let lab = try await LabNetwork(3)
+        let fleet = try await Fleet(3, network: lab)
+        let port = try MosquittoBroker.freePort()
+        let broker = try MosquittoBroker(options: ["listener \(port) \(lab.address(.outside))"])
+        try await broker.start()
+        let (orders, ordered) = AsyncStream.makeStream(of: String.self)
+        let subscriber = try await broker.subscribe("relay/set") {
+            if $0.hasPrefix("relay/set ") { ordered.yield(String($0.dropFirst(10))) }
+        }
+        let relay = Task {
+            var executed: [String] = []
+            for await order in orders {
+                executed.append(order)
+                try await broker.publish("relay/state", order)
+            }
+            return executed
+        }
+        for member in fleet.members {
+            try member.addConfiguration("[[state]]\nname = 'commands'\nmodel = 'linearizable'")
+        }
+        for member in fleet.members[..<2] {
+            try member.addConfiguration(
+                """
+                [[broker]]
+                name = "site"
+                url = "mqtt://\(lab.address(.outside)):\(port)"
+                [[device]]
+                id = "relay"
+                driver = "mqtt"
+                broker = "site"
+                topic = "relay/state"
+                decoder = "number"
+                commands = "template"
+                command_topic = "relay/set"
+                state_topic = "relay/state"
+                verbs = { set = "{arg}" }
+                """)
+        }
+        try await fleet.start()
+        try await fleet.waitForBuckets()
+        try await lab.cut(0, 1)
+
+        var outcomes: [Outcome] = []
+        for number in 0..<count {
+            // Each command goes to two gateways at once, as from a client that repeats it too early.
+            let target = "/v1/command?device=relay&verb=set&argument=\(number)&id=\(number)"
+            async let one = fleet.members[number % 3].request("POST", target)
+            async let other = fleet.members[(number + 1) % 3].request("POST", target)
+            outcomes += try await [one, other].map { try JSONDecoder().decode(Outcome.self, from: $0.body) }
+        }
+        await subscriber.kill()
+        ordered.finish()
+        let (executed, done) = (try await relay.value, outcomes.filter { $0.state == "done" })
+        print(
+            "\(count) commands, \(executed.count) executions; answers:",
+            Dictionary(grouping: outcomes, by: \.state).mapValues(\.count))
+        #expect(Set(executed).count == executed.count && Set(executed).isSuperset(of: done.map(\.id)))
+        #expect(done.count * 10 >= outcomes.count * 9 && Set(done.map(\.gateway)) == ["covey-gw0", "covey-gw1"])
+        await fleet.end()
+        await broker.stop()
+    }
+
+    @Test func aCommandIsRoutedSentOnceAndAudited() async throws {
+        let fleet = try await Fleet(2)
+        let (server, other, broker) = (fleet.members[0], fleet.members[1], fleet.members[0].broker)
+        try server.addConfiguration(
+            "[[device]]\nid = 'pump'\ndriver = 'mqtt'\ntopic = 'tele/p/SENSOR'\ndecoder = 'tasmota'\ncommands = 'tasmota'\nexclusive = true\ncommand_timeout = '5 min'"
+        )
+        try await broker.publish("stat/p/POWER", "OFF", retained: true)
+        let (relay, results) = (try await broker.subscribe("cmnd/#"), try await broker.subscribe("covey-result/#"))
+        try await fleet.openSink()
+        try await fleet.start()
+        try await server.waitForDevices()
+        try await until("the device is listed") {
+            try await other.run("command", "pmp", "on")
+                == "2: covey: no device \"pmp\" accepts commands; these do: pump"
+        }
+        #expect(
+            try await other.run("command", "pump", "up")
+                == "2: covey: device pump: unknown verb \"up\"; the verbs are off, on")
+        #expect(try await other.run("command", "pump", "on", "\"}").hasPrefix("2: covey: the argument must have"))
+
+        try await broker.publish("covey-set/covey-gw0/pump", "off", retained: true)
+        try await broker.publish("covey-set/covey-gw0/pump", #"{"verb":"on","id":"a"}"#)
+        #expect(await relay.waitForLog(containing: "cmnd/p/POWER ON"))
+        try await broker.publish("stat/p/RESULT", #"{"POWER":"ON"}"#)
+        #expect(await results.waitForLog(containing: #""state":"done""#))
+
+        async let interrupted = other.run("command", "pump", "off", "--id", "b")
+        #expect(await relay.waitForLog(containing: "cmnd/p/POWER OFF"))
+        #expect(
+            try await server.run("command", "pump", "on", "--id", "c", "--expires", "100ms").hasPrefix("1: expired"))
+        try await until("the expiry is stored") { try await server.run("latest", "pump/command").contains("expired") }
+        await server.kill()
+        try await server.start()
+        #expect(try await interrupted.hasPrefix("1: unknown"))
+        #expect(
+            try await server.run("command", "pump", "off", "--id", "b").hasPrefix(
+                "1: unknown: the outcome of an earlier"))
+        #expect(
+            try await server.run("command", "pump", "on", "--id", "a").hasPrefix("0: done: the outcome of an earlier"))
+        #expect(relay.log.filter { $0.hasPrefix("cmnd") } == ["cmnd/p/POWER ON", "cmnd/p/POWER OFF"])
+        try await until("the audit trail is uploaded") {
+            let lines = fleet.receiver.readings().compactMap {
+                if case .text(let text) = $0.value { text } else { nil }
+            }
+            return Set(lines) == ["a on attempt", "a on done", "b off attempt", "c on expired", "b off unknown"]
+        }
+        for process in [relay, results] { await process.kill() }
+        await fleet.end()
+    }
+}

@@ -1,0 +1,34 @@
+import TOMLConfiguration
+import Testing
+
+private let relay = broker + "\n[[device]]\nid = 'p'\ndriver = 'mqtt'\ntopic = 'tele/p/SENSOR'\ndecoder = 'tasmota'\n"
+private let output = "[[device]]\nid = 'o'\ndriver = 'gpio'\nline = 1\nmode = 'output'\n"
+private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
+
+@Suite struct ControlTests {
+    private static let mistakes: [(String, String)] = [
+        ("[[state]]\nname = 'a'\nmodel = 'casual'", "did you mean \"causal\"?"),
+        ("[[state]]\nname = '../a'", "letters, digits"),
+        ("[[state]]\nname = 'a'\nvoters = ['x']", "has no meaning with model"),
+        ("[[state]]\nname = 'a'\nmodel = 'linearizable'\nvoters = ['x', 'y']", "there is no [cluster]"),
+        ("[[state]]\nname = 'commands'", "holds the claims"),
+        ("\(relay)commands = 'tasmota'\(cluster)", "must agree who sends a command"),
+        ("\(relay)commands = 'shelly'", "needs `command_topic`"),
+        ("\(relay)commands = 'tasmota'\nstate_topic = 'cmnd/p/POWER'", "would confirm itself"),
+        ("\(relay)command_topic = 'a'", "with `commands`"),
+        ("\(output)interlock = 'x'", "not another GPIO output"),
+        ("\(output)debounce = '1 ms'", "no meaning with mode"),
+    ]
+
+    @Test(arguments: mistakes) func mistakesHaveOneClearFault(text: String, expected: String) {
+        let found = faults(text + "\n")
+        #expect(found.count == 1 && found[0].contains(expected), "\(found)")
+    }
+
+    @Test func theCheckRecommendsAResistorAndAWitness() throws {
+        let advice = try loaded(
+            "\(output)active_low = true\(cluster)[[state]]\nname = 'a'\nmodel = 'linearizable'\nvoters = ['x', 'y']\n"
+        ).installationAdvice
+        #expect(advice.count == 2 && advice[0].contains("pull-up resistor") && advice[1].contains("as a witness"))
+    }
+}
