@@ -21,7 +21,7 @@ struct CoveyBenchmark {
             let sizes = Array(numbers.dropFirst())
             try await Takeover(kills: numbers.first ?? 10, sizes: sizes.isEmpty ? [3, 5] : sizes).run()
         case "repair": try await Repair(amounts: numbers.isEmpty ? [36_000, 360_000] : numbers).run()
-        case "state": try await SharedState(requests: numbers.first ?? 600).run()
+        case "state": try await SharedState(requests: numbers.first ?? 300).run()
         default:
             throw ChildFailure(
                 description:

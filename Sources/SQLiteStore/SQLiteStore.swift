@@ -18,6 +18,8 @@ package actor SQLiteStore: KeyValueStore {
     private var isClosed = false
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+    /// The store's thread. A task that prefers it calls the store without a change of threads.
+    package nonisolated var thread: any TaskExecutor { executor }
 
     /// Opens the store at `path`, whose folder must exist. Throws only if the folder cannot be used or another process
     /// has the store open. The caller can then use a ``MemoryStore``.

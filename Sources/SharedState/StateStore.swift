@@ -4,6 +4,13 @@ public protocol StateStore: Sendable {
     func load() async throws -> [BucketKey: [UInt8]]
     /// Performs all writes or none. Once it has returned, they survive what the store is made to survive.
     func commit(_ writes: [StoreWrite]) async throws
+    /// The thread of a loaded store, if it has one. Calling it from there saves two changes of thread for each commit.
+    var executor: (any TaskExecutor)? { get }
+}
+
+extension StateStore {
+    /// No thread.
+    public var executor: (any TaskExecutor)? { nil }
 }
 
 /// One change of a commit.

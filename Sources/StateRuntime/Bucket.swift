@@ -59,9 +59,11 @@ public final class Bucket: Sendable {
                 events(.started(replica.model.entries))
                 step(state.peers, &state)
             }
-            for await writes in commits {
-                try await store.commit(writes)
-                state.withLock { step(.committed, &$0) }
+            try await withTaskExecutorPreference(store.executor) {
+                for await writes in commits {
+                    try await store.commit(writes)
+                    state.withLock { step(.committed, &$0) }
+                }
             }
             stop(because: "the bucket was stopped")
         } catch {

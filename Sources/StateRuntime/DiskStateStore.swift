@@ -2,15 +2,20 @@ import KeyValue
 import Posix
 import SQLiteStore
 public import SharedState
+import Synchronization
 
 /// The store `disk`: one SQLite file, synced with every commit. A damaged file is renamed to `NAME.damaged-N`, and the
 /// replica continues as after a lost disk.
-public actor DiskStateStore: StateStore {
+public final class DiskStateStore: StateStore {
     private static let space = KeySpace("state")
 
     private let path: String
     private let onDamage: @Sendable (String) -> Void
-    private var file: SQLiteStore?
+    private let loaded = Mutex<SQLiteStore?>(nil)
+    private var file: SQLiteStore? { loaded.withLock { $0 } }
+
+    /// The thread on which SQLite blocks.
+    public var executor: (any TaskExecutor)? { file?.thread }
 
     /// The file and its folder are created by the first load. Each bucket and model needs a file of its own.
     /// `onDamage` gets a description of a damaged file that a load has found.
@@ -24,7 +29,7 @@ public actor DiskStateStore: StateStore {
         await file?.close()
         if let slash = path.lastIndex(of: "/") { try File.makeDirectory(String(path[..<slash])) }
         let opened = try await SQLiteStore.open(at: path)
-        file = opened
+        loaded.withLock { $0 = opened }
         for damaged in opened.setAside { onDamage("\(damaged)") }
         return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
     }

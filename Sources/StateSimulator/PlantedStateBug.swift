@@ -43,7 +43,7 @@ package enum PlantedStateBug: String, CaseIterable, Sendable {
 
     func recordsAtStart(_ records: [BucketKey: [UInt8]]) -> [BucketKey: [UInt8]] {
         switch self {
-        case .promiseNotSynced: Self.changingSlots(records) { $0.promised = $0.accepted }
+        case .promiseNotSynced: records.filter { $0.key != "ceiling" }
         case .tombstoneCollectedEarly:
             Self.changingSlots(records) { if $0.register.value == nil { $0.accepted = .lowest } }
         default: records

@@ -8,9 +8,14 @@ package import Model
 /// | `epoch` | ``Epoch`` |
 /// | `seal` | ``Seal``, during a vote on the next epoch |
 /// | `k/KEY` | ``Slot`` |
+/// | `ceiling` | a counter above those of all promised ballots |
+///
+/// Promises are stored in advance, for all keys at once: after a restart, every ballot below the ceiling is refused.
+/// So a write costs one sync and not two.
 struct Acceptor: Sendable {
     /// Proposers keep the bucket's limit by what they have learned, which may lag. This one bounds snapshots.
     private static let byteLimit = StateLimits.bucketBytes * 5 / 4
+    private static let ceilingStep: UInt64 = 1 << 16
 
     private(set) var epoch = Epoch()
     private(set) var slots: [BucketKey: Slot] = [:]
@@ -20,6 +25,9 @@ struct Acceptor: Sendable {
     /// See ``Slot/isNewTombstone``.
     private(set) var tombstones = 0
     private var bytes = 0
+    private var ceiling: UInt64 = 0
+    /// The ceiling of earlier runs.
+    private var floor = Ballot.lowest
 
     mutating func load(_ records: [BucketKey: [UInt8]]) throws(FormatError) {
         for (name, record) in records.sortedByKey {
@@ -27,6 +35,9 @@ struct Acceptor: Sendable {
                 replace(key, by: try open(record) as Slot)
             } else if name == "epoch" {
                 epoch = try open(record)
+            } else if name == "ceiling" {
+                ceiling = try open(record)
+                floor.counter = ceiling
             } else if name == "seal" {
                 seal = try open(record) as Seal
             }
@@ -34,6 +45,9 @@ struct Acceptor: Sendable {
     }
 
     subscript(key: BucketKey) -> Slot { slots[key] ?? Slot(register: Register(revision: epoch.baseRevision)) }
+
+    /// The lowest ballot that the key accepts.
+    func promise(for key: BucketKey) -> Ballot { max(floor, slots[key]?.promised ?? floor) }
 
     /// Returns the answer to a proposal, if there is one.
     mutating func vote(on proposal: PaxosMessage.Body, as voter: UInt64, in context: inout ReplicaContext)
@@ -57,13 +71,17 @@ struct Acceptor: Sendable {
         case .read(let key, let ballot): return .slot(key, ballot, self[key])
         case .prepare(let key, let ballot):
             var slot = self[key]
-            guard ballot >= slot.promised else { return .refused(key, ballot, promised: slot.promised) }
+            guard ballot >= promise(for: key) else { return .refused(key, ballot, promised: promise(for: key)) }
             slot.promised = ballot
-            set(key, to: slot, in: &context)
+            replace(key, by: slot)
+            if ballot.counter >= ceiling {
+                ceiling = ballot.counter &+ Self.ceilingStep
+                store(ceiling, as: "ceiling", in: &context)
+            }
             return .slot(key, ballot, slot)
         case .accept(let key, let ballot, let register):
             let slot = self[key]
-            guard ballot >= slot.promised else { return .refused(key, ballot, promised: slot.promised) }
+            guard ballot >= promise(for: key) else { return .refused(key, ballot, promised: promise(for: key)) }
             let growth = StateLimits.size(key, register.value) - StateLimits.size(key, slot.register.value)
             if growth > 0, bytes + growth > Self.byteLimit { return nil }
             set(key, to: Slot(promised: ballot, accepted: ballot, register: register), in: &context)

@@ -68,7 +68,7 @@ public struct Linearizable: ConsistencyModel {
             context.respond(to: id, with: .failure(StateLimits.full))
         case .get, .put, .delete:
             let write = request.idempotencyKey?.stableHash ?? context.random()
-            proposer.observe(acceptor[key].promised, for: key)
+            proposer.observe(acceptor.promise(for: key), for: key)
             proposer.add(Proposer.Operation(id: id, request: request, write: write), in: &context)
         case .removeVoter(let name) where epoch.exists && epoch.voters[name] == nil:
             let error = StateError(
