@@ -12,10 +12,10 @@ final class CallGate: Sendable {
         self.limits = limits
     }
 
-    /// Returns the result of `body`. Throws `unavailable` after `time`, and at once if the task
+    /// Returns the result of `body`. Throws `unavailable` after ``ControlLimits/answerTime``, and at once if the task
     /// is cancelled.
     func call<Answer: Sendable>(
-        on loop: any EventLoop, within time: Duration, _ body: @escaping @Sendable () async throws -> Answer
+        on loop: any EventLoop, _ body: @escaping @Sendable () async throws -> Answer
     ) async throws -> Answer {
         guard abandoned.withLock({ $0 < limits.abandonedCalls }) else {
             throw ControlError(.unavailable, "\(limits.abandonedCalls) calls hang in the gateway already")
@@ -32,8 +32,8 @@ final class CallGate: Sendable {
             if !outcome.finish(.failure(error)) { self.abandoned.withLock { $0 -= 1 } }
             work.cancel()
         }
-        let message = "the gateway gave no answer within \(time.text)"
-        let timer = loop.scheduleTask(in: TimeAmount(time)) {
+        let message = "the gateway gave no answer within \(limits.answerTime.text)"
+        let timer = loop.scheduleTask(in: TimeAmount(limits.answerTime)) {
             giveUp(ControlError(.unavailable, message, hint: "part of it is stuck; its log names which"))
         }
         defer { timer.cancel() }

@@ -30,8 +30,9 @@ package protocol ControlBackend: Sendable {
     func metrics() async throws -> [UInt8]
     /// Starts an order. Returns one object with its result or progress.
     func perform(_ order: ControlCommand) async throws -> [UInt8]
-    /// Shared state and device commands. A command may take up to ``ControlLimits/commandTime``.
-    func respond(to request: ResourceRequest) async throws -> ResourceResponse
+    /// Shared state and device commands. They have time limits of their own. The call runs on the server's event loop:
+    /// it must not block, and must end when it is cancelled.
+    func respond(to request: ResourceRequest) async throws(ControlError) -> ResourceResponse
 }
 
 /// A request for stored readings.

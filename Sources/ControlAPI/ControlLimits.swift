@@ -25,8 +25,6 @@ package struct ControlLimits: Sendable {
     package var requestTime: Duration = .seconds(60)
     /// Time for the gateway to answer, or to produce the next chunk of an answer.
     package var answerTime: Duration = .seconds(10)
-    /// The same for a device command: more than its longest expiry and the longest wait for the device.
-    package var commandTime: Duration = .seconds(4500)
     /// Time for a client to receive one chunk.
     package var writeTime: Duration = .seconds(30)
     /// Interval of blank lines in an idle tail, which let either side notice that the other is gone.

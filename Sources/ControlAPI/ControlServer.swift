@@ -89,12 +89,14 @@ package struct ControlServer: Sendable {
     private func accept(_ listener: NIOAsyncChannel<any Channel, Never>) async throws {
         let gate = CallGate(limits: limits)
         let open = OpenConnections()
+        let executor = EventLoopExecutor(listener.channel.eventLoop)
+        defer { withExtendedLifetime(executor) {} }
         try await listener.executeThenClose { arrivals in
             try await withThrowingDiscardingTaskGroup { group in
                 for try await channel in arrivals {
                     let isWithinLimit = open.enter(limit: limits.connections)
                     let connection = Connection(channel, responder: responder(gate, channel))
-                    group.addTask {
+                    group.addTask(executorPreference: executor) {
                         await connection.serve(isWithinLimit: isWithinLimit)
                         open.leave()
                     }

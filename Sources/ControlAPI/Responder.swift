@@ -89,19 +89,16 @@ struct Responder: Sendable {
                 .forbidden, "writes and commands are accepted on the Unix socket only",
                 hint: "covey state, covey command")
         }
-        let time = resource.path == ["command"] ? limits.commandTime : nil
-        switch try await ask(within: time, { [backend] in try await backend.respond(to: resource) }) {
+        switch try await backend.respond(to: resource) {
         case .document(let status, let fields, let json):
             return try await send(HTTPResponseStatus(statusCode: status), Self.json, json, fields: fields, for: request)
         case .events(let events): return try await stream(events, "text/event-stream", for: request, isLive: true)
         }
     }
 
-    private func ask<Answer: Sendable>(
-        within time: Duration? = nil, _ body: @escaping @Sendable () async throws -> Answer
-    ) async throws -> Answer {
+    private func ask<Answer: Sendable>(_ body: @escaping @Sendable () async throws -> Answer) async throws -> Answer {
         do {
-            return try await gate.call(on: channel.eventLoop, within: time ?? limits.answerTime, body)
+            return try await gate.call(on: channel.eventLoop, body)
         } catch let error as CancellationError where Task.isCancelled {
             throw error
         } catch {
@@ -119,8 +116,11 @@ struct Responder: Sendable {
         head.headers.add(name: "content-length", value: String(body.count))
         head.headers.add(contentsOf: fields)
         if status == .methodNotAllowed, fields.isEmpty { head.headers.add(name: "allow", value: allowed(request)) }
-        try await write(
-            .end(nil), after: [.head(head)] + (request.method == .HEAD || body.isEmpty ? [] : [chunk(body)]))
+        channel.write(HTTPServerResponsePart.head(head), promise: nil)
+        if request.method != .HEAD, !body.isEmpty {
+            channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
+        }
+        try await write(.end(nil))
         return request.isKeepAlive
     }
 
@@ -190,16 +190,12 @@ struct Responder: Sendable {
     private func chunk(_ bytes: [UInt8]) -> HTTPServerResponsePart { .body(.byteBuffer(ByteBuffer(bytes: bytes))) }
 
     /// Returns once the kernel has the data, so that a slow reader's back-pressure reaches the producer.
-    private func write(_ part: HTTPServerResponsePart, after others: [HTTPServerResponsePart] = []) async throws {
-        let (channel, limit) = (channel, TimeAmount(limits.writeTime))
-        // In one task of the event loop, as each task from outside wakes its thread.
-        let written = channel.eventLoop.flatSubmit {
-            let timer = channel.eventLoop.scheduleTask(in: limit) { channel.close(promise: nil) }
-            for other in others { channel.write(other, promise: nil) }
-            return channel.writeAndFlush(part).always { _ in timer.cancel() }
-        }
+    private func write(_ part: HTTPServerResponsePart) async throws {
+        let channel = channel
+        let timer = channel.eventLoop.scheduleTask(in: TimeAmount(limits.writeTime)) { channel.close(promise: nil) }
+        defer { timer.cancel() }
         try await withTaskCancellationHandler {
-            try await written.get()
+            try await channel.writeAndFlush(part).get()
         } onCancel: {
             channel.close(promise: nil)
         }

@@ -22,7 +22,6 @@ public final class Bucket: Sendable {
         var failure: String?
         var commits: AsyncStream<[StoreWrite]>.Continuation?
         var callers: [RequestID: CheckedContinuation<StateResult, Never>] = [:]
-        var nextRequest: RequestID = 0
         var peers = Replica.Event.peers(alive: [], known: [])
         var alarm = Alarm()
 
@@ -34,6 +33,7 @@ public final class Bucket: Sendable {
     private let store: any StateStore
     private let events: @Sendable (Event) -> Void
     private let state = Mutex(State())
+    private let nextRequest = Atomic<RequestID>(0)
 
     /// Makes the replica with this name. `events` is called in order and under a lock: it must not block, and must
     /// not call a bucket.
@@ -78,14 +78,24 @@ public final class Bucket: Sendable {
             if state.withLock({ $0.replica != nil || $0.failure != nil }) { break }
             try? await Task.sleep(for: .milliseconds(10))
         }
-        return await withCheckedContinuation { caller in
-            state.withLock { state in
-                guard state.replica != nil else {
-                    return caller.resume(returning: .failure(StateError(.unavailable, state.obstacle)))
+        let id = nextRequest.add(1, ordering: .relaxed).newValue
+        return await withTaskCancellationHandler {
+            await withCheckedContinuation { caller in
+                state.withLock { state in
+                    guard state.replica != nil, !Task.isCancelled else {
+                        return caller.resume(
+                            returning: .failure(
+                                StateError(.unavailable, state.replica == nil ? state.obstacle : "cancelled")))
+                    }
+                    state.callers[id] = caller
+                    step(.request(id, request), &state)
                 }
-                state.nextRequest += 1
-                state.callers[state.nextRequest] = caller
-                step(.request(state.nextRequest, request), &state)
+            }
+        } onCancel: {
+            // In a task of its own: callers are resumed under the lock, which a cancellation handler must not wait for.
+            Task.detached {
+                self.state.withLock { $0.callers.removeValue(forKey: id) }?.resume(
+                    returning: .failure(StateError(.unknown, "cancelled")))
             }
         }
     }

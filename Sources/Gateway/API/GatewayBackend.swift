@@ -118,7 +118,7 @@ struct GatewayBackend: ControlBackend {
         return readings.filter { reading in globs.isEmpty || globs.contains { $0.matches(reading.series) } }
     }
 
-    func respond(to request: ResourceRequest) async throws -> ResourceResponse {
+    func respond(to request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         try await parts.control.respond(to: request)
     }
 

@@ -3,10 +3,15 @@ import Model
 
 /// The latest registers that are known to be chosen. Lists and watchers see these; reads ask the voters.
 struct Learner: Sendable {
+    /// In a burst of writes, peers get their results together. That saves a third of all messages.
+    private static let announcementInterval = Duration.milliseconds(20)
+
     private(set) var registers: [BucketKey: Register] = [:]
     /// As counted by ``StateLimits/bucketBytes``.
     private(set) var bytes = 0
     private(set) var revisionDigest: UInt64 = 0
+    private var unannounced: [BucketKey: Register] = [:]
+    private var nextAnnouncement = Duration.zero
 
     func lacks(_ register: Register, of key: BucketKey) -> Bool {
         // A register that was never written says nothing new.
@@ -18,8 +23,18 @@ struct Learner: Sendable {
         if lacks(register, of: key) { set(key, to: register, in: &context) }
     }
 
+    /// Sends the results of this replica's own proposals to its peers, now or with a later call.
+    mutating func announce(_ key: BucketKey? = nil, in epoch: Epoch, _ context: inout ReplicaContext) {
+        if let key { unannounced[key] = registers[key] }
+        guard !unannounced.isEmpty else { return }
+        guard nextAnnouncement <= context.now else { return context.wake(at: nextAnnouncement) }
+        context.send(.chosen(unannounced), in: epoch, to: context.peers, immediately: true)
+        (unannounced, nextAnnouncement) = ([:], context.now + Self.announcementInterval)
+    }
+
     /// Forgets the keys that a new epoch does not have, and learns the registers with which it began.
     mutating func enter(_ slots: [BucketKey: Slot], afterLoss: Bool, in context: inout ReplicaContext) {
+        unannounced = [:]
         for key in registers.keys.sorted() {
             let register = slots[key]?.register
             let wasCollected = register?.value == nil && register?.writes.isEmpty != false

@@ -103,7 +103,7 @@ public struct Linearizable: ConsistencyModel {
                 learner.lacks(register, of: key)
             else { break }
             learner.learn(register, of: key, in: &context)
-            context.send(.chosen([key: register]), in: epoch, to: context.peers, immediately: true)
+            learner.announce(key, in: epoch, &context)
         case .chosen(let registers):
             for (key, register) in registers.sortedByKey {
                 learner.learn(register, of: key, in: &context)
@@ -124,6 +124,7 @@ public struct Linearizable: ConsistencyModel {
             completeProposals(in: &context)
         }
         proposer.tick(in: &context)
+        learner.announce(in: epoch, &context)
         reconfigure(in: &context)
     }
 

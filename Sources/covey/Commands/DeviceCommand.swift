@@ -1,5 +1,5 @@
 import ArgumentParser
-import ControlAPI
+import Model
 
 struct DeviceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -33,7 +33,8 @@ struct DeviceCommand: ParsableCommand {
         var client = daemon.client
         // Without a daemon the command has certainly not run, and the error must say so.
         _ = try client.get("/v1/version")
-        client.timeout = ControlLimits().commandTime
+        // The device may take its longest `command_timeout` after that.
+        client.timeout = (Duration(text: expires) ?? .zero) + .seconds(660)
         let id = id ?? String(UInt64.random(in: .min ... .max), radix: 36)
         let parameters =
             [("device", device), ("verb", verb), ("id", id), ("expires", expires)]
