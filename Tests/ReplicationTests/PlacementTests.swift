@@ -35,6 +35,27 @@ struct PlacementTests {
         }
     }
 
+    /// Seed 1810: with `acks = 2`, sources waited for ever for a copy that the clone could not store.
+    @Test("A clone of a running gateway says so, and another gateway holds the log in its place")
+    func clone() throws {
+        let (name, members) = (log(of: 4), (0..<6).map(gateway))
+        var (clone, other, random) = (Replicator(node: gateway(3)), Replicator(node: gateway(2)), SeededRandom(seed: 1))
+        let events: [ReplicationEvent] = [.members(alive: members, known: members), .foundOwn(name), .claim(of: gateway(4), name, Holdings(end: Offset(9))), .claim(of: gateway(4), name, Holdings(end: Offset(9), isClosed: true))]
+        var claim: Holdings?
+        var holders: [Set<NodeID>] = []
+        for (second, event) in events.enumerated() {
+            let now = MonotonicInstant(nanoseconds: Int64(second) * 10_000_000_000)
+            for directive in clone.step(event, now: now, using: &random) {
+                if case .publish(_, let holdings) = directive { claim = try Holdings(decoding: holdings.encoded) }
+                if case .withdraw = directive { claim = nil }
+            }
+            if second != 1 { _ = other.step(event, now: now, using: &random) }
+            _ = other.step(.claim(of: gateway(3), name, claim), now: now, using: &random)
+            if let state = other.logs[name] { holders.append(Set(state.targets)) }
+        }
+        #expect(holders == [[4, 5, 2], [4, 3, 5]].map { Set($0.map(gateway)) })
+    }
+
     @Test("Copies are distributed evenly")
     func balance() {
         var held: [NodeID: Int] = [:]

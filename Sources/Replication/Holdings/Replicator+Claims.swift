@@ -37,10 +37,15 @@ extension Replicator {
     /// `nil` if there is nothing to publish about the log.
     private func claim(_ state: LogState, _ log: LogName) -> Holdings? {
         let isOwn = log.node == node
-        guard !state.held.isEmpty || state.origin == .open || isOwn && isOfInterest(state) else { return nil }
-        return Holdings(
+        let isClone = !isOwn && state.origin == .own && state.claim(of: log.node)?.holdings.isClosed == false
+        guard isClone || !state.held.isEmpty || state.origin == .open || isOwn && isOfInterest(state) else {
+            return nil
+        }
+        var holdings = Holdings(
             ranges: state.held, end: state.end, isClosed: isOwn && (state.isClosed || state.origin != .open),
             lost: state.lost)
+        holdings.isClone = isClone
+        return holdings
     }
 
     /// For an own log of which nothing is stored here: `true` if peers hold some of it, or if sinks may have to be told

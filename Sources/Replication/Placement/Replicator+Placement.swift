@@ -1,6 +1,7 @@
 package import Model
 
-/// Selects the gateways that should hold a log: the first K live ones by rank. The log's own gateway ranks first.
+/// Selects the gateways that should hold a log: the first K live ones by rank. The log's own gateway ranks first, and
+/// its clones (``Holdings/isClone``) last.
 extension Replicator {
     mutating func setMembers(alive: [NodeID], known: [NodeID]) {
         let alive = alive.ascending(with: node)
@@ -14,15 +15,21 @@ extension Replicator {
         let gone = fetches.filter { !isAlive($0.peer) }
         for fetch in gone { drop(fetch) }
         for log in sortedLogs {
-            if copiesBefore == copies, copies < alive.count {
+            if copiesBefore == copies, copies < alive.count, clones(of: log).isEmpty {
                 updateTargets(of: log, left: left, joined: joined)
             } else {
-                let targets = targets(of: log)
-                logs[log]?.place(on: targets, self: node)
+                place(log)
             }
             markDirty(log)
         }
     }
+
+    mutating func place(_ log: LogName) {
+        let targets = targets(of: log)
+        logs[log]?.place(on: targets, self: node)
+    }
+
+    private func clones(of log: LogName) -> [NodeID] { logs[log]?.claims.filter(\.holdings.isClone).map(\.node) ?? [] }
 
     /// Applies a membership change to one log. The relative order of the other members stays the same, so all weights
     /// are computed again only if a target left.
@@ -45,10 +52,14 @@ extension Replicator {
 
     /// The live gateways that should hold the log, in no particular order. Where all should, the logs share one array.
     func targets(of log: LogName) -> [NodeID] {
-        let copies = copies
-        return copies == alive.count ? alive : Placement.holders(of: log, among: alive, copies)
+        copies == alive.count ? alive : placement(of: log)
     }
 
     /// The live gateways that should hold the log, in order of rank.
-    package func placement(of log: LogName) -> [NodeID] { Placement.holders(of: log, among: alive, copies) }
+    package func placement(of log: LogName) -> [NodeID] {
+        let clones = clones(of: log)
+        let others = Placement.holders(
+            of: log, among: clones.isEmpty ? alive : alive.filter { !clones.contains($0) }, copies)
+        return others + clones.filter(isAlive).prefix(copies - others.count)
+    }
 }

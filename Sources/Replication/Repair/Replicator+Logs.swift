@@ -75,6 +75,7 @@ extension Replicator {
             return
         }
         let isOwn = log.node == node
+        let before = logs[log]?.claim(of: peer)?.holdings
         update(log) { state in
             let claim = PeerClaim(node: peer, holdings: holdings, ranges: holdings.ranges)
             let (index, isThere) = state.claimIndex(of: peer)
@@ -85,7 +86,9 @@ extension Replicator {
             if isOwn, state.origin == .copied { state.isClosed = true }
             if peer == log.node { state.isClosed = state.isClosed || holdings.isClosed }
         }
-        if isOwn { markUnpublished(log) }
+        if holdings.isClone != before?.isClone ?? false { place(log) }
+        let decidesOnClone = peer == log.node && logs[log]?.origin == .own && holdings.isClosed != before?.isClosed
+        if isOwn || decidesOnClone { markUnpublished(log) }
     }
 
     /// The claim that peers still have from before this gateway's start. It is corrected if it is outdated.
@@ -97,7 +100,9 @@ extension Replicator {
 
     private mutating func removeClaim(of peer: NodeID, _ log: LogName) {
         guard let (index, isThere) = logs[log]?.claimIndex(of: peer), isThere else { return }
+        let wasClone = logs[log]?.claims[index].holdings.isClone == true
         update(log) { $0.claims.remove(at: index) }
+        if wasClone { place(log) }
         markUnpublished(log)
     }
 
