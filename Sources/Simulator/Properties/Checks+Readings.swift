@@ -23,7 +23,10 @@ extension World {
         }
         book.note(stored.offset.rawValue, stored.reading)
         let key = Key(stored)
-        if let other = reference.keyOfValue[Int(number)] { checkDouble(key, other, from: gateway) }
+        if let other = reference.keyOfValue[Int(number)] {
+            checkDouble(key, other, from: gateway)
+            reference.storedAgain.append(Int(number))
+        }
         reference.keyOfValue[Int(number)] = key
         if isPoison(stored.reading) {
             book.readings[Int(stored.offset.rawValue)]?.flags.insert(.poison)

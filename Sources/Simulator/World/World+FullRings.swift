@@ -83,8 +83,10 @@ extension World {
         // Parts of a window may be left after it was evicted.
         guard numbers.count == 4 else { return }
         let (least, greatest, mean, count) = (numbers[0], numbers[1], numbers[2], numbers[3])
-        let isTold = least >= 0 && greatest < Double(reference.createdAt.count) && least < greatest
-        guard isTold, least...greatest ~= mean, count >= 2, count <= greatest - least + 1 else {
+        let isTold = least >= 0 && greatest < Double(reference.createdAt.count) && least <= greatest
+        // Whether a reading may be stored twice is checked where it happens (seed 1680).
+        let repeated = reference.storedAgain.count { least <= Double($0) && Double($0) <= greatest }
+        guard isTold, least...greatest ~= mean, count >= 2, count <= greatest - least + 1 + Double(repeated) else {
             let text = "\(Key(last)): \(count) readings of \(least)...\(greatest), mean \(mean)"
             return fail(.windowsAreTrue, gateway, text)
         }
