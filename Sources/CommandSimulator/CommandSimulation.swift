@@ -24,7 +24,7 @@ package final class CommandSimulation {
         var outcome: CommandOutcome?
     }
 
-    private static let relay = CommandTarget(device: "relay", timeout: .seconds(2)) { _ in nil }
+    private static let relay = CommandTarget(device: "relay", isShared: true, timeout: .seconds(2)) { _ in nil }
 
     private let scheduler: Scheduler
     private let cluster: SimulatedCluster

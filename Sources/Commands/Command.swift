@@ -68,13 +68,16 @@ package struct CommandOutcome: Hashable, Sendable {
 /// A device that this gateway can send commands to.
 package struct CommandTarget: Sendable {
     package let device: String
+    /// `true` if other gateways with this id mean the same device. Otherwise theirs is another one.
+    package let isShared: Bool
     /// How long the device may take to report the result.
     package let timeout: Duration
     /// Says why the device cannot run this verb with this argument.
     package let fault: @Sendable (Command) -> String?
 
-    package init(device: String, timeout: Duration, fault: @escaping @Sendable (Command) -> String?) {
+    package init(device: String, isShared: Bool, timeout: Duration, fault: @escaping @Sendable (Command) -> String?) {
         self.device = device
+        self.isShared = isShared
         self.timeout = timeout
         self.fault = fault
     }

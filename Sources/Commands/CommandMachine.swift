@@ -112,11 +112,12 @@ package struct CommandMachine: Sendable {
     private func offer(for command: Command) -> CommandMessage.Body {
         guard let executor = executors[command.device] else { return .devices(executors.keys.sorted()) }
         if let fault = executor.target.fault(command) { return .outcome(CommandOutcome(.invalid, fault)) }
-        if let obstacle = executor.obstacle { return .notReady(obstacle) }
+        let isShared = executor.target.isShared
+        if let obstacle = executor.obstacle { return .notReady(obstacle, isShared: isShared) }
         guard executor.queue.count < CommandLimits.queued, served.count < Self.servedLimit else {
-            return .notReady("too many commands")
+            return .notReady("too many commands", isShared: isShared)
         }
-        return .offer(CommandMessage.Offer(run: context.run, time: context.now.nanoseconds))
+        return .offer(CommandMessage.Offer(run: context.run, time: context.now.nanoseconds), isShared: isShared)
     }
 
     private mutating func finish(_ job: (ticket: UInt64, outcome: CommandOutcome)) {

@@ -8,8 +8,8 @@ struct CommandMessage: Sendable {
         case locate(Command)
         /// The device is not here; these are.
         case devices([String])
-        case notReady(String)
-        case offer(Offer)
+        case notReady(String, isShared: Bool)
+        case offer(Offer, isShared: Bool)
         /// The command expires this many nanoseconds after the offer. So time in the network counts, without common clocks.
         case execute(Command, Offer, remaining: Int64)
         case running
@@ -34,8 +34,8 @@ extension CommandMessage: WireCodable {
         switch try reader.byte() {
         case 1: body = try .locate(reader.read())
         case 2: body = try .devices(reader.read())
-        case 3: body = try .notReady(reader.read())
-        case 4: body = try .offer(Offer(run: reader.read(), time: reader.read()))
+        case 3: body = try .notReady(reader.read(), isShared: reader.read())
+        case 4: body = try .offer(Offer(run: reader.read(), time: reader.read()), isShared: reader.read())
         case 5:
             body = try .execute(reader.read(), Offer(run: reader.read(), time: reader.read()), remaining: reader.read())
         case 6: body = .running
@@ -49,8 +49,8 @@ extension CommandMessage: WireCodable {
         switch body {
         case .locate(let command): bytes.append(tag: 1, fields: command)
         case .devices(let names): bytes.append(tag: 2, fields: names)
-        case .notReady(let reason): bytes.append(tag: 3, fields: reason)
-        case .offer(let offer): bytes.append(tag: 4, fields: offer.run, offer.time)
+        case .notReady(let reason, let isShared): bytes.append(tag: 3, fields: reason, isShared)
+        case .offer(let offer, let isShared): bytes.append(tag: 4, fields: offer.run, offer.time, isShared)
         case .execute(let command, let offer, let remaining):
             bytes.append(tag: 5, fields: command, offer.run, offer.time, remaining)
         case .running: bytes.append(6)

@@ -3,6 +3,9 @@ import Model
 
 /// Finds a gateway for each command that this one has accepted, and hands the command to that one only.
 /// The commands of a device keep their order.
+///
+/// Gateways with equal configurations each have their own `pump`. So a device that is not shared is never replaced by
+/// another of its name: this gateway's own is meant, and those of two peers are an error.
 struct CommandRouter: Sendable {
     private struct Route: Sendable {
         let ticket: UInt64
@@ -15,6 +18,9 @@ struct CommandRouter: Sendable {
         /// The devices of the gateways that do not have this one.
         var others: [String: [String]] = [:]
         var obstacle: String?
+        /// The peers that have an unshared device with this name.
+        var owners: Set<String> = []
+        var offer: (peer: String, terms: CommandMessage.Offer)?
     }
 
     private static let repeatInterval = Duration.milliseconds(500)
@@ -51,20 +57,24 @@ struct CommandRouter: Sendable {
         guard let index = routes.firstIndex(where: { $0.ticket == message.ticket }) else { return }
         let route = routes[index]
         switch (message.body, route.server?.name) {
-        case (.offer(let offer), nil):
-            routes[index].server = (
-                peer, .execute(route.command, offer, remaining: (route.deadline - context.now).nanoseconds)
-            )
-            routes[index].heardAt = context.now
-            send(index, in: &context)
-        case (.notReady(let reason), nil):
+        case (.offer(let offer, false), nil) where peer != context.name:
+            routes[index].owners.insert(peer)
+            routes[index].offer = (peer, offer)
+            chooseOwner(index, in: &context)
+        case (.offer(let offer, _), nil): handOver(index, to: peer, offer, in: &context)
+        case (.notReady(let reason, let isShared), nil):
             routes[index].obstacle = "\(peer): \(reason)"
-            if peer == context.name { askPeers(route, in: &context) }
+            if peer == context.name, isShared { askPeers(route, in: &context) }
+            guard peer != context.name, !isShared else { break }
+            routes[index].owners.insert(peer)
+            chooseOwner(index, in: &context)
         case (.devices(let names), nil):
             routes[index].others[peer] = names
             if peer == context.name { askPeers(route, in: &context) }
             if (members + [context.name]).allSatisfy({ routes[index].others[$0] != nil }) {
                 end(index, notFound(routes[index]), in: &context)
+            } else {
+                chooseOwner(index, in: &context)
             }
         case (.running, peer): routes[index].heardAt = context.now
         case (.outcome(let outcome), peer), (.outcome(let outcome), nil): end(index, outcome, in: &context)
@@ -88,12 +98,37 @@ struct CommandRouter: Sendable {
                 }
                 if exists { context.audit(route.command.summary, .expired, of: route.command.device) }
                 end(index, CommandOutcome(.expired, route.obstacle ?? "no gateway was ready to send it"), in: &context)
-            } else if route.server == nil, route.obstacle == nil, silence > Self.searchTime {
+            } else if route.server == nil, route.obstacle == nil, route.offer == nil, silence > Self.searchTime {
                 end(index, notFound(route), in: &context)
             } else {
                 send(index, in: &context)
             }
         }
+    }
+
+    /// Accepts the offer for an unshared device once all peers have answered, or have had the time to.
+    private mutating func chooseOwner(_ index: Int, in context: inout CommandContext) {
+        let route = routes[index]
+        guard route.owners.count < 2 else {
+            let names = route.owners.sorted().joined(separator: " and ")
+            let reason =
+                "\(names) each have a device \"\(route.command.device)\": send the command there, or rename one"
+            return end(index, CommandOutcome(.invalid, reason), in: &context)
+        }
+        let haveAnswered = peers.allSatisfy { route.others[$0] != nil || route.owners.contains($0) }
+        guard let offer = route.offer,
+            haveAnswered || context.now - (route.heardAt ?? context.now) >= Self.repeatInterval
+        else { return }
+        handOver(index, to: offer.peer, offer.terms, in: &context)
+    }
+
+    private mutating func handOver(
+        _ index: Int, to server: String, _ offer: CommandMessage.Offer, in context: inout CommandContext
+    ) {
+        let remaining = (routes[index].deadline - context.now).nanoseconds
+        routes[index].server = (server, .execute(routes[index].command, offer, remaining: remaining))
+        routes[index].heardAt = context.now
+        send(index, in: &context)
     }
 
     /// This gateway is asked first, and peers only if it cannot send the command.

@@ -79,7 +79,8 @@ package final class ControlService: Sendable {
                 let publisher = publishers[source.broker],
                 let claims = configuration.isShared(device) ? buckets.first(where: \.isReserved)?.bucket : localClaims
             else { continue }
-            targets[device.id] = .init(actuator: MQTTActuator(output, link: publisher), claims: claims)
+            targets[device.id] = .init(
+                actuator: MQTTActuator(output, link: publisher), claims: claims, isShared: claims !== localClaims)
         }
         if targets.values.contains(where: { $0.claims === localClaims }) { workers.append(("claims", localClaims.run)) }
         commands.begin(gateway: name, targets: targets)

@@ -29,7 +29,7 @@ public struct ReplicaContext: Sendable {
     }
 
     /// A number from the replica's seeded generator.
-    public mutating func random() -> UInt64 { generator.next() }
+    public mutating func nextRandom() -> UInt64 { generator.next() }
 
     /// Stores a record, or deletes it with `nil`. All records of one call are stored, or none.
     public mutating func write(_ record: [UInt8]?, for key: BucketKey) { writes.updateValue(record, forKey: key) }
@@ -65,5 +65,5 @@ public struct ReplicaContext: Sendable {
     }
 
     /// A random time between half of `limit` and all of it.
-    mutating func jitter(_ limit: Duration) -> Duration { limit * (512 + Int(random() % 512)) / 1024 }
+    mutating func jitter(_ limit: Duration) -> Duration { limit * (512 + Int(nextRandom() % 512)) / 1024 }
 }

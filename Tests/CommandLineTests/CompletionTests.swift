@@ -20,7 +20,7 @@ import Testing
     @Test func `bash completes commands, options, their values and the names of devices and series`() async throws {
         try await withDaemon(FakeDaemon(readings: Samples.readings)) { socket in
             let cases = [
-                ("covey st", "status"), ("covey que", "query"), ("covey query --form", "--format"),
+                ("covey st", "status state"), ("covey que", "query"), ("covey query --form", "--format"),
                 ("covey query --format c", "csv"), ("covey ring v", "verify"), ("covey ring r", "repair"),
                 ("covey latest so", "soil-3"),
                 ("covey tail pl", "plug"),

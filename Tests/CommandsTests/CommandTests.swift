@@ -15,6 +15,31 @@ import Testing
         #expect((1...40).contains { CommandSimulation.run(seed: $0, bug: bug).violation != nil })
     }
 
+    /// `a` and `b` each have a pump, and that of `a` is out of order.
+    @Test(arguments: [("a", ["b", "c"], "expired"), ("c", ["b", "a"], "invalid"), ("c", ["b", "silent"], "b")])
+    func anotherGatewaysDeviceWithTheSameNameIsNoSubstitute(origin: String, peers: [String], expected: String) {
+        let pump = CommandTarget(device: "pump", isShared: false, timeout: .seconds(1)) { _ in nil }
+        var machines: [String: CommandMachine] = [:]
+        for name in ["a", "b", "c"] {
+            machines[name] = CommandMachine(name: name, run: 1, targets: name == "c" ? [] : [pump])
+        }
+        var results: [String] = []
+        func step(_ name: String, _ event: CommandMachine.Event, at seconds: Int = 0) {
+            for directive in machines[name]?.step(event, now: .seconds(seconds)) ?? [] {
+                if case .send(let message, let peer) = directive {
+                    step(peer, .message(message, from: name), at: seconds)
+                }
+                if case .answer(_, let outcome) = directive { results.append(outcome.state.rawValue) }
+                if case .claims = directive, name == "b" { results.append(name) }
+            }
+        }
+        step("b", .obstacle(device: "pump", nil))
+        step(origin, .peers(alive: peers, known: peers))
+        step(origin, .submit(Command(id: "1", device: "pump", verb: "on"), ticket: 1, expiry: .seconds(2)))
+        for seconds in 1...2 { step(origin, .tick, at: seconds) }
+        #expect(results == [expected])
+    }
+
     @Test func ordersAreWordsOrJSON() throws {
         func order(_ text: String) throws -> CommandOrder {
             try CommandOrder(device: "d", newID: 1, payload: Array(text.utf8))

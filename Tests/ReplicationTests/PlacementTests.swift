@@ -40,7 +40,11 @@ struct PlacementTests {
     func clone() throws {
         let (name, members) = (log(of: 4), (0..<6).map(gateway))
         var (clone, other, random) = (Replicator(node: gateway(3)), Replicator(node: gateway(2)), SeededRandom(seed: 1))
-        let events: [ReplicationEvent] = [.members(alive: members, known: members), .foundOwn(name), .claim(of: gateway(4), name, Holdings(end: Offset(9))), .claim(of: gateway(4), name, Holdings(end: Offset(9), isClosed: true))]
+        let events: [ReplicationEvent] = [
+            .members(alive: members, known: members), .foundOwn(name),
+            .claim(of: gateway(4), name, Holdings(end: Offset(9))),
+            .claim(of: gateway(4), name, Holdings(end: Offset(9), isClosed: true)),
+        ]
         var claim: Holdings?
         var holders: [Set<NodeID>] = []
         for (second, event) in events.enumerated() {

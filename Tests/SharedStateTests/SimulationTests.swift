@@ -20,7 +20,7 @@ import Testing
     /// `covey-sim planted --state` prints the first seed for each bug.
     @Test(arguments: PlantedStateBug.allCases) func plantedBugsAreDetected(bug: PlantedStateBug) {
         let first: [PlantedStateBug: UInt64] = [
-            .promiseNotSynced: 46, .voterWithLostDiskKeepsVoting: 3, .tombstoneCollectedEarly: 7,
+            .promiseNotSynced: 152, .voterWithLostDiskKeepsVoting: 3, .tombstoneCollectedEarly: 13,
         ]
         #expect(bug.detect(seeds: (first[bug] ?? 1)...4000) != nil)
     }

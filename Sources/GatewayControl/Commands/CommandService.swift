@@ -14,6 +14,7 @@ final class CommandService: Sendable {
     struct Target {
         let actuator: any Actuator
         let claims: Bucket
+        var isShared = false
     }
 
     private struct State {
@@ -36,7 +37,7 @@ final class CommandService: Sendable {
     /// Call it once, before anything else. Actuators need the service to report to.
     func begin(gateway: String, targets: [String: Target]) {
         let described = targets.map { device, target in
-            CommandTarget(device: device, timeout: target.actuator.timeout) { command in
+            CommandTarget(device: device, isShared: target.isShared, timeout: target.actuator.timeout) { command in
                 do throws(Refusal) { try target.actuator.check(command) } catch { return "device \(device): \(error)" }
                 return nil
             }

@@ -31,11 +31,11 @@ struct WriterIdentity: Sendable {
 
     mutating func nextDot(after version: VersionVector, in context: inout ReplicaContext) -> Dot {
         if let current { return Dot(writer: current, sequence: (version[current] ?? 0) &+ 1) }
-        let writer = resumable(version, in: context) ?? Self.prefix(of: context.name) << 36 | context.random() >> 28
+        let writer = resumable(version, in: context) ?? Self.prefix(of: context.name) << 36 | context.nextRandom() >> 28
         current = writer
         context.write(writer.encoded, for: "writer")
         // The gap keeps dots distinct, and so replicas equal, even if an unknown replica has later writes.
-        return Dot(writer: writer, sequence: version[writer].map { $0 &+ 1 &+ context.random() >> 40 } ?? 1)
+        return Dot(writer: writer, sequence: version[writer].map { $0 &+ 1 &+ context.nextRandom() >> 40 } ?? 1)
     }
 
     private func resumable(_ version: VersionVector, in context: ReplicaContext) -> UInt64? {

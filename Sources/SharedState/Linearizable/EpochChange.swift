@@ -79,7 +79,7 @@ struct EpochChange: Sendable {
 
     private func successor(in context: inout ReplicaContext) -> Snapshot {
         var next = epoch
-        next.id = context.random() | 1
+        next.id = context.nextRandom() | 1
         next.number &+= 1
         next.baseRevision = slots.values.reduce(epoch.baseRevision) { max($0, $1.register.revision) }
         for name in epoch.exists ? participants : Array(participants.prefix(founders)) {

@@ -67,7 +67,7 @@ public struct Linearizable: ConsistencyModel {
         case .put(let text) where !hasRoom(for: text, at: key):
             context.respond(to: id, with: .failure(StateLimits.full))
         case .get, .put, .delete:
-            let write = request.idempotencyKey?.stableHash ?? context.random()
+            let write = request.idempotencyKey?.stableHash ?? context.nextRandom()
             proposer.observe(acceptor.promise(for: key), for: key)
             proposer.add(Proposer.Operation(id: id, request: request, write: write), in: &context)
         case .removeVoter(let name) where epoch.exists && epoch.voters[name] == nil:

@@ -85,7 +85,7 @@ struct VoterIdentity: Sendable {
 
     private mutating func renew(in context: inout ReplicaContext) {
         self = VoterIdentity()
-        (id, isConfirmed, starts) = (context.random(), true, [Start(number: 1, run: context.run, writeCount: 0)])
+        (id, isConfirmed, starts) = (context.nextRandom(), true, [Start(number: 1, run: context.run, writeCount: 0)])
         store(in: &context)
     }
 
