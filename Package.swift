@@ -73,7 +73,7 @@ let package = Package(
         .systemLibrary(name: "CZlib"),
 
         // Layer 1: words, and the seams to the machine
-        module("Model", [], fast),
+        .target(name: "Model", swiftSettings: strict + fast, linkerSettings: [.linkedLibrary("m")]),
         module("Environment", ["Model"], fast),
         module("Threads"),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
