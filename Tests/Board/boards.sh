@@ -77,7 +77,9 @@ start() {
 
 # on BOARD COMMAND: runs a command as root on a board. Prints its output and returns its exit code; 125: the board is off.
 on() {
-    local command=/dev/shm/$1/$BASHPID.$RANDOM
+    local command
+    # The files of earlier commands stay, so a name must never come twice.
+    command=$(mktemp "/dev/shm/$1/XXXXXXXX") || return 125
     echo "$2" >"$command.new"
     mv "$command.new" "$command.command"
     until [ -e "$command.status" ]; do
