@@ -16,7 +16,7 @@ package struct RingLog: Sendable {
     /// either a ring or a blank disk, and nothing in between.
     var isBlank = false
     /// `true` if everything that was found at the start is known to be durable. `false` after a start in which the disk
-    /// refused to sync, until a commit succeeds. During that time nobody may be told that this ring holds the readings.
+    /// refused to sync, until a sync succeeds. During that time nobody may be told that this ring holds the readings.
     package internal(set) var isRecoveryDurable = true
     var segments: [Segment]
     /// Generation of the newest segment.

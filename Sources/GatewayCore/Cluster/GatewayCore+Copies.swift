@@ -53,7 +53,7 @@ extension GatewayCore {
         publish(holdings.encoded, as: name, forHoldersOf: log, now: now)
     }
 
-    /// After a start at which the disk refused to sync, claims wait for the first commit that succeeds.
+    /// After a start at which the disk refused to sync, claims wait for the first sync that succeeds.
     mutating func publishWithheldClaims(now: MonotonicInstant) {
         guard ring.isRecoveryDurable, let withheld = cluster?.withheldClaims, !withheld.isEmpty else { return }
         cluster?.withheldClaims = [:]

@@ -62,6 +62,7 @@ extension RingLog {
     /// is durable.
     private mutating func probeSucceeded(_ plan: InFlight) -> [RingEvent] {
         counters.bytesWritten += plan.bytes
+        isRecoveryDurable = true
         health.needsProbe = false
         health.probes = 0
         health.retryAt = nil

@@ -36,7 +36,8 @@ extension RingLog {
         var writes: [(position: Int, bytes: [UInt8])] = []
         var content = Content()
         if hasContent {
-            guard let made = commitBlock(&writes, now: now) else { return nil }
+            // A full ring may not commit for days. A sync alone lets peers learn of its readings, and copy them.
+            guard let made = commitBlock(&writes, now: now) else { return isRecoveryDurable ? nil : probe([]) }
             content = made
         }
         let background = nextBackgroundWrites()
@@ -105,9 +106,11 @@ extension RingLog {
     /// have used.
     private mutating func probe(_ segment: Int) -> WritePlan {
         let place = segmentStart(segment) + options.geometry.segmentBytes - Geometry.unit
-        let plan = WritePlan(
-            id: newPlanID(), writes: [(place, [UInt8](repeating: 0, count: Geometry.unit))], readings: 0, blockBytes: 0,
-            fingerprint: fingerprint)
+        return probe([(place, [UInt8](repeating: 0, count: Geometry.unit))])
+    }
+
+    private mutating func probe(_ writes: [(position: Int, bytes: [UInt8])]) -> WritePlan {
+        let plan = WritePlan(id: newPlanID(), writes: writes, readings: 0, blockBytes: 0, fingerprint: fingerprint)
         inFlight = InFlight(
             id: plan.id, block: nil, items: [], copies: [], records: RecordTable.BlockRecords(), endsSnapshot: false,
             background: [], freedSegments: [], version: 0, writtenSegments: [], hotBefore: hot, segmentsBefore: [],
