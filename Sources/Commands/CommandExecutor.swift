@@ -33,7 +33,7 @@ struct CommandExecutor: Sendable {
 
     let target: CommandTarget
     /// Why the device cannot be reached now.
-    var obstacle: String? = "not connected yet"
+    var notReadyReason: String? = "not connected yet"
     private(set) var queue: [Job] = []
     /// The first read finishes a claim that a crash has left.
     private var phase = Phase.waiting(until: .zero)
@@ -73,7 +73,7 @@ struct CommandExecutor: Sendable {
         for index in queue.indices.dropFirst(isFirstClaimed ? 1 : 0).reversed()
         where queue[index].deadline <= context.now {
             end(
-                at: index, CommandOutcome(.expired, obstacle ?? "the device was busy, or its claim took too long"),
+                at: index, CommandOutcome(.expired, notReadyReason ?? "the device was busy, or its claim took too long"),
                 in: &context)
         }
         switch phase {
@@ -124,7 +124,7 @@ struct CommandExecutor: Sendable {
                 (job.ticket, CommandOutcome(state, "the outcome of an earlier command with this id")))
             queue.removeFirst()
         }
-        guard let job = queue.first, obstacle == nil else {
+        guard let job = queue.first, notReadyReason == nil else {
             phase = queue.isEmpty ? .idle : .waiting(until: context.now + .milliseconds(500))
             return
         }

@@ -11,7 +11,7 @@ package struct CommandMachine: Sendable {
         case message([UInt8], from: String)
         case peers(alive: [String], known: [String])
         /// Why the device cannot be reached; `nil` if it can.
-        case obstacle(device: String, String?)
+        case notReadyReason(device: String, String?)
         case claims(device: String, StateResult)
         /// The audit record with this ticket is durable.
         case recorded(device: String, ticket: UInt64)
@@ -53,7 +53,7 @@ package struct CommandMachine: Sendable {
     package var nextTick: Duration? { (executors.values.map(\.nextTick) + [router.nextTick]).compactMap(\.self).min() }
 
     /// The devices that cannot be reached, with the reason.
-    package var obstacles: [(key: String, value: String)] { executors.compactMapValues(\.obstacle).sortedByKey }
+    package var notReadyReasons: [(key: String, value: String)] { executors.compactMapValues(\.notReadyReason).sortedByKey }
 
     package mutating func step(_ event: Event, now: Duration) -> [Directive] {
         context.now = now
@@ -67,7 +67,7 @@ package struct CommandMachine: Sendable {
                 ignoredMessages += 1
             }
         case .peers(let alive, let known): (router.peers, router.members) = (alive, known)
-        case .obstacle(let device, let reason): executors[device]?.obstacle = reason
+        case .notReadyReason(let device, let reason): executors[device]?.notReadyReason = reason
         case .claims(let device, let result): executors[device]?.receive(result, in: &context)
         case .recorded(let device, let ticket): executors[device]?.recorded(ticket, in: &context)
         case .reported(let device, let ticket, let outcome): executors[device]?.reported(ticket, outcome, in: &context)
@@ -113,7 +113,7 @@ package struct CommandMachine: Sendable {
         guard let executor = executors[command.device] else { return .devices(executors.keys.sorted()) }
         if let fault = executor.target.fault(command) { return .outcome(CommandOutcome(.invalid, fault)) }
         let isShared = executor.target.isShared
-        if let obstacle = executor.obstacle { return .notReady(obstacle, isShared: isShared) }
+        if let notReadyReason = executor.notReadyReason { return .notReady(notReadyReason, isShared: isShared) }
         guard executor.queue.count < CommandLimits.queued, served.count < Self.servedLimit else {
             return .notReady("too many commands", isShared: isShared)
         }

@@ -2,7 +2,7 @@
 import Model
 
 /// Finds a gateway for each command that this one has accepted, and hands the command to that one only.
-/// The commands of a device keep their order.
+/// The commands of a device keep their order, except for one that ends as `unknown`: it may still run until it expires.
 ///
 /// Gateways with equal configurations each have their own `pump`. So a device that is not shared is never replaced by
 /// another of its name: this gateway's own is meant, and those of two peers are an error.
@@ -17,7 +17,7 @@ struct CommandRouter: Sendable {
         var server: (name: String, message: CommandMessage.Body)?
         /// The devices of the gateways that do not have this one.
         var others: [String: [String]] = [:]
-        var obstacle: String?
+        var notReadyReason: String?
         /// The peers that have an unshared device with this name.
         var owners: Set<String> = []
         var offer: (peer: String, terms: CommandMessage.Offer)?
@@ -63,7 +63,7 @@ struct CommandRouter: Sendable {
             chooseOwner(index, in: &context)
         case (.offer(let offer, _), nil): handOver(index, to: peer, offer, in: &context)
         case (.notReady(let reason, let isShared), nil):
-            routes[index].obstacle = "\(peer): \(reason)"
+            routes[index].notReadyReason = "\(peer): \(reason)"
             if peer == context.name, isShared { askPeers(route, in: &context) }
             guard peer != context.name, !isShared else { break }
             routes[index].owners.insert(peer)
@@ -94,11 +94,11 @@ struct CommandRouter: Sendable {
             } else if route.server == nil, route.deadline <= context.now {
                 // A name that no gateway has confirmed must not become a series.
                 let exists = routes.contains {
-                    $0.command.device == route.command.device && ($0.obstacle != nil || $0.server != nil)
+                    $0.command.device == route.command.device && ($0.notReadyReason != nil || $0.offer != nil || $0.server != nil)
                 }
                 if exists { context.audit(route.command.summary, .expired, of: route.command.device) }
-                end(index, CommandOutcome(.expired, route.obstacle ?? "no gateway was ready to send it"), in: &context)
-            } else if route.server == nil, route.obstacle == nil, route.offer == nil, silence > Self.searchTime {
+                end(index, CommandOutcome(.expired, route.notReadyReason ?? "no gateway was ready to send it"), in: &context)
+            } else if route.server == nil, route.notReadyReason == nil, route.offer == nil, silence > Self.searchTime {
                 end(index, notFound(route), in: &context)
             } else {
                 send(index, in: &context)

@@ -28,12 +28,12 @@ struct BrokerControl: Sendable {
             orders.append("\(StateTopics.setPrefix)#")
         }
         link.listen(
-            PublishLink.Listener(filters: filters, orderFilters: orders, message: receive, obstacle: setObstacle))
+            PublishLink.Listener(filters: filters, orderFilters: orders, message: receive, notReadyReason: setNotReadyReason))
     }
 
-    private func setObstacle(_ reason: String?) {
+    private func setNotReadyReason(_ reason: String?) {
         for device in actuators.keys {
-            commands.handle(.obstacle(device: device, reason.map { "broker \(broker): \($0)" }))
+            commands.handle(.notReadyReason(device: device, reason.map { "broker \(broker): \($0)" }))
         }
         for bucket in buckets where reason != nil { bucket.disconnected() }
     }
@@ -72,7 +72,7 @@ struct BrokerControl: Sendable {
             link.sendOnce(topic: "covey-result/\(gateway)/\(device)", payload: json.bytes)
         }
         do {
-            let order = try CommandOrder(device: device, newID: .random(in: .min ... .max), payload: message.payload)
+            let order = try CommandRequest(device: device, newID: .random(in: .min ... .max), payload: message.payload)
             commands.submit(order) { answer(order.command, $0) }
         } catch {
             answer(Command(id: "", device: device, verb: ""), CommandOutcome(.invalid, error.description))

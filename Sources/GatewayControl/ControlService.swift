@@ -112,7 +112,7 @@ package final class ControlService: Sendable {
     /// The claims of devices that only this gateway reaches: a bucket with one voter, and no peers.
     private static func localClaims(in folder: String, log: @escaping Log) -> Bucket {
         let store = DiskStateStore(path: folder + "/state/claims.db") {
-            log(.error, "commands", "the damaged store of their ids is \($0)")
+            log(.error, "commands", "the database of command ids was damaged, and is moved to \($0)")
         }
         return Bucket(replica: "local", model: .linearizable(voters: ["local"]), store: store) { _ in }
     }
@@ -147,9 +147,9 @@ package final class ControlService: Sendable {
         guard let device = parameters.text("device") else {
             throw ControlError(.badRequest, "device= must name the device")
         }
-        let order: CommandOrder
+        let order: CommandRequest
         do {
-            order = try CommandOrder(device: device, newID: .random(in: .min ... .max)) { parameters.text($0) }
+            order = try CommandRequest(device: device, newID: .random(in: .min ... .max)) { parameters.text($0) }
         } catch {
             throw ControlError(.badRequest, error.description)
         }
@@ -165,7 +165,7 @@ package final class ControlService: Sendable {
 
     package var document: ControlDocument {
         let problems =
-            commands.obstacles.map { "device \($0.key) accepts no commands: \($0.value)" }
+            commands.notReadyReasons.map { "device \($0.key) accepts no commands: \($0.value)" }
             + link.ambiguousNames.map {
                 "several gateways are named \($0), and take no part in shared state and commands: rename one"
             }
@@ -182,7 +182,7 @@ package final class ControlService: Sendable {
 extension CommandMachine.Event {
     fileprivate init(_ event: OutputDriver.Event, of device: String) {
         switch event {
-        case .obstacle(let reason): self = .obstacle(device: device, reason)
+        case .notReadyReason(let reason): self = .notReadyReason(device: device, reason)
         case .result(let ticket, let refusal):
             self = .reported(device: device, ticket: ticket, CommandOutcome(refusal == nil ? .done : .failed, refusal))
         }

@@ -55,8 +55,10 @@ package struct ConfigurationChange: Equatable, Sendable {
         waiting += Self.names(published, publishing) { $0 }.map { "[[broker]] \($0): whether it is published to" }
         waiting += changedDevices.map { "[[device]] \($0)" }
         waiting += Self.names(started.buckets, new.buckets) { $0.name }.map { "[[state]] \($0)" }
-        for broker in new.brokers
-        where started.brokers.contains(where: { $0.name == broker.name && $0.control != broker.control }) {
+        for broker in new.brokers {
+            guard let old = started.brokers.first(where: { $0.name == broker.name }),
+                started.hasControlTopics(at: old) != started.hasControlTopics(at: broker)
+            else { continue }
             waiting.append("[[broker]] \(broker.name): control")
         }
         self.waiting = waiting

@@ -10,7 +10,7 @@ import Synchronization
 package final class OutputDriver: Driver {
     package enum Event: Sendable {
         /// Why the output cannot be switched; `nil` if it can.
-        case obstacle(String?)
+        case notReadyReason(String?)
         case result(ticket: UInt64, refusal: String?)
     }
 
@@ -44,10 +44,10 @@ package final class OutputDriver: Driver {
         while true {
             port.heartbeat()
             do {
-                events(.obstacle("output service: " + (await serve(try PacketSocket.connected(to: path), port))))
+                events(.notReadyReason("output service: " + (await serve(try PacketSocket.connected(to: path), port))))
             } catch {
                 events(
-                    .obstacle(
+                    .notReadyReason(
                         "the output service does not run (\(error)): systemctl start covey-outputs, or run covey outputs"
                     ))
             }
@@ -65,7 +65,7 @@ package final class OutputDriver: Driver {
             switch socket.receive() {
             case .level(let level):
                 port.emit([Sample(metric: "level", value: .flag(level), stamp: port.clock.stamp)])
-                events(.obstacle(nil))
+                events(.notReadyReason(nil))
             case .result(let ticket, let refusal): events(.result(ticket: ticket, refusal: refusal))
             case .closed(let reason): return reason
             default: break

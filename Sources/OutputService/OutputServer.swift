@@ -94,7 +94,7 @@ package final class OutputServer {
     private func handle(_ packet: OutputPacket, of client: Client) {
         switch (packet, client.output) {
         case (.open(let name, let fingerprint), nil):
-            if let obstacle = obstacle(name, fingerprint) { return disconnect(client, because: obstacle) }
+            if let notReadyReason = notReadyReason(name, fingerprint) { return disconnect(client, because: notReadyReason) }
             client.output = name
             machine.heartbeat(name, now: clock.now)
         case (.heartbeat, let name?): machine.heartbeat(name, now: clock.now)
@@ -121,7 +121,7 @@ package final class OutputServer {
         machine.interlocked(with: name).first { lines[$0] == nil }
     }
 
-    private func obstacle(_ name: String, _ fingerprint: UInt64) -> String? {
+    private func notReadyReason(_ name: String, _ fingerprint: UInt64) -> String? {
         let matches = { (output: OutputSettings) in output.name == name && output.fingerprint == fingerprint }
         // Read for the first connection too, so that lines that are no outputs any more are released.
         if !outputs.contains(where: matches) || clients.allSatisfy({ $0.output == nil }), let new = reload(),

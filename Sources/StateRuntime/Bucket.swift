@@ -25,7 +25,7 @@ public final class Bucket: Sendable {
         var peers = Replica.Event.peers(alive: [], known: [])
         var alarm = Alarm()
 
-        var obstacle: String { failure ?? "the store is not open yet" }
+        var notReadyReason: String { failure ?? "the store is not open yet" }
     }
 
     private let name: String
@@ -85,7 +85,7 @@ public final class Bucket: Sendable {
                     guard state.replica != nil, !Task.isCancelled else {
                         return caller.resume(
                             returning: .failure(
-                                StateError(.unavailable, state.replica == nil ? state.obstacle : "cancelled")))
+                                StateError(.unavailable, state.replica == nil ? state.notReadyReason : "cancelled")))
                     }
                     state.callers[id] = caller
                     step(.request(id, request), &state)
@@ -117,7 +117,7 @@ public final class Bucket: Sendable {
     public var status: ModelStatus {
         state.withLock { state in
             var status = state.replica?.status ?? ModelStatus()
-            if state.replica == nil { status.unavailable = state.obstacle }
+            if state.replica == nil { status.unavailable = state.notReadyReason }
             return status
         }
     }

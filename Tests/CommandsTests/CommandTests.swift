@@ -33,7 +33,7 @@ import Testing
                 if case .claims = directive, name == "b" { results.append(name) }
             }
         }
-        step("b", .obstacle(device: "pump", nil))
+        step("b", .notReadyReason(device: "pump", nil))
         step(origin, .peers(alive: peers, known: peers))
         step(origin, .submit(Command(id: "1", device: "pump", verb: "on"), ticket: 1, expiry: .seconds(2)))
         for seconds in 1...2 { step(origin, .tick, at: seconds) }
@@ -41,8 +41,8 @@ import Testing
     }
 
     @Test func ordersAreWordsOrJSON() throws {
-        func order(_ text: String) throws -> CommandOrder {
-            try CommandOrder(device: "d", newID: 1, payload: Array(text.utf8))
+        func order(_ text: String) throws -> CommandRequest {
+            try CommandRequest(device: "d", newID: 1, payload: Array(text.utf8))
         }
         #expect(try order("ON\n").command == Command(id: "1", device: "d", verb: "on"))
         #expect(try order("pulse 5s") == order(#"{"verb":"pulse","argument":"5s","expires":"1min"}"#))

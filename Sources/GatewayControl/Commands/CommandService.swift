@@ -49,13 +49,13 @@ final class CommandService: Sendable {
         }
     }
 
-    var obstacles: [(key: String, value: String)] { state.withLock { $0.machine?.obstacles ?? [] } }
+    var notReadyReasons: [(key: String, value: String)] { state.withLock { $0.machine?.notReadyReasons ?? [] } }
     /// The commands that this gateway has accepted, by their final states.
     var outcomes: [String: Int] { state.withLock { $0.outcomes } }
     var ignoredMessages: Int { state.withLock { $0.machine?.ignoredMessages ?? 0 } }
 
     /// `answer` is called once, under a lock.
-    func submit(_ order: CommandOrder, answer: @escaping @Sendable (CommandOutcome) -> Void) {
+    func submit(_ order: CommandRequest, answer: @escaping @Sendable (CommandOutcome) -> Void) {
         let ticket = UInt64.random(in: .min ... .max)
         state.withLock { state in
             state.callers[ticket] = answer

@@ -10,20 +10,20 @@ extension PublishLink {
         let filters: [String]
         let orderFilters: [String]
         let message: @Sendable (Message) -> Void
-        let obstacle: @Sendable (String?) -> Void
+        let notReadyReason: @Sendable (String?) -> Void
 
         /// - Parameters:
         ///   - filters: Their messages count as retained only if the broker sends them for the new subscription.
         ///   - orderFilters: With MQTT 5, their messages count as retained whenever they were published so.
-        ///   - obstacle: Gets `nil` once the broker has answered all subscriptions, and the reason for a disconnection.
+        ///   - notReadyReason: Gets `nil` once the broker has answered all subscriptions, and the reason for a disconnection.
         package init(
             filters: [String], orderFilters: [String], message: @escaping @Sendable (Message) -> Void,
-            obstacle: @escaping @Sendable (String?) -> Void
+            notReadyReason: @escaping @Sendable (String?) -> Void
         ) {
             self.filters = filters
             self.orderFilters = orderFilters
             self.message = message
-            self.obstacle = obstacle
+            self.notReadyReason = notReadyReason
         }
     }
 

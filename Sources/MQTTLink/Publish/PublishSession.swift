@@ -173,7 +173,7 @@ final class PublishSession: ConnectionOwner {
         }
         guard let tickets else { return }
         link.answer(tickets, .disconnected(reason))
-        listener?.obstacle(reason)
+        listener?.notReadyReason(reason)
     }
 
     /// Publishes the offline presence before a regular disconnect, because the broker then discards the last will.
@@ -211,7 +211,7 @@ final class PublishSession: ConnectionOwner {
         if let code = codes.first, code >= 128 {
             link.events(.refused(filter: filter, reason: String(cString: mosquitto_reason_string(code))))
         }
-        if subscribing.isEmpty { listener?.obstacle(nil) }
+        if subscribing.isEmpty { listener?.notReadyReason(nil) }
     }
 
     func published(messageID: Int32, code: Int32) {

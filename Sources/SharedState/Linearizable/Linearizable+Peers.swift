@@ -65,6 +65,6 @@ extension Linearizable {
         if !missing.isEmpty { return "all voters must meet once; missing: " + missing.joined(separator: ", ") }
         guard initialVoters.isEmpty else { return "its voters are about to agree" }
         return
-            "three replicas and most of the cluster must have it, and \(peers.count + 1) do; add it to others, or name its voters"
+            "it is configured on \(peers.count + 1) replicas, and needs three and a majority of the cluster; add it to others, or name its voters"
     }
 }

@@ -5,7 +5,7 @@ import Model
 package import Outputs
 
 /// A command as a client states it.
-package struct CommandOrder: Hashable, Sendable {
+package struct CommandRequest: Hashable, Sendable {
     private static let payloadBytes = 1024
     private static let form = #"write VERB [ARGUMENT], or {"verb":"pulse","argument":"5s","id":"…","expires":"1min"}"#
 
