@@ -20,20 +20,21 @@ CACHE     ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/covey
 JOBS      := $(shell nproc)
 
 BUILD_PACKAGES := build-essential libmosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
-    libcurl4-openssl-dev
+    libcurl4-openssl-dev libpq-dev librdkafka-dev libmodbus-dev libsystemd-dev
 RUN_PACKAGES   := mosquitto
 # Depends on libgpiod, which the program loads if it has GPIO devices. The package of the library itself is named differently in each Debian
 # release.
 GPIO_PACKAGES  := libgpiod-dev
 BENCH_PACKAGES := serf etcd-server iproute2 nftables util-linux
-STORE_PACKAGES := influxdb prometheus victoria-metrics liblmdb0 librocksdb-dev curl
+STORE_PACKAGES := liblmdb0 librocksdb-dev
 ARM64_PACKAGES := mmdebstrap debian-archive-keyring qemu-user-static binutils git
 DEB_PACKAGES   := binutils python3 apt-utils gnupg
 DEB_TEST_PACKAGES := mmdebstrap debian-archive-keyring systemd-container lintian qemu-user-static mosquitto mosquitto-clients \
     iproute2
 TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish linux-source-6.1 flex bison bc libelf-dev xz-utils kmod \
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd tzdata python3 mmdebstrap debian-archive-keyring \
-    $(GPIO_PACKAGES)
+    curl postgresql influxdb prometheus victoria-metrics kcat rtl-433 gnumeric socat python3-venv python3-dbus python3-gi \
+    python3-pymodbus python3-serial python3-serial-asyncio $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 
@@ -80,9 +81,10 @@ run: setup-run
 	$(SWIFT) build -j $(JOBS) $(WHOLE) --product covey-demo $(QUIETLY)
 	@exec "$$($(SWIFT) build $(WHOLE) --show-bin-path)/covey-demo"
 
-# The kernel with a simulated GPIO chip that the tests boot; built once.
+# The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
 lab: setup-test
 	Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
+	Tests/Lab/install-python.sh "$(CACHE)/python"
 
 lint:
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks Examples
@@ -95,6 +97,7 @@ TESTED := $(CURDIR)/$(BUILD)/whole/debug
 
 # User-mode Linux slows down all that runs beside it, so the boards come last.
 test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
+test: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
 test: lab lint
 	$(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
@@ -110,7 +113,7 @@ CUTS    ?= 20
 board: lab $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
-	        first-reading power-cut outputs sandbox clock-1970 full-disk cluster && \
+	        first-reading power-cut outputs sandbox drivers clock-1970 full-disk cluster && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade; fi
 
@@ -185,11 +188,11 @@ install: release
 # Each program starts what it needs, prints its tables and puts them into the page.
 bench: setup-test
 	$(call apt_install,$(STORE_PACKAGES))
-	for program in covey ingest-benchmark store-benchmark footprint-benchmark; do \
+	for program in covey ingest-benchmark store-benchmark footprint-benchmark integration-benchmark; do \
 	    $(SWIFT) build -j $(JOBS) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Benchmarks.md" && \
 	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
-	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings
+	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
 
 # Clusters of real gateways, then membership compared with serf, in network namespaces (root): DURABLE seconds at each rate, TAKEOVERS, and
 # the readings of each of the REPAIRS; for membership SECONDS without kills, and KILLS.

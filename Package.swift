@@ -66,6 +66,7 @@ let package = Package(
             name: "CAvahiSearch", dependencies: ["CAvahi"],
             cSettings: [.define("_GNU_SOURCE"), .headerSearchPath("../CAvahi")]),
         .target(name: "CCurl"),
+        .target(name: "COptional"),
         .target(name: "COpenSSL", linkerSettings: [.linkedLibrary("ssl"), .linkedLibrary("crypto")]),
         .target(name: "CTOML"),
         .systemLibrary(name: "CMosquitto"),
@@ -113,6 +114,11 @@ let package = Package(
         module("LocalSinks", ["Model", "Sinks", "Threads"], small),
         module("HTTPSinks", ["CCurl", "CZlib", "Model", "Sinks", "TLS", "Threads"], small),
         module("ControlAPI", ["Model"] + nio, small),
+        module("DatabaseSinks", ["COptional", "Model", "Posix", "Sinks", "Threads"], small),
+        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Sinks", "Supervision"], small),
+        module(
+            "LocalDrivers",
+            ["CCovey", "COptional", "ControlAPI", "Devices", "Environment", "Model", "Posix", "Threads"], small),
         module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module("MDNS", ["CAvahi", "Model"], small),
         module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
@@ -140,8 +146,10 @@ let package = Package(
         module(
             "Gateway",
             [
-                "ClusterLink", "ControlAPI", "Devices", "Environment", "GPIODriver", "GatewayControl", "GatewayCore",
-                "GatewaySetup", "GatewayStatus", "HTTPSinks", "KeyValue", "LocalSinks", "LogFormat", "MDNS", "MQTTLink",
+                "BrokerSinks", "ClusterLink", "ControlAPI", "DatabaseSinks", "Devices", "Environment", "GPIODriver",
+                "GatewayControl", "GatewayCore",
+                "GatewaySetup", "GatewayStatus", "HTTPSinks", "KeyValue", "LocalDrivers", "LocalSinks", "LogFormat",
+                "MDNS", "MQTTLink",
                 "MQTTSession", "Membership", "Model", "OutputService", "Posix", "Replication", "RingLog", "SQLiteStore",
                 "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Threads", logging,
             ]),
@@ -151,8 +159,9 @@ let package = Package(
         program(
             "covey",
             [
-                "CAvahiSearch", "Commissioning", "ControlAPI", "Devices", "Environment", "GPIODriver", "Gateway",
-                "GatewayCore", "GatewayStatus", "HTTPSinks", "LocalSinks", "MQTTLink", "Model", "OutputService",
+                "BrokerSinks", "CAvahiSearch", "Commissioning", "ControlAPI", "Devices", "Environment", "GPIODriver",
+                "Gateway",
+                "GatewayCore", "GatewayStatus", "HTTPSinks", "MQTTLink", "Model", "OutputService",
                 "Posix", "RingLog", "SharedState", "Sinks", "StateRuntime", "TOMLConfiguration", "Threads",
                 argumentParser, logging,
             ] + nio, small),
@@ -188,6 +197,8 @@ let package = Package(
             path: "Benchmarks/Footprint"),
         program("membership-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Membership"),
         program("covey-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
+        program(
+            "integration-benchmark", ["BenchmarkKit", "Devices", "Model", "TestKit"], path: "Benchmarks/Integrations"),
         program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 
         tests("ModelTests", ["Model"]),
@@ -226,7 +237,7 @@ let package = Package(
             ["Devices", "Environment", "GPIODriver", "Model", "Posix", "TestKit", "Threads", "covey"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession", "Model"]),
-        tests("LocalSinksTests", ["LocalSinks", "Model", "Sinks"]),
+        tests("LocalSinksTests", ["BrokerSinks", "LocalSinks", "Model", "Sinks"]),
         tests("HTTPSinksTests", ["Environment", "HTTPSinks", "Model", "Sinks", "TestKit"]),
         tests("TOMLConfigurationTests", ["Environment", "Model", "TOMLConfiguration"]),
         tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
@@ -244,6 +255,7 @@ let package = Package(
         tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
         tests("CommandsTests", ["CommandSimulator", "Commands", "Environment", "GatewayControl", "Outputs"]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
+        tests("IntegrationTests", ["DatabaseSinks", "Devices", "LocalDrivers", "Model", "Sinks", "TestKit", "covey"]),
         tests("FieldCaseTests", ["Model", "TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),

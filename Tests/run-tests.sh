@@ -14,7 +14,7 @@ shift 2
 
 # The targets that take longest start first, so that none of them runs alone at the end.
 real='FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests BadInputTests GatewayTests GPIOChipTests'
-real+=' MQTTLinkTests ClusterLinkTests'
+real+=' IntegrationTests MQTTLinkTests ClusterLinkTests'
 long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests SinksTests SharedFeedsTests'
 processors=$(nproc)
 

@@ -97,7 +97,9 @@ package final class CommandSimulation {
         ticks[node.name] = nil
         let others = cluster.nodes.map(\.name).filter { $0 != node.name }
         step(node, .peers(alive: others, known: others))
-        cluster.on(node, after: scheduler.time(upTo: .seconds(1))) { self.step(node, .notReadyReason(device: "relay", nil)) }
+        cluster.on(node, after: scheduler.time(upTo: .seconds(1))) {
+            self.step(node, .notReadyReason(device: "relay", nil))
+        }
     }
 
     private func submit(_ id: String) {

@@ -73,7 +73,8 @@ struct CommandExecutor: Sendable {
         for index in queue.indices.dropFirst(isFirstClaimed ? 1 : 0).reversed()
         where queue[index].deadline <= context.now {
             end(
-                at: index, CommandOutcome(.expired, notReadyReason ?? "the device was busy, or its claim took too long"),
+                at: index,
+                CommandOutcome(.expired, notReadyReason ?? "the device was busy, or its claim took too long"),
                 in: &context)
         }
         switch phase {

@@ -53,7 +53,9 @@ package struct CommandMachine: Sendable {
     package var nextTick: Duration? { (executors.values.map(\.nextTick) + [router.nextTick]).compactMap(\.self).min() }
 
     /// The devices that cannot be reached, with the reason.
-    package var notReadyReasons: [(key: String, value: String)] { executors.compactMapValues(\.notReadyReason).sortedByKey }
+    package var notReadyReasons: [(key: String, value: String)] {
+        executors.compactMapValues(\.notReadyReason).sortedByKey
+    }
 
     package mutating func step(_ event: Event, now: Duration) -> [Directive] {
         context.now = now

@@ -94,10 +94,13 @@ struct CommandRouter: Sendable {
             } else if route.server == nil, route.deadline <= context.now {
                 // A name that no gateway has confirmed must not become a series.
                 let exists = routes.contains {
-                    $0.command.device == route.command.device && ($0.notReadyReason != nil || $0.offer != nil || $0.server != nil)
+                    $0.command.device == route.command.device
+                        && ($0.notReadyReason != nil || $0.offer != nil || $0.server != nil)
                 }
                 if exists { context.audit(route.command.summary, .expired, of: route.command.device) }
-                end(index, CommandOutcome(.expired, route.notReadyReason ?? "no gateway was ready to send it"), in: &context)
+                end(
+                    index, CommandOutcome(.expired, route.notReadyReason ?? "no gateway was ready to send it"),
+                    in: &context)
             } else if route.server == nil, route.notReadyReason == nil, route.offer == nil, silence > Self.searchTime {
                 end(index, notFound(route), in: &context)
             } else {

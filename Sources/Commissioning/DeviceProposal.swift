@@ -9,6 +9,7 @@ import TOMLConfiguration
 /// | `BASE/bridge/state` or similar | `BASE/{device}/#`, decoder `zigbee2mqtt` |
 /// | `tele/NAME/SENSOR`, also with other levels or in another order | `tele/{device}/SENSOR`, decoder `tasmota` |
 /// | `NODE/sensor/NAME/state`, as ESPHome publishes them | `{device}/sensor/{metric}/state`, decoder `number` |
+/// | the default topics of Shelly, ChirpStack, TTN, rtl_433, Victron and Sparkplug | these, with their decoder |
 /// | all others with a JSON object | decoder `json`; topics that differ in some levels share an element |
 /// | all others with a number or a state | decoder `number`, in the same way |
 package struct DeviceProposal {
@@ -36,11 +37,12 @@ package struct DeviceProposal {
         let bridges = Self.bridges(self.messages)
         for base in bridges { addBridge(base) }
         addTasmota()
+        let known = addKnownFormats()
         let others = self.messages.compactMap { message -> PlainTopic? in
             let levels = levels(of: message.topic)
             guard !bridges.contains(where: { message.topic.hasPrefix($0 + "/") }),
                 !(levels.contains("tele") && levels.last == "SENSOR"),
-                TopicPurpose(levels, bridges: bridges) == nil
+                TopicPurpose(levels, bridges: bridges) == nil, known.allSatisfy({ $0.match(message.topic) == nil })
             else { return nil }
             return PlainTopic(message, levels)
         }
@@ -72,6 +74,18 @@ package struct DeviceProposal {
             return levels.dropLast(2).joined(separator: "/")
         }
         return Array(Set(bases).sorted().prefix(maxDevices))
+    }
+
+    /// Returns the filters of the formats that were found.
+    private mutating func addKnownFormats() -> [TopicFilter] {
+        [DecoderKind.shelly, .chirpstack, .ttn, .rtl433, .victron, .sparkplug].flatMap { kind in
+            let decoder = kind.makeDecoder(DecoderSettings())
+            let filters = kind.defaultTopics().compactMap { try? TopicFilter($0) }.filter { filter in
+                messages.contains { filter.match($0.topic) != nil && !decoder.decode($0).measurements.isEmpty }
+            }
+            if !filters.isEmpty { add(ProposedDevice(id: "{device}", topics: filters.map(\.text), decoder: kind)) }
+            return filters
+        }
     }
 
     private mutating func addBridge(_ base: String) {

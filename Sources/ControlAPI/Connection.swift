@@ -8,10 +8,10 @@ struct Connection: Sendable {
     typealias Wire = NIOAsyncChannel<HTTPServerRequestPart, HTTPServerResponsePart>
 
     private let channel: any Channel
-    private let responder: Responder
+    private let responder: any HTTPResponder
     private let limits: ControlLimits
 
-    init(_ channel: any Channel, responder: Responder) {
+    init(_ channel: any Channel, responder: any HTTPResponder) {
         self.channel = channel
         self.responder = responder
         limits = responder.limits

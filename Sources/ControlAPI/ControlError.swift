@@ -5,6 +5,7 @@ package struct ControlError: Error, Hashable, Sendable, CustomStringConvertible 
     /// The raw value is the HTTP status.
     package enum Code: Int, Hashable, Sendable {
         case badRequest = 400
+        case unauthorized = 401
         case forbidden = 403
         case notFound = 404
         case methodNotAllowed = 405

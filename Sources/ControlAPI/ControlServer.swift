@@ -1,11 +1,6 @@
-import Glibc
-import Model
 import NIOCore
-import NIOHTTP1
-import NIOPosix
-import Synchronization
 
-/// Serves HTTP/1.1 with JSON on one endpoint. It has its own event loop thread, and no client can stop it.
+/// The control interface on one endpoint.
 package struct ControlServer: Sendable {
     private let endpoint: ControlEndpoint
     private let version: String
@@ -33,98 +28,12 @@ package struct ControlServer: Sendable {
                 "\(endpoint) is not a loopback address, and the interface has no passwords; put a proxy before 127.0.0.1"
             )
         }
-        let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let result: Result<Void, any Error>
-        do {
-            switch endpoint {
-            case .unix(let path):
-                let file = try UnixListener(path: path)
-                defer { file.unlinkFile() }
-                let listener = try await bootstrap(threads).bind(
-                    file.descriptor, childChannelInitializer: Connection.configure(limits))
-                await ready(endpoint)
-                try await accept(listener)
-            case .tcp(let host, let port):
-                let listener = try await bind(threads, host: host, port: port)
-                await ready(.tcp(host: host, port: listener.channel.localAddress?.port ?? port))
-                try await accept(listener)
-            }
-            result = .success(())
-        } catch {
-            result = .failure(error)
-        }
-        // Waits until the thread has ended, also if the task is cancelled. All channels are closed at this point.
-        try? await threads.shutdownGracefully()
-        if !Task.isCancelled { try result.get() }
-    }
-
-    private func bootstrap(_ threads: MultiThreadedEventLoopGroup) -> ServerBootstrap {
-        ServerBootstrap(group: threads)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .serverChannelOption(.backlog, value: 128)
-            .childChannelOption(.autoRead, value: false)
-            // If no file descriptor is free, the server waits for a second and then accepts again, instead of ending.
-            .serverChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(
-                        AcceptBackoffHandler(shouldForwardIOErrorCaught: false))
-                }
-            }
-    }
-
-    private func bind(
-        _ threads: MultiThreadedEventLoopGroup, host: String, port: Int
-    ) async throws -> NIOAsyncChannel<any Channel, Never> {
-        do {
-            return try await bootstrap(threads).bind(
-                host: host, port: port, childChannelInitializer: Connection.configure(limits))
-        } catch let error as IOError {
-            let isTaken = error.errnoCode == EADDRINUSE
-            throw ListenError(
-                isTaken ? .inUse : .system,
-                isTaken ? "\(endpoint): somebody listens there already" : "\(endpoint): \(error)")
-        }
-    }
-
-    private func accept(_ listener: NIOAsyncChannel<any Channel, Never>) async throws {
         let gate = CallGate(limits: limits)
-        let open = OpenConnections()
-        let executor = EventLoopExecutor(listener.channel.eventLoop)
-        defer { withExtendedLifetime(executor) {} }
-        try await listener.executeThenClose { arrivals in
-            try await withThrowingDiscardingTaskGroup { group in
-                for try await channel in arrivals {
-                    let isWithinLimit = open.enter(limit: limits.connections)
-                    let connection = Connection(channel, responder: responder(gate, channel))
-                    group.addTask(executorPreference: executor) {
-                        await connection.serve(isWithinLimit: isWithinLimit)
-                        open.leave()
-                    }
-                }
-            }
+        let isUnix = if case .unix = endpoint { true } else { false }
+        let server = HTTPServer(endpoint: endpoint, limits: limits) {
+            Responder(
+                channel: $0, backend: backend, version: version, gate: gate, limits: limits, acceptsCommands: isUnix)
         }
-        if !Task.isCancelled { throw ListenError(.system, "\(endpoint): the listening socket was closed") }
+        try await server.run(ready: ready)
     }
-
-    private func responder(_ gate: CallGate, _ channel: any Channel) -> Responder {
-        var isLocal = false
-        if case .unix = endpoint { isLocal = true }
-        return Responder(
-            channel: channel, backend: backend, version: version, gate: gate, limits: limits, acceptsCommands: isLocal)
-    }
-}
-
-private final class OpenConnections: Sendable {
-    private let count = Mutex(0)
-
-    /// Counts a connection. Returns `false` if there are more than `limit`. Each call needs a ``leave()``, whatever it
-    /// returned.
-    func enter(limit: Int) -> Bool {
-        count.withLock { count in
-            count += 1
-            return count <= limit
-        }
-    }
-
-    func leave() { count.withLock { $0 -= 1 } }
 }

@@ -4,7 +4,7 @@ import NIOHTTP1
 
 /// Answers the requests of one connection. Only one chunk is in transit at a time: a slow client delays its own stream
 /// alone, and loses its connection if a chunk takes longer than ``ControlLimits/writeTime``.
-struct Responder: Sendable {
+struct Responder: HTTPResponder {
     let channel: any Channel
     let backend: any ControlBackend
     let version: String
@@ -13,10 +13,6 @@ struct Responder: Sendable {
     /// `true` if the client may send orders, `false` if it may only read.
     let acceptsCommands: Bool
 
-    private static let json = "application/json"
-
-    /// Answers a request. Returns `true` if the connection can be used for another one. Throws if the connection failed
-    /// or the task was cancelled.
     func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool {
         do {
             if let resource = try ResourceRequest(request, body: body, limits: limits) {
@@ -28,15 +24,9 @@ struct Responder: Sendable {
             default: throw ControlError(.methodNotAllowed, "\(request.method.rawValue) is not for this; GET is")
             }
         } catch let error as ControlError {
-            return try await send(
-                HTTPResponseStatus(statusCode: error.code.rawValue), Self.json, error.json, for: request)
+            let fields = error.code == .methodNotAllowed ? [("allow", allowed(request))] : []
+            return try await send(error, fields: fields, for: request)
         }
-    }
-
-    /// Sends an error to a client that has not sent a valid request, and ends the connection.
-    func refuse(_ error: ControlError) async throws {
-        let request = HTTPRequestHead(version: .http1_1, method: .GET, uri: "/", headers: ["connection": "close"])
-        _ = try await send(HTTPResponseStatus(statusCode: error.code.rawValue), Self.json, error.json, for: request)
     }
 
     private func answer(_ route: Route, _ request: HTTPRequestHead) async throws -> Bool {
@@ -108,22 +98,6 @@ struct Responder: Sendable {
 
     // MARK: Writing
 
-    private func send(
-        _ status: HTTPResponseStatus, _ type: String, _ body: [UInt8], fields: [(String, String)] = [],
-        for request: HTTPRequestHead
-    ) async throws -> Bool {
-        var head = head(status, type, for: request)
-        head.headers.add(name: "content-length", value: String(body.count))
-        head.headers.add(contentsOf: fields)
-        if status == .methodNotAllowed, fields.isEmpty { head.headers.add(name: "allow", value: allowed(request)) }
-        channel.write(HTTPServerResponsePart.head(head), promise: nil)
-        if request.method != .HEAD, !body.isEmpty {
-            channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
-        }
-        try await write(.end(nil))
-        return request.isKeepAlive
-    }
-
     private func allowed(_ request: HTTPRequestHead) -> String {
         ControlCommand.paths.contains { request.uri == $0 || request.uri.hasPrefix($0 + "?") } ? "POST" : "GET, HEAD"
     }
@@ -181,23 +155,6 @@ struct Responder: Sendable {
         }
     }
 
-    private func head(_ status: HTTPResponseStatus, _ type: String, for request: HTTPRequestHead) -> HTTPResponseHead {
-        var headers: HTTPHeaders = ["content-type": type, "cache-control": "no-store"]
-        if !request.isKeepAlive { headers.add(name: "connection", value: "close") }
-        return HTTPResponseHead(version: request.version, status: status, headers: headers)
-    }
-
     private func chunk(_ bytes: [UInt8]) -> HTTPServerResponsePart { .body(.byteBuffer(ByteBuffer(bytes: bytes))) }
 
-    /// Returns once the kernel has the data, so that a slow reader's back-pressure reaches the producer.
-    private func write(_ part: HTTPServerResponsePart) async throws {
-        let channel = channel
-        let timer = channel.eventLoop.scheduleTask(in: TimeAmount(limits.writeTime)) { channel.close(promise: nil) }
-        defer { timer.cancel() }
-        try await withTaskCancellationHandler {
-            try await channel.writeAndFlush(part).get()
-        } onCancel: {
-            channel.close(promise: nil)
-        }
-    }
 }

@@ -18,13 +18,27 @@ package struct Message: Sendable {
 
 /// One decoded value, without a timestamp of the gateway.
 package struct Measurement: Hashable, Sendable {
-    package let metric: String
-    package let unit: String?
-    package let value: Value
-    /// The device's own time for this value, if the message has one.
-    package let deviceTime: Milliseconds?
+    /// When a value was measured.
+    package enum Timing: Hashable, Sendable {
+        /// Just before its message was sent.
+        case current
+        /// At the device's time, which may be long before the message.
+        case atDeviceTime
+        /// So many milliseconds before its message was sent.
+        case earlier(Int64)
+    }
 
-    package init(metric: String, unit: String? = nil, value: Value, deviceTime: Milliseconds? = nil) {
+    package var metric: String
+    package var unit: String?
+    package var value: Value
+    package var timing = Timing.current
+    /// The device's own time for this value, if the message has one.
+    package var deviceTime: Milliseconds?
+
+    package init(
+        metric: String, unit: String? = nil, value: Value, deviceTime: Milliseconds? = nil, timing: Timing = .current
+    ) {
+        self.timing = timing
         self.metric = metric
         self.unit = unit
         self.value = value
@@ -50,6 +64,12 @@ package struct Rejection: Error, Hashable, Sendable {
         case unknownTopic = "unknown-topic"
         case tooManySeries = "too-many-series"
         case retained
+        /// Beyond `min` or `max` of a value rule.
+        case outOfRange = "out-of-range"
+        /// A Sparkplug value whose birth message this gateway has not seen.
+        case noBirth = "no-birth"
+        /// A driver got no value from its file, program or bus.
+        case readFailed = "read-failed"
     }
 
     package let reason: Reason
@@ -77,10 +97,61 @@ package struct Decoded: Hashable, Sendable {
         self.rejections = rejections
         self.missing = missing
     }
+
+    /// The result of `body`, or its error as the only rejection. So is a message with too many values.
+    init(catching body: () throws(Rejection) -> Decoded) {
+        do throws(Rejection) {
+            let decoded = try body()
+            try decoded.checkSize()
+            self = decoded
+        } catch {
+            self.init(rejections: [error])
+        }
+    }
+
+    /// Adds one member of a message: its value, its rejection, or nothing if it has no value.
+    package mutating func add(_ member: () throws(Rejection) -> Measurement?) {
+        do throws(Rejection) {
+            guard let measurement = try member() else { return }
+            if let fault = SeriesTable.fault(metric: measurement.metric, unit: measurement.unit)
+                ?? measurement.value.fault(metric: measurement.metric)
+            {
+                throw fault
+            }
+            measurements.append(measurement)
+        } catch {
+            rejections.append(error)
+        }
+    }
+
+    func checkSize() throws(Rejection) {
+        guard measurements.count + rejections.count > Limits.readingsPerMessage else { return }
+        throw Rejection(.tooManyReadings, "more than \(Limits.readingsPerMessage) values in one message")
+    }
 }
 
 /// Turns one message into measurements. Decoders are pure and accept any bytes: bad input gives rejections, never a
 /// trap or unbounded work.
 package protocol Decoder: Sendable {
     func decode(_ message: Message) -> Decoded
+}
+
+extension Value {
+    /// The reason why this value cannot be stored, if any.
+    func fault(metric: String) -> Rejection? {
+        switch self {
+        case .number(let number) where !number.isFinite:
+            Rejection(.notANumber, "\(excerpt(metric.utf8)): \(number) is not finite")
+        case .text(let text) where text.utf8.count > Limits.textValueBytes:
+            Rejection(
+                .tooLarge,
+                "\(excerpt(metric.utf8)): text of \(text.utf8.count) bytes; the limit is \(Limits.textValueBytes)")
+        default: nil
+        }
+    }
+}
+
+extension Decoded: Decoder {
+    /// For input that a driver has decoded itself.
+    package func decode(_ message: Message) -> Decoded { self }
 }

@@ -111,6 +111,9 @@ private struct Assembly {
         let contact = FirstSubscription(filters: subscriptions)
         placeConfigured(directory, roster)
         await placeRemembered(discovery, directory, roster)
+        let discoveryLinks = DiscoveryLinks(folder: configuration.gateway.dataDirectory, log: log) { [log] in
+            log.linkEvents($0)
+        }
         let ingestLinks = try await IngestLinks(
             configuration, SubscriptionMemory(store: storage.store, logger: log.logger),
             IngestLinks.Context(
@@ -118,15 +121,16 @@ private struct Assembly {
                 gateway: gateway, clock: clock,
                 ownTopics: LocalTopics.prefix(name), log: log, discovered: { _ = discovery.finds.offer($0) },
                 sharing: sharing,
-                events: { linkEvents($0, contact, instruments, sessionLost: $1) }))
+                events: { [log] in log.linkEvents($0, contact, instruments, sessionLost: $1) },
+                discoveryLinks: discoveryLinks))
         let publishers = Dictionary(uniqueKeysWithValues: publishLinks.map { ($0.name, $0.link) })
-        let makeSink: Gateway.SinkFactory = { [name] upload throws(GatewayError) in
-            try upload.makeSink(gateway: name, transport: transport, publishers: publishers)
-        }
+        let makeSink = SinkFactory(
+            configuration: configuration, transport: transport, publishers: publishers, gateway: gateway,
+            directory: directory, clock: clock, events: { [log] in log.linkEvents($0) })
         let sinks = zip(configuration.uploads, queues).enumerated().map { index, pair in
             SinkRunner(
                 index: index, label: pair.0.name,
-                sink: sink(pair.0, makeSink),
+                sink: sink(pair.0, makeSink), filter: pair.0.filter,
                 orders: pair.1, gateway: gateway, node: storage.node, name: name, disk: storage.disk, threads: threads,
                 clock: clock, instruments: instruments)
         }
@@ -148,6 +152,7 @@ private struct Assembly {
             instruments: instruments,
             ingestLinks: ingestLinks, sharing: sharing, publishLinks: publishLinks, sinks: sinks, makeSink: makeSink,
             intake: Intake(directory: directory, gateway: gateway, clock: clock, log: log), discovery: discovery,
+            discoveryLinks: discoveryLinks,
             firstContact: contact, findings: storage.findings,
             control: ControlService(
                 configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log),
@@ -208,8 +213,8 @@ private struct Assembly {
         let ringUse = OnceFlag()
         var outlets = GatewayActor.DirectiveHandlers(
             send: { queues[$0].offer($1) == nil },
-            stored: { readings, clock in
-                topics.announce(readings)
+            stored: { readings, latest, clock in
+                topics.announce(readings, latest: latest)
                 guard tails.isFollowed else { return }
                 for stored in readings {
                     tails.publish(stored.reading.series) { stored.line(owner: owner, clock: clock) }
@@ -268,7 +273,7 @@ private struct Assembly {
         return subscriptions
     }
 
-    private func sink(_ upload: UploadConfiguration, _ make: @escaping Gateway.SinkFactory) -> ReplaceableSink {
+    private func sink(_ upload: UploadConfiguration, _ make: SinkFactory) -> ReplaceableSink {
         let sink = ReplaceableSink { () throws(GatewayError) in try make(upload) }
         do {
             try sink.prepare()
@@ -282,54 +287,7 @@ private struct Assembly {
         let settings = broker.settings(commitWindow: configuration.storage.commitWindow, publishes: true)
         return PublishLink(
             settings: settings, presence: broker.publish ? LocalTopics.presence(name) : nil, seed: seed &+ 1,
-            events: linkEvents(broker.name + "/publish"))
-    }
-
-    private func linkEvents(
-        _ name: String, _ contact: FirstSubscription? = nil, _ instruments: Instruments? = nil,
-        sessionLost: @escaping @Sendable () -> Void = {}
-    ) -> @Sendable (LinkEvent) -> Void {
-        let log = log
-        return { event in
-            switch event {
-            case .connecting: break
-            case .batch(let count, _, let window, _): instruments?.acknowledged(count, of: name, window: window)
-            case .connected(let sessionPresent, let version):
-                log.line(
-                    .notice, source: "broker \(name) connected", burst: 2,
-                    "broker \(name): connected (\(version)\(sessionPresent ? ", session resumed" : ""))")
-                if !sessionPresent { sessionLost() }
-            case .disconnected(let failure, let retry):
-                log.line(
-                    // Each reason is a source of its own, so that a new one is logged at once.
-                    .warning, source: "broker \(name) \(failure.message)", burst: 2,
-                    "broker \(name): \(failure.message); next try in \(retry.text)")
-            case .sessionForgotten:
-                log.line(
-                    .warning, source: "broker \(name) session",
-                    "broker \(name): it has forgotten our session and what it kept for us: see its persistence")
-            case .sessionShortened(let granted):
-                log.line(
-                    .notice, source: "broker \(name) expiry",
-                    "broker \(name): it keeps messages for a gateway that is away for \(granted.text) at most, less than session_expiry"
-                )
-            case .subscribed(let filter, let qos):
-                log.line(
-                    .info, source: "broker \(name) subscribed \(filter)",
-                    "broker \(name): subscribed to \(filter) at QoS \(qos)")
-                contact?.answered("\(name) \(filter)")
-            case .refused(let filter, let reason):
-                log.line(
-                    .error, source: "broker \(name) refuses \(filter)", "broker \(name) refuses \(filter): \(reason)")
-                contact?.answered("\(name) \(filter)")
-            case .silent(let duration):
-                log.line(
-                    .warning, source: "broker \(name) silent",
-                    "broker \(name): connected, but silent for \(duration.text)")
-            case .silenceEnded:
-                log.line(.notice, source: "broker \(name) heard", "broker \(name): receiving messages again")
-            }
-        }
+            events: log.linkEvents(broker.name + "/publish"))
     }
 }
 

@@ -1,9 +1,12 @@
+import BrokerSinks
 import ControlAPI
 import Devices
 import Environment
 import GatewayControl
 import GatewayCore
+import GatewaySetup
 import KeyValue
+import LocalDrivers
 import Logging
 import Model
 import MQTTLink
@@ -40,6 +43,7 @@ extension Gateway {
                 self.deviceChildren()
             },
             ChildSpec("discovery") { [parts] context in
+                async let _ = self.followAnnouncements()
                 try await parts.discovery.run(context) { device in
                     guard let spec = self.deviceChild(device) else { return }
                     try await supervisor.add(spec, under: ["devices"])
@@ -54,13 +58,24 @@ extension Gateway {
 
     private func deviceChildren() -> [ChildSpec] {
         parts.directory.all.compactMap { id, _ in deviceChild(id) }
+            + parts.live.current.devices.filter(\.isPattern).compactMap(localChild)
+    }
+
+    /// `nil` if the element has no local driver.
+    func localChild(_ device: DeviceConfiguration) -> ChildSpec? {
+        guard case .local(let source) = device.source else { return nil }
+        return ChildSpec(
+            device.id, placement: .ownThread, heartbeat: Heartbeat(deadline: patience.heartbeat),
+            backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)), exceeded: Self.linkCoolDown,
+            intensity: Self.tries
+        ) { [parts] in try await source.driver.run(LocalFeed(pattern: device.id, parts: parts, context: $0)) }
     }
 
     /// The child of one device: its driver, or a passive child if a broker's link provides its messages.
     func deviceChild(_ id: DeviceID) -> ChildSpec? {
         guard parts.directory[id] != nil else { return nil }
         guard let driver = drivers[id] ?? parts.control.drivers[id.rawValue] ?? parts.live.current.driver(of: id) else {
-            return .passive(id.rawValue)
+            return parts.live.current.device(configuredAs: id.rawValue).flatMap(localChild) ?? .passive(id.rawValue)
         }
         let intake = parts.intake
         return ChildSpec(
@@ -78,6 +93,7 @@ extension Gateway {
     private func brokerChildren() -> [ChildSpec] {
         parts.ingestLinks.all.map { ingestChild($0.name) }
             + parts.publishLinks.map { publishChild($0.name, $0.link) }
+            + parts.live.current.discoveryPlans.map(discoveryChild)
             + parts.ingestLinks.formerSessions.map { session in
                 ChildSpec(
                     session.broker, restart: .transient, heartbeat: Heartbeat(deadline: .seconds(120)),
@@ -85,6 +101,12 @@ extension Gateway {
                     exceeded: Self.coolDown, intensity: Self.tries
                 ) { try await session.run($0) }
             }
+    }
+
+    func discoveryChild(_ plan: DiscoveryPlan) -> ChildSpec {
+        linkChild("\(plan.broker.name)/discovery") { [parts] in
+            try await parts.discoveryLinks.run(plan, clock: parts.clock, context: $0)
+        }
     }
 
     func publishChild(_ broker: String, _ link: PublishLink) -> ChildSpec {
@@ -112,11 +134,16 @@ extension Gateway {
     // MARK: Uploads
 
     private func uploadChildren() -> [ChildSpec] {
-        zip(configuration.uploads, parts.sinks).map { upload, runner in
-            ChildSpec(
+        zip(configuration.uploads, parts.sinks).flatMap { upload, runner in
+            let sender = ChildSpec(
                 upload.name, shutdownDeadline: .milliseconds(500), backoff: Self.backoff, exceeded: Self.coolDown,
                 intensity: Self.tries
             ) { try await runner.run($0) }
+            guard upload.target.sessionBroker != nil else { return [sender] }
+            let link = linkChild("\(upload.name)/link") {
+                try await (runner.sink.prepare() as? any SessionSink)?.run(heartbeat: $0.heartbeat)
+            }
+            return [link, sender]
         }
     }
 
@@ -210,7 +237,7 @@ extension GatewayConfiguration {
         switch devices.first(where: { $0.id == id.rawValue })?.source {
         case .gpio(let source): source.driver
         case .simulated(let settings): SimulatedDriver(settings)
-        case .mqtt, .output, nil: nil
+        case .mqtt, .output, .local, nil: nil
         }
     }
 }

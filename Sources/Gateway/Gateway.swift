@@ -22,8 +22,6 @@ import TOMLConfiguration
 package final class Gateway: Sendable {
     package static let version = "0.1.0"
 
-    typealias SinkFactory = @Sendable (UploadConfiguration) throws(GatewayError) -> any Sink
-
     /// The parts of a running gateway.
     struct Parts: Sendable {
         let name: String
@@ -57,6 +55,7 @@ package final class Gateway: Sendable {
         let makeSink: SinkFactory
         let intake: Intake
         let discovery: Discovery
+        let discoveryLinks: DiscoveryLinks
         let firstContact: FirstSubscription
         let findings: [String]
         let control: ControlService

@@ -2,7 +2,6 @@ import Devices
 import Environment
 package import GPIODriver
 package import HTTPSinks
-package import LocalSinks
 import Model
 package import MQTTLink
 package import OutputService
@@ -80,6 +79,13 @@ extension BrokerConfiguration {
         settings.version = version
         return settings
     }
+
+    /// For a further connection, which needs a client id of its own.
+    func settings(clientSuffix: String) -> BrokerSettings {
+        var settings = settings(commitWindow: .zero)
+        settings.clientID += "-" + clientSuffix
+        return settings
+    }
 }
 
 extension UploadConfiguration.HTTPTarget {
@@ -87,6 +93,9 @@ extension UploadConfiguration.HTTPTarget {
         var settings = HTTPSinkConfiguration(url: url)
         settings.headers = headers.map { .init(name: $0.name, value: $0.value) }
         settings.tokenFile = tokenFile
+        settings.username = username
+        settings.passwordFile = passwordFile
+        settings.format = kind == .influx ? .influx : kind == .prometheus ? .prometheus : .batch
         settings.caFile = tls.caFile
         settings.certFile = tls.certFile
         settings.keyFile = tls.keyFile
@@ -97,54 +106,6 @@ extension UploadConfiguration.HTTPTarget {
         settings.gzip = gzip
         settings.confirmation = confirm.map { $0 == "echo" ? .echo : .text($0) }
         return settings
-    }
-}
-
-extension UploadConfiguration {
-    func makeSink(gateway: String, transport: HTTPTransport, publishers: [String: PublishLink]) throws(GatewayError)
-        -> any Sink
-    {
-        do {
-            switch target {
-            case .http(let target):
-                return try HTTPSink(target.settings, transport: transport)
-            case .mqtt(let target):
-                guard let link = publishers[target.broker] else {
-                    throw GatewayError.part("upload \(name)", "there is no broker \(target.broker)")
-                }
-                return try MQTTSink(topic: target.topic) { topic, payload in
-                    await link.publish(topic: topic, payload: payload).result(
-                        of: topic, needsSubscriber: target.needsSubscriber)
-                }
-            case .file(let target): return FileSink(path: target.path, rotateAt: target.rotateAt)
-            }
-        } catch let error as GatewayError {
-            throw error
-        } catch {
-            throw .part("upload \(name)", "\(error)")
-        }
-    }
-}
-
-extension PublishOutcome {
-    /// A batch counts as uploaded only if somebody received it, unless the broker itself processes the messages.
-    package func result(of topic: String, needsSubscriber: Bool) -> Result<Void, PublishFailure> {
-        switch self {
-        case .acknowledged: .success(())
-        case .noSubscriber:
-            needsSubscriber
-                ? .failure(
-                    PublishFailure(
-                        "no subscriber for \(topic), the broker discards the batch: start the receiver, or set "
-                            + "require_subscriber = false if the broker itself processes the messages"))
-                : .success(())
-        case .tooLarge(let reason): .failure(PublishFailure(reason, isTooLarge: true))
-        case .refused(let reason): .failure(PublishFailure("the broker refused it: \(reason)"))
-        case .queueFull: .failure(PublishFailure("too many messages wait for the broker already"))
-        case .timedOut: .failure(PublishFailure("no acknowledgement came in time"))
-        case .disconnected(let reason): .failure(PublishFailure("not connected: \(reason)"))
-        case .cancelled: .failure(PublishFailure("stopped"))
-        }
     }
 }
 

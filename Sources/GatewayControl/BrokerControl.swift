@@ -28,7 +28,8 @@ struct BrokerControl: Sendable {
             orders.append("\(StateTopics.setPrefix)#")
         }
         link.listen(
-            PublishLink.Listener(filters: filters, orderFilters: orders, message: receive, notReadyReason: setNotReadyReason))
+            PublishLink.Listener(
+                filters: filters, orderFilters: orders, message: receive, notReadyReason: setNotReadyReason))
     }
 
     private func setNotReadyReason(_ reason: String?) {

@@ -45,7 +45,7 @@ package struct LatestTable: Sendable {
     package init() {}
 
     package mutating func note(_ stored: StoredReading) {
-        guard let place = place(of: stored) else { return }
+        guard let place = place(of: stored), !stored.reading.predates(rows[place].stored.reading) else { return }
         rows[place].stored = stored
         rows[place].isOfThisRun = true
         remember(stored.reading.value, at: place)
@@ -55,6 +55,7 @@ package struct LatestTable: Sendable {
     package mutating func recall(_ stored: StoredReading) {
         guard let place = place(of: stored), !rows[place].isOfThisRun else { return }
         let known = rows[place].stored
+        if stored.reading.predates(known.reading) { return }
         // The present reading came from the key-value store, and the ring will return it again. Its value is removed, so that it appears once.
         if rows[place].held > 0, known.log == stored.log, known.offset >= stored.offset { rows[place].held = 0 }
         rows[place].stored = stored
@@ -71,7 +72,7 @@ package struct LatestTable: Sendable {
                 known.log == stored.log
                 ? known.offset < stored.offset
                 : clock.time(of: known.reading.stamp).time <= clock.time(of: stored.reading.stamp).time
-            guard isNewer else { return }
+            guard isNewer, !stored.reading.predates(known.reading) else { return }
         }
         rows[place].stored = stored
         remember(stored.reading.value, at: place)
@@ -81,6 +82,9 @@ package struct LatestTable: Sendable {
     package func reading(of series: Series) -> StoredReading? {
         places[Key(series: series, owner: nil)].map { rows[$0].stored }
     }
+
+    /// In no particular order.
+    package var all: [StoredReading] { rows.map(\.stored) }
 
     /// Readings whose series matches one of `globs`, or all if there are none. Ascending by series.
     package func readings(matching globs: [Glob]) -> [StoredReading] { places(matching: globs).map { rows[$0].stored } }

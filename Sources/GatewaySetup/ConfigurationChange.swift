@@ -51,6 +51,10 @@ package struct ConfigurationChange: Equatable, Sendable {
         for (broker, asked) in zip(applied.brokers, new.brokers) where broker != asked {
             waiting.append("[[broker]] \(broker.name): client_id")
         }
+        let changedBrokers = Self.names(started.brokers, applied.brokers) { $0.name }
+        for upload in applied.uploads where changedBrokers.contains(where: { $0 == upload.target.sessionBroker }) {
+            waiting.append("[[upload]] \(upload.name): its broker")
+        }
         let (published, publishing) = (started.publishingBrokers.map(\.name), applied.publishingBrokers.map(\.name))
         waiting += Self.names(published, publishing) { $0 }.map { "[[broker]] \($0): whether it is published to" }
         waiting += changedDevices.map { "[[device]] \($0)" }
@@ -90,12 +94,8 @@ extension UploadConfiguration {
         var other = self
         other.target = old.target
         guard other == old else { return false }
-        return switch (target, old.target) {
-        case (.http(let one), .http(let other)): one.url == other.url
-        case (.mqtt(let one), .mqtt(let other)): one.broker == other.broker && one.topic == other.topic
-        case (.file(let one), .file(let other)): one.path == other.path
-        default: false
-        }
+        guard target.sessionBroker == nil else { return target == old.target }
+        return target.sink == old.target.sink && target.place == old.target.place
     }
 }
 

@@ -33,7 +33,7 @@ extension DeviceConfiguration {
     package var policy: DevicePolicy {
         DevicePolicy(
             expectedInterval: expectedInterval, quota: maximumRate.map { Quota(readingsPerSecond: $0.perSecond) },
-            priority: Priority(priority))
+            priority: Priority(priority), rules: rules)
     }
 }
 
@@ -41,13 +41,19 @@ extension UploadConfiguration {
     /// Equal on all gateways with the same kind of sink and target, whatever its name. Readings that one gateway has
     /// uploaded need not be uploaded by another.
     package func sinkID(node: NodeID) -> SinkID {
-        switch target {
-        case .http(let target): SinkID("http \(target.url)".stableHash)
-        // Brokers are compared by name, as the gateways of one site have the same configuration.
-        case .mqtt(let target): SinkID("mqtt \(target.broker) \(target.topic)".stableHash)
-        // A file belongs to one gateway, because the files of other gateways have other content.
-        case .file(let target): SinkID("file \(target.path) \(node)".stableHash)
+        var name =
+            switch target {
+            case .http, .postgres, .kafka: "\(target.sink.rawValue) \(target.place)"
+            // Brokers are compared by name, as the gateways of one site have the same configuration.
+            case .mqtt(let target): "mqtt \(target.broker) \(target.topic)"
+            // These belong to one gateway: the files and sessions of others have other content.
+            case .file, .homeAssistant, .sparkplug: "\(target.sink.rawValue) \(target.place) \(node)"
+            }
+        // A peer with another filter would omit readings that this gateway wants there.
+        for globs in [filter.only, filter.except] where !filter.includesAll {
+            name += "\n" + globs.map(\.pattern).sorted().joined(separator: "\t")
         }
+        return SinkID(name.stableHash)
     }
 
     package var setup: GatewayCore.SinkSetup {

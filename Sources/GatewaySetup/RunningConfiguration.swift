@@ -55,13 +55,24 @@ package struct ReloadSteps: Sendable {
     /// Brokers with at least one device.
     package var usedBrokers: [BrokerConfiguration] { new.brokers.filter { new.reads(from: $0.name) } }
 
-    /// Uploads whose sinks must be created again, with their index in the core. Only an unchanged local file is
-    /// skipped, because tokens and certificates may have changed in files with the same names.
+    /// Uploads whose sinks must be created again, with their index in the core. Only sessions and an unchanged
+    /// local file are skipped, because tokens and certificates may have changed in files with the same names.
     package var uploads: [(index: Int, upload: UploadConfiguration, isChanged: Bool)] {
         zip(old.uploads, new.uploads).enumerated().compactMap { index, pair in
             if case .file = pair.1.target, pair.0 == pair.1 { return nil }
+            if pair.1.target.sessionBroker != nil { return nil }
             return (index, pair.1, pair.0 != pair.1)
         }
+    }
+
+    /// The drivers of elements with `{device}` that are removed, changed or new.
+    package var patternDrivers: (stopped: [DeviceConfiguration], started: [DeviceConfiguration]) {
+        func difference(_ one: GatewayConfiguration, _ other: GatewayConfiguration) -> [DeviceConfiguration] {
+            one.devices.filter {
+                $0.isPattern && $0.hasDriver && other.device(configuredAs: $0.id)?.source != $0.source
+            }
+        }
+        return (difference(old, new), difference(new, old))
     }
 
     package enum DeviceChange: Hashable, Sendable {
@@ -98,6 +109,13 @@ extension GatewayConfiguration {
 extension DeviceConfiguration {
     /// `true` if the element creates a device for each name in its topic or payload.
     package var isPattern: Bool { id.contains("{device}") }
+
+    /// The id with `name` in place of `{device}`; `nil` if that is no valid name.
+    package func deviceID(named name: String?) -> DeviceID? {
+        let parts = id.split(separator: "{device}", omittingEmptySubsequences: false)
+        guard let name = parts.count == 1 ? id : name, !name.isEmpty, !name.contains("{device}") else { return nil }
+        return DeviceID(validating: parts.joined(separator: name))
+    }
 
     /// `true` if a driver reads the device, and not a broker connection.
     package var hasDriver: Bool {

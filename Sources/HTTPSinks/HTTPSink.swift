@@ -23,19 +23,22 @@ package final class HTTPSink: Sink {
         template = HTTPRequest(
             url: endpoint.url, headers: try configuration.fixedHeaders(), timeout: configuration.timeout,
             tls: try configuration.tlsFiles(endpoint), proxy: try configuration.proxySettings())
-        token = Mutex(try configuration.token())
+        token = Mutex(try configuration.authorization())
         try transport.open()
     }
 
     package func send(_ batch: NativeBatch) async -> SendOutcome {
+        guard let body = configuration.format.body(of: batch) else { return .omitted }
         do throws(HTTPFailure) {
-            let answer = try await transport.execute(request(for: batch))
+            let answer = try await transport.execute(request(for: batch, body))
             if answer.status == 401 || answer.status == 403 { reloadToken() }
             let outcome = answer.outcome(for: batch, confirmation: configuration.confirmation, now: wallNow())
             switch outcome {
             case .accepted: keys.withLock { $0.record(batch, isRefused: false) }
-            case .refused: keys.withLock { $0.record(batch, isRefused: true) }
-            case .unavailable: break
+            case .refused:
+                keys.withLock { $0.record(batch, isRefused: true) }
+                return configuration.format.outcome(ofRefusal: answer.body, batch) ?? outcome
+            case .unavailable, .omitted: break
             }
             return outcome
         } catch {
@@ -43,11 +46,11 @@ package final class HTTPSink: Sink {
         }
     }
 
-    private func request(for batch: NativeBatch) -> HTTPRequest {
+    private func request(for batch: NativeBatch, _ body: [UInt8]) -> HTTPRequest {
         var request = template
         request.headers["Idempotency-Key"] = keys.withLock { $0.key(of: batch) }
-        if let token = token.withLock(\.self) { request.headers["Authorization"] = "Bearer \(token)" }
-        request.body = batch.json
+        if let token = token.withLock(\.self) { request.headers["Authorization"] = token }
+        request.body = body
         if configuration.gzip, let compressed = gzip(request.body) {
             request.body = compressed
             request.headers["Content-Encoding"] = "gzip"
@@ -68,7 +71,7 @@ package final class HTTPSink: Sink {
 
     /// Reads the token again, as it may have been replaced. If the file cannot be read, the old token stays in use.
     private func reloadToken() {
-        guard let fresh = try? configuration.token() else { return }
+        guard let fresh = try? configuration.authorization() else { return }
         token.withLock { $0 = fresh }
     }
 }

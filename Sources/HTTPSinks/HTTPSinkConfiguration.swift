@@ -20,6 +20,10 @@ package struct HTTPSinkConfiguration: Sendable {
     package var headers: [Header] = []
     /// File with the bearer token. It is read at the start, and again whenever the sink answers 401 or 403.
     package var tokenFile: String?
+    /// For basic authentication. The file is read as often as ``tokenFile``.
+    package var username: String?
+    package var passwordFile: String?
+    package var format = HTTPFormat.batch
     /// The HTTP proxy, as `http://HOST:PORT`. The proxy variables of the environment are not used.
     package var proxy: String?
     /// For a proxy that requires a login. The file has the password in its first line.
@@ -72,7 +76,8 @@ extension HTTPSinkConfiguration {
 
     /// The headers that are the same for every batch.
     func fixedHeaders() throws(HTTPSinkError) -> HTTPHeaders {
-        var fixed: HTTPHeaders = ["Content-Type": "application/json", "User-Agent": "covey"]
+        var fixed = format.headers
+        fixed["User-Agent"] = "covey"
         for header in headers {
             guard !header.name.isEmpty, header.name.utf8.allSatisfy(Self.isTokenByte) else {
                 throw HTTPSinkError("\"\(header.name)\" is not a header name")
@@ -121,14 +126,18 @@ extension HTTPSinkConfiguration {
         return HTTPRequest.Proxy(url: proxy, username: proxyUsername, password: password)
     }
 
-    /// The bearer token; `nil` if none is configured.
-    func token() throws(HTTPSinkError) -> String? {
+    /// The value of the header `Authorization`; `nil` if none is configured.
+    func authorization() throws(HTTPSinkError) -> String? {
+        if let username, let passwordFile {
+            let password = try Self.text(passwordFile).prefix { !$0.isNewline }
+            return "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
+        }
         guard let tokenFile else { return nil }
         let token = try Self.text(tokenFile).split(whereSeparator: \.isWhitespace).first
         guard let token, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw HTTPSinkError("\(tokenFile) contains no token")
         }
-        return String(token)
+        return (format == .influx ? "Token " : "Bearer ") + token
     }
 
     private static func text(_ path: String) throws(HTTPSinkError) -> String {

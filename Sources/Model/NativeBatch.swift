@@ -1,4 +1,5 @@
-/// The form in which readings leave a gateway: consecutive readings of one log, the first at offset `base`.
+/// The form in which readings leave a gateway: the readings of one log from offset `base` on, without gaps unless the
+/// sink has a filter.
 package struct NativeBatch: Sendable {
     /// One reading with the time and quality to report. They can differ from the stored ones, which a clock anchor may
     /// have corrected.
@@ -27,7 +28,9 @@ package struct NativeBatch: Sendable {
     package let gateway: String
     package let log: LogID
     package let base: Offset
-    package let items: [Item]
+    package var items: [Item]
+    /// `true` if readings were stored without a trusted clock, so that another attempt may give them another time.
+    package var mayChangeTimes = false
 
     package init(node: NodeID, gateway: String, log: LogID, base: Offset, items: [Item]) {
         self.node = node
@@ -38,6 +41,13 @@ package struct NativeBatch: Sendable {
     }
 
     package var count: Int { items.count }
+
+    /// The batch with only the readings for which `isIncluded` returns `true`.
+    package func filter(_ isIncluded: (Item) -> Bool) -> NativeBatch {
+        var batch = self
+        batch.items = items.filter(isIncluded)
+        return batch
+    }
 
     /// `NODE/LOG/BASE-COUNT`: a hint for the receiver, which removes duplicates per reading.
     package var idempotencyKey: String { "\(node)/\(log)/\(base)-\(count)" }

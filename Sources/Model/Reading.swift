@@ -29,6 +29,23 @@ package enum Value: Hashable, Sendable {
     case flag(Bool)
     /// At most ``Limits/textValueBytes`` bytes of UTF-8.
     case text(String)
+
+    /// The value without JSON around it: `21.5`, `true`, `Online`.
+    package var plainText: [UInt8] {
+        if case .text(let text) = self { return Array(text.utf8) }
+        var json = JSONWriter()
+        json.value(self)
+        return json.bytes
+    }
+
+    /// Flags are 0 and 1; `nil` for text.
+    package var asNumber: Double? {
+        switch self {
+        case .number(let number): number
+        case .flag(let flag): flag ? 1 : 0
+        case .text: nil
+        }
+    }
 }
 
 /// Trustworthiness of a reading. Raw values are part of the stored format.
@@ -127,6 +144,13 @@ package struct Reading: Hashable, Sendable {
         self.value = value
         self.quality = quality
         self.deviceTime = deviceTime
+    }
+
+    /// `true` for a value from a device's history that was measured before `other`, and must not replace it as the
+    /// current one.
+    package func predates(_ other: Reading) -> Bool {
+        guard let deviceTime, stamp.boot == other.stamp.boot, stamp.uptime < other.stamp.uptime else { return false }
+        return other.deviceTime.map { deviceTime < $0 } ?? (other.quality != .stale)
     }
 }
 

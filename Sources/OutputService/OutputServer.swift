@@ -94,7 +94,9 @@ package final class OutputServer {
     private func handle(_ packet: OutputPacket, of client: Client) {
         switch (packet, client.output) {
         case (.open(let name, let fingerprint), nil):
-            if let notReadyReason = notReadyReason(name, fingerprint) { return disconnect(client, because: notReadyReason) }
+            if let notReadyReason = notReadyReason(name, fingerprint) {
+                return disconnect(client, because: notReadyReason)
+            }
             client.output = name
             machine.heartbeat(name, now: clock.now)
         case (.heartbeat, let name?): machine.heartbeat(name, now: clock.now)

@@ -10,6 +10,9 @@ package protocol Sink: Sendable {
 package enum SendOutcome: Hashable, Sendable {
     /// The sink has accepted the batch, and reports it as durable.
     case accepted
+    /// No reading of the batch is meant for this sink, so nothing was sent. They count as uploaded, but this is no
+    /// sign that the sink works.
+    case omitted
     /// The sink refuses this content (HTTP 400, 413, 422). The upload machine splits the batch to find the refused
     /// reading.
     case refused(reason: String)

@@ -12,6 +12,7 @@ struct UploadJob: Sendable {
     private(set) var parts: [Range<Offset>]
     private(set) var current: (id: SendID, range: Range<Offset>, epoch: UInt64)?
     private(set) var accepted: [Range<Offset>] = []
+    private(set) var omitted: [Range<Offset>] = []
     /// Readings that were refused alone once. The first ``readyForRetry`` of them were refused before another part was
     /// accepted.
     private(set) var refusals: [RefusedReading] = []
@@ -74,6 +75,12 @@ struct UploadJob: Sendable {
         startTrials()
     }
 
+    mutating func partOmitted() {
+        guard let part = popCurrent() else { return }
+        omitted.append(part)
+        startTrials()
+    }
+
     mutating func partRefused(_ reason: String) {
         guard let part = popCurrent() else { return }
         refusedAnswers += 1
@@ -113,6 +120,7 @@ struct UploadJob: Sendable {
         isDropped = true
         parts = []
         accepted = []
+        omitted = []
         refusals = []
         confirmedRefusals = []
         losses = []

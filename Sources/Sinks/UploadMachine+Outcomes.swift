@@ -5,7 +5,7 @@ import Model
 ///
 /// | answer | part of one reading | larger part |
 /// |---|---|---|
-/// | accepted | uploaded | uploaded |
+/// | accepted, omitted | uploaded | uploaded |
 /// | refused | counted for this reading, which is refused after the second time | split in halves |
 /// | unavailable | kept, and the sink is paused | kept, and the sink is paused |
 ///
@@ -34,6 +34,7 @@ extension UploadMachine {
                 skippedRanges[suspect].canRetry = true
             }
             if breaker.accepted(epoch: part.epoch) { out.append(.recovered("the sink accepts again")) }
+        case .omitted: jobs[index].partOmitted()
         case .refused(let reason):
             jobs[index].partRefused(cut(reason, toBytes: Self.reasonBytes))
             toleratedRefusals = max(toleratedRefusals - 1, 0)
@@ -92,7 +93,7 @@ extension UploadMachine {
     /// Completes the readings whose result is known when a job ends. The others are pending again.
     mutating func finish(_ job: UploadJob, _ out: inout [UploadDirective]) {
         var changed = false
-        for range in job.accepted where complete(job.log, range, as: .uploaded, &out) { changed = true }
+        for range in job.accepted + job.omitted where complete(job.log, range, as: .uploaded, &out) { changed = true }
         // Return the chunk to the allowance if a peer had delivered all of it, because no `completed` directive does
         // so.
         if !changed { gates[job.log]?.allowance? += 1 }

@@ -32,7 +32,7 @@ extension UploadMachine {
     mutating func drop(_ log: LogID, _ out: inout [UploadDirective]) {
         guard logs[log]?.isRelayed == true else { return }
         for index in jobs.indices.reversed() where jobs[index].log == log {
-            for range in jobs[index].accepted { _ = complete(log, range, as: .uploaded, &out) }
+            for range in jobs[index].accepted + jobs[index].omitted { _ = complete(log, range, as: .uploaded, &out) }
             if jobs[index].current == nil { jobs.remove(at: index) } else { jobs[index].drop() }
         }
         erase(log)
@@ -46,8 +46,8 @@ extension UploadMachine {
         var isReported = false
         defer { if !isReported { gates[job.log]?.allowance? += 1 } }
         switch outcome {
-        case .accepted:
-            if breaker.accepted(epoch: epoch) { out.append(.recovered("the sink accepts again")) }
+        case .accepted, .omitted:
+            if outcome == .accepted, breaker.accepted(epoch: epoch) { out.append(.recovered("the sink accepts again")) }
             if logs[job.log] == nil {
                 out.append(.completed(CompletedRange(log: job.log, range: range, result: .uploaded, isRelayed: true)))
             } else if complete(job.log, range, as: .uploaded, &out) {

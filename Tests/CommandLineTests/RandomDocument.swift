@@ -1,3 +1,5 @@
+import Model
+
 @testable import covey
 
 /// Random documents in the form of a daemon's answers. Every member may be missing, of the wrong type, long, wide or

@@ -132,6 +132,13 @@ struct ReloadTests {
             try waiting(Self.minimal.replacing("\"a\"", with: "\"b\""))
                 == ["[gateway]", "[[broker]] local: client_id"])
         #expect(try waiting(Self.minimal.replacing("1883", with: "1884")).isEmpty)
+        let commanded =
+            "[[device]]\nid = 'p'\ndriver = 'mqtt'\ntopic = 'tele/p/SENSOR'\ndecoder = 'tasmota'\ncommands = 'tasmota'\n"
+        #expect(try waiting(Self.minimal + commanded) == ["[[device]] p"])
+        let open = try Self.configuration(Self.minimal + commanded)
+        var closed = open
+        closed.brokers[0].publish = false
+        #expect(ConfigurationChange(started: open, new: closed).waiting == ["[[broker]] local: control"])
         #expect(
             try waiting(Self.minimal + "[[upload]]\nname = \"f\"\nsink = \"file\"\npath = \"/tmp/f\"\n")
                 == ["[[upload]] f"])

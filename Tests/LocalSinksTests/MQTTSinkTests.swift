@@ -1,4 +1,4 @@
-import LocalSinks
+import BrokerSinks
 import Model
 import Sinks
 import Synchronization
@@ -16,7 +16,7 @@ import Testing
         let seen = Mutex<[(String, [UInt8])]>([])
         let sink = try MQTTSink(topic: "site/{gateway}/up/{log}") { topic, payload in
             seen.withLock { $0.append((topic, payload)) }
-            return .success(())
+            return .accepted
         }
         #expect(await sink.send(batch()) == .accepted)
         let messages = seen.withLock { $0 }
@@ -25,17 +25,19 @@ import Testing
     }
 
     @Test func aFailedPublishIsUnavailable() async throws {
-        let sink = try MQTTSink(topic: "up") { _, _ in .failure(PublishFailure("the broker is unavailable")) }
+        let sink = try MQTTSink(topic: "up") { _, _ in
+            .unavailable(reason: "the broker is unavailable", retryAfter: nil)
+        }
         #expect(await sink.send(batch()) == .unavailable(reason: "the broker is unavailable", retryAfter: nil))
     }
 
     @Test func aGatewayNameCannotAddTopicLevels() throws {
-        let sink = try MQTTSink(topic: "{gateway}/x") { _, _ in .success(()) }
+        let sink = try MQTTSink(topic: "{gateway}/x") { _, _ in .accepted }
         #expect(sink.topic(for: batch(gateway: "a/b+#")) == "a_b__/x")
     }
 
     @Test(arguments: ["", "a/+/b", "a/#", "a/{site}", "a/{gateway", "a}b"])
     func anInvalidTemplateIsReportedAtTheStart(_ template: String) {
-        #expect(throws: TopicTemplateError.self) { try MQTTSink(topic: template) { _, _ in .success(()) } }
+        #expect(throws: TopicTemplateError.self) { try MQTTSink(topic: template) { _, _ in .accepted } }
     }
 }

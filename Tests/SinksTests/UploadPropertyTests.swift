@@ -24,6 +24,8 @@ private struct History {
     var random: SeededRandom
     let settings: UploadSettings
     let poisonPercent: Int
+    /// With a filter, runs of readings are not meant for the sink.
+    let hasFilter: Bool
     var machine: UploadMachine
     var now = MonotonicInstant(nanoseconds: 0)
     var wake: MonotonicInstant?
@@ -54,6 +56,7 @@ private struct History {
         settings.readingsPerSecond = Int.random(in: 0..<4, using: &random) == 0 ? 50 : nil
         self.settings = settings
         poisonPercent = [0, 0, 1, 10].randomElement(using: &random) ?? 0
+        hasFilter = seed.isMultiple(of: 3)
         machine = UploadMachine(settings: settings)
         startLog()
     }
@@ -135,6 +138,10 @@ private struct History {
         let request = open.remove(at: index)
         let keys = offsets(request.range).map { Key(log: request.log, offset: $0) }
         let isBad = keys.contains { poison.contains($0) }
+        if hasFilter, !isBad, keys.allSatisfy({ $0.offset % 40 < 20 }) {
+            sink.formUnion(keys)
+            return step(.sendFinished(request.id, .omitted))
+        }
         switch sinkMode {
         case .good where isBad, .refusesAll:
             step(.sendFinished(request.id, .refused(reason: "422")))

@@ -152,8 +152,9 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "a certificate without its key", "[[broker]]\nname = \"b\"\nurl = \"mqtts://h\"\ncert_file = \"c.pem\"\n",
             "4:1: `cert_file` also needs `key_file` (a client certificate and its key are used together)"),
         FaultCase(
-            "a sink of a later version", "[[upload]]\nname = \"u\"\nsink = \"influx\"\nbucket = \"b\"\n",
-            #"3:8: `sink` "influx" is not in this version (have: http, mqtt, file)"#),
+            "a sink of a later version", "[[upload]]\nname = \"u\"\nsink = \"s3\"\nbucket = \"b\"\n",
+            #"3:8: `sink` "s3" is not in this version (have: http, mqtt, file, influx, postgres, kafka, prometheus, homeassistant, sparkplug)"#
+        ),
         FaultCase(
             "a key of another sink", "[[upload]]\nname = \"u\"\nsink = \"file\"\npath = \"/f\"\ngzip = true\n",
             #"5:1: `gzip` has no meaning in [[upload]] "u" (it belongs to sink = "http")"#),
@@ -183,8 +184,8 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             #"1:1: [[device]] "door" needs `line` (did you mean that by `lines`?)"#,
             #"4:1: unknown key `lines` in [[device]] "door" (did you mean `line`?)"#),
         FaultCase(
-            "a driver of a later version", "[[device]]\nid = \"x\"\ndriver = \"exec\"\ncommand = [\"a\"]\n",
-            #"3:10: `driver` "exec" is not in this version (have: mqtt, gpio, simulated)"#),
+            "the name of a kernel interface as driver", "[[device]]\nid = \"x\"\ndriver = \"w1\"\npath = \"a\"\n",
+            #"3:10: `driver` cannot be "w1" (did you mean "file"?)"#),
         FaultCase(
             "a key of another driver", "[[device]]\nid = \"x\"\ndriver = \"gpio\"\nline = 1\ntopic = \"a\"\n",
             #"5:1: `topic` has no meaning in [[device]] "x" (it belongs to driver = "mqtt")"#),
@@ -209,9 +210,9 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "no broker at all", "[[device]]\nid = \"x\"\ndriver = \"mqtt\"\ntopic = \"a\"\ndecoder = \"json\"\n",
             #"1:1: [[device]] "x" needs `broker` (describe one with [[broker]])"#),
         FaultCase(
-            "a decoder of a later version",
-            broker + "[[device]]\nid = \"x\"\ndriver = \"mqtt\"\ntopic = \"a\"\ndecoder = \"senml\"\n",
-            #"8:11: `decoder` "senml" is not in this version (have: json, number, tasmota, text, zigbee2mqtt)"#),
+            "discovery as decoder",
+            broker + "[[device]]\nid = \"x\"\ndriver = \"mqtt\"\ntopic = \"a\"\ndecoder = \"homeassistant\"\n",
+            #"8:11: `decoder` cannot be "homeassistant" (use discover = "home-assistant")"#),
         FaultCase(
             "{device} only in the id",
             broker + "[[device]]\nid = \"{device}\"\ndriver = \"mqtt\"\ntopic = \"a\"\ndecoder = \"json\"\n",

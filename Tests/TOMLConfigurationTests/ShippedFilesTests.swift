@@ -29,8 +29,10 @@ import Testing
 
     @Test func theInstalledFileIsValidWithAllSettingsEnabled() throws {
         let configuration = try loaded(uncommented(text("covey.toml")))
-        #expect(configuration.uploads.map(\.target.sink) == [.http, .mqtt, .file])
-        #expect(Set(configuration.devices.map(\.source.driver)) == [.mqtt, .gpio, .simulated])
+        #expect(Set(configuration.uploads.map(\.target.sink)) == Set(UploadConfiguration.SinkKind.allCases))
+        #expect(Set(configuration.devices.map(\.source.driver)) == Set(DeviceConfiguration.DriverKind.allCases))
+        let described = try loaded(configuration.describe())
+        #expect(described.devices == configuration.devices && described.uploads == configuration.uploads)
         #expect(configuration.cluster != nil)
     }
 

@@ -60,37 +60,3 @@ package struct DecoderSettings: Hashable, Sendable {
         self.baseTopic = baseTopic
     }
 }
-
-/// The supported message formats. Raw values are the words of the configuration.
-package enum DecoderKind: String, Hashable, Sendable, CaseIterable {
-    case json
-    case number
-    case tasmota
-    case text
-    case zigbee2mqtt
-
-    /// All names, sorted, to suggest the nearest one for a typo.
-    package static var names: [String] { allCases.map(\.rawValue).sorted() }
-
-    /// `true` if a payload is a single value without a name.
-    package var isPlain: Bool { self == .number || self == .text }
-
-    /// Creates the decoder of this format. It cannot fail: each setting is either valid or not used.
-    package func makeDecoder(_ settings: DecoderSettings) -> any Decoder {
-        let decoder: any Decoder =
-            switch self {
-            case .json: DocumentDecoder(settings)
-            case .number: NumberDecoder(settings)
-            case .tasmota: TasmotaDecoder(settings)
-            case .text: TextDecoder(settings)
-            case .zigbee2mqtt: Zigbee2MQTTDecoder(settings)
-            }
-        guard let naming = settings.topicMetric else { return decoder }
-        return TopicMetricDecoder(decoder, naming, units: settings.units)
-    }
-}
-
-/// The decoder with this name in the configuration; `nil` if there is none.
-package func makeDecoder(named name: String, settings: DecoderSettings = DecoderSettings()) -> (any Decoder)? {
-    DecoderKind(rawValue: name)?.makeDecoder(settings)
-}

@@ -96,24 +96,10 @@ private struct PayloadUnits {
         switch name {
         case "Temperature", "DewPoint": return temperature
         case "Pressure", "SeaPressure": return pressure
-        case "Humidity": return "%"
-        case "Illuminance": return "lx"
-        case "UptimeSec": return "s"
         default: break
         }
-        guard components.count > 1 else { return nil }
-        let group = String(decoding: components[components.count - 2], as: UTF8.self)
-        switch (group, name) {
-        case ("ENERGY", "Total"), ("ENERGY", "Yesterday"), ("ENERGY", "Today"): return "kWh"
-        case ("ENERGY", "Power"): return "W"
-        case ("ENERGY", "ApparentPower"): return "VA"
-        case ("ENERGY", "ReactivePower"): return "var"
-        case ("ENERGY", "Voltage"): return "V"
-        case ("ENERGY", "Current"): return "A"
-        case ("Wifi", "RSSI"): return "%"
-        case ("Wifi", "Signal"): return "dBm"
-        case ("Speed", "Act"), ("Speed", "Avg"), ("Speed", "Min"), ("Speed", "Max"): return speed
-        default: return nil
-        }
+        let group = components.count > 1 ? String(decoding: components[components.count - 2], as: UTF8.self) : ""
+        if group == "Speed", ["Act", "Avg", "Min", "Max"].contains(name) { return speed }
+        return Units.tasmota[name] ?? Units.tasmota[group + "." + name]
     }
 }

@@ -45,24 +45,8 @@ enum TextNumber: Equatable {
     private static func unit(_ text: ArraySlice<UInt8>) -> String? {
         let rest = text.drop { $0 == 0x20 }
         guard !rest.isEmpty, rest.count <= 8 else { return nil }
-        let word = String(decoding: rest, as: UTF8.self)
-        return spellings[word] ?? (units.contains(word) ? word : nil)
+        return Units.known(String(decoding: rest, as: UTF8.self))
     }
-
-    private static let spellings = [
-        "C": "°C", "F": "°F", "℃": "°C", "℉": "°F", "%RH": "%", "lux": "lx", "ug/m3": "µg/m³", "ug/m³": "µg/m³",
-        "µg/m3": "µg/m³", "m3": "m³", "m3/h": "m³/h", "W/m2": "W/m²", "uS/cm": "µS/cm",
-    ]
-
-    private static let units: Set<String> = [
-        "°C", "°F", "K", "%", "V", "mV", "A", "mA", "W", "kW", "Wh", "kWh", "MWh", "VA", "kVA", "var", "Hz", "hPa",
-        "Pa",
-        "kPa", "mbar", "bar", "psi", "lx", "ppm", "ppb", "µg/m³", "dB", "dBm", "mm", "cm", "m", "km", "m/s", "km/h",
-        "mph",
-        "°", "l", "L", "ml", "m³", "l/min", "L/min", "m³/h", "g", "kg", "s", "ms", "min", "h", "pH", "µS/cm", "mS/cm",
-        "rpm",
-        "W/m²", "mm/h",
-    ]
 }
 
 /// Names of members whose digits are an identifier: `"firmware": "1.10"` is not the number 1.1.

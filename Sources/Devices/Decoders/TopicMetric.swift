@@ -53,11 +53,10 @@ struct TopicMetricDecoder: Decoder {
             ])
         }
         var decoded = decoder.decode(message)
-        decoded.measurements = decoded.measurements.map { measurement in
+        for (index, measurement) in decoded.measurements.enumerated() {
             let metric = measurement.metric == "value" ? name : "\(name).\(measurement.metric)"
-            return Measurement(
-                metric: metric, unit: units[metric] ?? measurement.unit, value: measurement.value,
-                deviceTime: measurement.deviceTime)
+            decoded.measurements[index].metric = metric
+            decoded.measurements[index].unit = units[metric] ?? measurement.unit
         }
         return decoded
     }

@@ -78,24 +78,12 @@ package struct Zigbee2MQTTDecoder: Decoder {
         return decoded
     }
 
-    /// The units that the documentation gives these names on every device. `voltage` (mV or V), `illuminance` (raw or
-    /// lx) and `voc` differ between devices, so they have no unit unless one is configured.
     private static func unit(for leaf: LeafCollector.Found) -> String? {
         guard case .number(let number) = leaf.value else { return nil }
-        return switch String(decoding: leaf.path, as: UTF8.self) {
-        case "temperature", "device_temperature", "local_temperature", "occupied_heating_setpoint": "°C"
-        case "humidity", "soil_moisture", "battery": "%"
+        let name = String(decoding: leaf.path, as: UTF8.self)
+        guard name == "pressure" else { return Units.zigbee2mqtt[name] }
         // Some devices send hectopascals and others kilopascals. The ranges are those of air pressure between sea level
         // and 4000 m.
-        case "pressure": (600...1100).contains(number) ? "hPa" : (60...110).contains(number) ? "kPa" : nil
-        case "linkquality": "lqi"
-        case "illuminance_lux": "lx"
-        case "co2": "ppm"
-        case "pm25": "µg/m³"
-        case "power": "W"
-        case "current": "A"
-        case "energy": "kWh"
-        default: nil
-        }
+        return (600...1100).contains(number) ? "hPa" : (60...110).contains(number) ? "kPa" : nil
     }
 }

@@ -28,7 +28,7 @@ protocol JSONVisitor {
 }
 
 /// Quotes text for a message: one line, at most 40 bytes of the text.
-func excerpt(_ bytes: some Collection<UInt8>) -> String {
+package func excerpt(_ bytes: some Collection<UInt8>) -> String {
     let shown = String(decoding: bytes.prefix(40), as: UTF8.self)
     var quoted = "\""
     for scalar in shown.unicodeScalars {

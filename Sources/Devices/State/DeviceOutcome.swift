@@ -9,8 +9,12 @@ package struct RoutedMessage: Sendable {
     /// `true` if the broker had queued the message while the gateway was offline: its values are older than its
     /// arrival.
     package let isQueued: Bool
+    /// Those of the message's `[[device]]` element.
+    package let rules: [ValueRule]
 
-    package init(message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false) {
+    package init(message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false, rules: [ValueRule] = [])
+    {
+        self.rules = rules
         self.message = message
         self.decoder = decoder
         self.stamp = stamp
@@ -70,6 +74,8 @@ package struct DeviceOutcome: Sendable {
     package internal(set) var notices: [DeviceNotice] = []
     /// Set when a rejection of this device should be logged.
     package internal(set) var report: RejectionReport?
+    /// The last rejection of this batch.
+    package internal(set) var rejection: Rejection?
 
     /// The readings of the input at `index`, which must be stored together or not at all.
     package func readings(ofInput index: Int) -> ArraySlice<Reading> {

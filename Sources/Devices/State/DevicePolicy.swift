@@ -22,8 +22,13 @@ package struct DevicePolicy: Hashable, Sendable {
     /// `nil` if only the gateway's own limits apply.
     package let quota: Quota?
     package let priority: Priority
+    /// For samples. Messages bring their own, as a device may have several elements.
+    package let rules: [ValueRule]
 
-    package init(expectedInterval: Duration? = nil, quota: Quota? = nil, priority: Priority = .ordinary) {
+    package init(
+        expectedInterval: Duration? = nil, quota: Quota? = nil, priority: Priority = .ordinary, rules: [ValueRule] = []
+    ) {
+        self.rules = rules
         self.expectedInterval = expectedInterval
         self.quota = quota
         self.priority = priority

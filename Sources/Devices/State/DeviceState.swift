@@ -61,11 +61,12 @@ package struct DeviceState: Sendable {
         outcome.readings.reserveCapacity(messages.count)
         outcome.ends.reserveCapacity(messages.count)
         for input in messages {
-            let decoded = input.decoder.decode(input.message)
+            var decoded = input.decoder.decode(input.message)
+            let rules = input.rules.apply(to: &decoded)
             if input.message.isRetained {
                 remember(decoded, input.stamp)
             } else {
-                accept(decoded, input, &outcome, now)
+                accept(decoded, rules, input, &outcome, now)
             }
             outcome.ends.append(outcome.readings.count)
         }
@@ -80,22 +81,33 @@ package struct DeviceState: Sendable {
         var slot: Int?
         for sample in samples {
             outcome.counts.received += 1
-            if let found = findSlot(sample.metric, sample.unit, sample.value, after: slot, &outcome, now),
-                spend(1, &outcome, now)
-            {
-                let reading = Reading(
-                    series: series[found].series, stamp: sample.stamp, value: sample.value, quality: sample.quality)
+            defer { outcome.ends.append(outcome.readings.count) }
+            var value = Measurement(metric: sample.metric, unit: sample.unit, value: sample.value)
+            let rule = policy.rules.rule(for: sample.metric)
+            do throws(Rejection) { try rule?.convert(&value) } catch {
+                note(error, &outcome, now)
+                continue
+            }
+            guard let found = findSlot(value.metric, value.unit, value.value, after: slot, &outcome, now) else {
+                continue
+            }
+            let reading = Reading(
+                series: series[found].series, stamp: sample.stamp, value: value.value, quality: sample.quality)
+            if let reason = rule?.reasonToDrop(reading, after: series[found].latest) {
+                outcome.counts.dropped.add(1, reason)
+                markActive(age: .zero, &outcome, now)
+            } else if spend(1, &outcome, now) {
                 setLatest(reading, in: found)
                 outcome.readings.append(reading)
                 slot = found
             }
-            outcome.ends.append(outcome.readings.count)
         }
         return finished(outcome, now)
     }
 
     private mutating func accept(
-        _ decoded: Decoded, _ input: RoutedMessage, _ outcome: inout DeviceOutcome, _ now: MonotonicInstant
+        _ decoded: Decoded, _ rules: [ValueRule?], _ input: RoutedMessage, _ outcome: inout DeviceOutcome,
+        _ now: MonotonicInstant
     ) {
         for rejection in decoded.rejections { reject(rejection, &outcome, now) }
         if !decoded.measurements.isEmpty { unreadInRow = 0 } else if !decoded.rejections.isEmpty { unreadInRow += 1 }
@@ -112,22 +124,29 @@ package struct DeviceState: Sendable {
         let start = outcome.readings.count
         var slots: [Int] = []
         slots.reserveCapacity(decoded.measurements.count)
-        for measurement in decoded.measurements {
+        for (index, measurement) in decoded.measurements.enumerated() {
             guard
                 let slot = findSlot(
                     measurement.metric, measurement.unit, measurement.value, after: slots.last, &outcome, now)
             else { continue }
-            guard !slots.contains(slot) else {
+            let time = measurement.timing == .current ? nil : Self.time(of: measurement, input)
+            let reading = Reading(
+                series: series[slot].series, stamp: time?.stamp ?? moment.stamp, value: measurement.value,
+                quality: time?.quality ?? moment.quality, deviceTime: measurement.deviceTime ?? time?.stamp.wall)
+            let sibling = slots.lastIndex(of: slot).map { outcome.readings[start + $0] }
+            if let sibling, measurement.timing == .current, sibling.deviceTime == reading.deviceTime {
                 note(
                     Rejection(.badName, "two values of one message are called \(excerpt(measurement.metric.utf8))"),
                     &outcome, now)
                 continue
             }
+            if !rules.isEmpty, let reason = rules[index]?.reasonToDrop(reading, after: sibling ?? series[slot].latest) {
+                outcome.counts.dropped.add(1, reason)
+                markActive(age: moment.age, &outcome, now)
+                continue
+            }
             slots.append(slot)
-            outcome.readings.append(
-                Reading(
-                    series: series[slot].series, stamp: moment.stamp, value: measurement.value, quality: moment.quality,
-                    deviceTime: measurement.deviceTime))
+            outcome.readings.append(reading)
         }
         if slots.isEmpty { return }
         if spend(slots.count, isQueued: input.isQueued, age: moment.age, &outcome, now) {
@@ -165,10 +184,25 @@ package struct DeviceState: Sendable {
         return (stamp.earlier(by: Microseconds(stamp.uptime.rawValue - lastQueued.rawValue)), .stale, .zero)
     }
 
+    /// The time of a value that says when it was measured; `nil` if that is in the future or implausibly long ago.
+    private static func time(of value: Measurement, _ input: RoutedMessage) -> (stamp: Stamp, quality: Quality)? {
+        let age: Int64
+        var quality = Quality.good
+        if case .earlier(let milliseconds) = value.timing {
+            age = milliseconds
+            if input.isQueued { quality = .stale }
+        } else {
+            guard input.stamp.isTrusted, let time = value.deviceTime else { return nil }
+            age = input.stamp.wall.rawValue &- time.rawValue
+        }
+        guard (0...Limits.queuedMilliseconds).contains(age) else { return nil }
+        return (input.stamp.earlier(by: Microseconds(age * 1000)), quality)
+    }
+
     /// Stores retained values of series that have no reading yet.
     private mutating func remember(_ decoded: Decoded, _ stamp: Stamp) {
         for measurement in decoded.measurements.prefix(Limits.readingsPerMessage)
-        where Self.fault(of: measurement.value, metric: measurement.metric) == nil {
+        where measurement.value.fault(metric: measurement.metric) == nil {
             let slot: Int
             switch series.find(metric: measurement.metric, unit: measurement.unit, after: nil) {
             case .slot(let known), .added(let known, _): slot = known
@@ -202,7 +236,7 @@ package struct DeviceState: Sendable {
         _ metric: String, _ unit: String?, _ value: Value, after previous: Int?, _ outcome: inout DeviceOutcome,
         _ now: MonotonicInstant
     ) -> Int? {
-        if let fault = Self.fault(of: value, metric: metric) {
+        if let fault = value.fault(metric: metric) {
             note(fault, &outcome, now)
             return nil
         }
@@ -222,18 +256,6 @@ package struct DeviceState: Sendable {
         }
     }
 
-    private static func fault(of value: Value, metric: String) -> Rejection? {
-        switch value {
-        case .number(let number) where !number.isFinite:
-            Rejection(.notANumber, "\(excerpt(metric.utf8)): \(number) is not finite")
-        case .text(let text) where text.utf8.count > Limits.textValueBytes:
-            Rejection(
-                .tooLarge,
-                "\(excerpt(metric.utf8)): text of \(text.utf8.count) bytes; the limit is \(Limits.textValueBytes)")
-        default: nil
-        }
-    }
-
     /// Returns `true` if priority and quota allow `count` readings, otherwise counts them as dropped. In both cases the
     /// device counts as active, `age` ago. The quota is a limit for floods. Messages that the broker queued during an
     /// outage arrive all at once but were sent at a normal pace, so it does not apply to them.
@@ -241,12 +263,7 @@ package struct DeviceState: Sendable {
         _ count: Int, isQueued: Bool = false, age: Duration = .zero, _ outcome: inout DeviceOutcome,
         _ now: MonotonicInstant
     ) -> Bool {
-        let activeAt = now.advanced(by: .zero - age)
-        lastReadingAt = max(lastReadingAt ?? activeAt, activeAt)
-        if staleSince != nil, policy.expectedInterval.map({ age <= $0 }) ?? true {
-            staleSince = nil
-            outcome.notices.append(.fresh)
-        }
+        markActive(age: age, &outcome, now)
         guard policy.priority.isAccepted(at: pressure.percent) else {
             outcome.counts.dropped.add(count, .lowPriority)
             return false
@@ -254,6 +271,15 @@ package struct DeviceState: Sendable {
         if isQueued || bucket?.spend(count, now: now) ?? true { return true }
         outcome.counts.dropped.add(count, .quota)
         return false
+    }
+
+    private mutating func markActive(age: Duration, _ outcome: inout DeviceOutcome, _ now: MonotonicInstant) {
+        let activeAt = now.advanced(by: .zero - age)
+        lastReadingAt = max(lastReadingAt ?? activeAt, activeAt)
+        if staleSince != nil, policy.expectedInterval.map({ age <= $0 }) ?? true {
+            staleSince = nil
+            outcome.notices.append(.fresh)
+        }
     }
 
     private mutating func append(_ reading: Reading, in slot: Int, _ outcome: inout DeviceOutcome) {
@@ -265,6 +291,7 @@ package struct DeviceState: Sendable {
     }
 
     private mutating func setLatest(_ reading: Reading, in slot: Int) {
+        if reading.deviceTime != nil, let latest = series[slot].latest, reading.predates(latest) { return }
         series[slot].latest = reading
         if !retained.isEmpty { retained[slot] = nil }
     }
@@ -279,6 +306,7 @@ package struct DeviceState: Sendable {
     ) {
         outcome.counts.rejected.add(count, rejection.reason)
         lastRejection = (rejection, now)
+        outcome.rejection = rejection
     }
 
     private mutating func finished(_ outcome: DeviceOutcome, _ now: MonotonicInstant) -> DeviceOutcome {

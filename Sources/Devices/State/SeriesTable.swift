@@ -106,7 +106,7 @@ struct SeriesTable: Sendable {
         if let previous { slots[previous].next = slot } else { first = slot }
     }
 
-    private static func fault(metric: String, unit: String?) -> Rejection? {
+    static func fault(metric: String, unit: String?) -> Rejection? {
         guard (1...Limits.metricNameBytes).contains(metric.utf8.count), metric.utf8.allSatisfy(isPlain) else {
             let rule = "1 to \(Limits.metricNameBytes) bytes without control characters"
             return Rejection(.badName, "\(excerpt(metric.utf8)) is not a valid metric name (\(rule))")

@@ -6,6 +6,10 @@ package enum DropReason: String, Hashable, Sendable, CaseIterable {
     case lowPriority = "low-priority"
     /// The device's mailbox was full.
     case mailboxFull = "mailbox-full"
+    /// A value rule found it too close to the last stored value.
+    case deadband
+    /// A value rule found it too soon after the last stored value.
+    case minInterval = "min-interval"
 }
 
 /// Counts by reason, sorted by the raw values of the reasons. Reasons that never occurred have no entry.

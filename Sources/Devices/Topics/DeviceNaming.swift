@@ -9,11 +9,14 @@ package enum DeviceNaming: Hashable, Sendable {
     case payload([String])
     /// The Zigbee2MQTT friendly name below this base topic. It may have several levels.
     case friendlyName(base: String)
+    /// The part that the message format defines.
+    case format(DecoderKind)
 
     /// The device's name; `nil` if the message belongs to no device. Never called for ``level``.
-    func name(in message: Message) throws(Rejection) -> String? {
+    package func name(in message: Message) throws(Rejection) -> String? {
         switch self {
         case .level: return nil
+        case .format(let kind): return try kind.deviceName(in: message)
         case .friendlyName(let base): return try Zigbee2MQTTTopic(message, base: base).device.map(String.init)
         case .payload(let paths):
             let rules = LeafRules(paths: paths.map { .init(PathSetting(path: $0, kind: nil)) })

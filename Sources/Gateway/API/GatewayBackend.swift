@@ -176,7 +176,7 @@ struct GatewayBackend: ControlBackend {
                 BrokerDocument(
                     name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared[name])
             },
-            unreadable: await unreadable,
+            unreadable: await unreadable + parts.directory.failures,
             cluster: parts.peerLink.map { link in
                 ClusterDocument(
                     core: core, address: link.address, link: link.counts,

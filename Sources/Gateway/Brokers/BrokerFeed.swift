@@ -25,6 +25,9 @@ actor BrokerFeed {
     private let discovered: @Sendable (Discovery.Find) -> Void
     private let log: LimitedLog
     private let sessionWasLost = Atomic(false)
+    private let hasReconnected = Atomic(false)
+    private var sparkplug = SparkplugHost()
+    private let discoveryLinks: DiscoveryLinks?
     /// Messages that were stored although they may be redeliveries.
     nonisolated let possibleDuplicates = Atomic(0)
     /// `nil` if no other gateway may read this broker.
@@ -43,6 +46,9 @@ actor BrokerFeed {
         let device: DeviceConfiguration
         /// Equal on all gateways that decode the same messages to the same readings.
         let shared: RouteID
+        let kind: DecoderKind
+        /// The announcement that the decoder was made from, if any.
+        var announced: DeviceCatalog.Feed?
 
         init(
             topic: TopicRoute, decoder: any Decoder, device: DeviceConfiguration, kind: DecoderKind,
@@ -51,6 +57,7 @@ actor BrokerFeed {
             self.topic = topic
             self.decoder = decoder
             self.device = device
+            self.kind = kind
             // Version 0.1 derives the id from these parts as well. Later settings are appended only if they are set, so that the ids stay equal.
             var parts = [
                 topic.filter.text, topic.id, kind.rawValue, decoding.metric ?? "", decoding.unit ?? "",
@@ -60,16 +67,20 @@ actor BrokerFeed {
             if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
             if let path = decoding.timePath { parts.append("time \(path)") }
             if case .payload(let paths) = topic.naming { parts.append("device \(paths)") }
+            parts += device.rules.map(\.fingerprint)
             shared = RouteID(parts.joined(separator: "\n").stableHash)
         }
 
         /// Decoders need no comparison, as they are made from the device's configuration.
-        static func == (left: Route, right: Route) -> Bool { left.device == right.device && left.topic == right.topic }
+        static func == (left: Route, right: Route) -> Bool {
+            left.device == right.device && left.topic == right.topic && left.announced == right.announced
+        }
     }
 
     init(
         broker: String, routes: [Route], roster: DeviceRegistry, directory: DeviceDirectory, gateway: GatewayActor,
         clock: any Environment.Clock, ownTopics: String, log: LimitedLog, reader: SharedReader?,
+        discoveryLinks: DiscoveryLinks? = nil,
         discovered: @escaping @Sendable (Discovery.Find) -> Void
     ) {
         self.broker = broker
@@ -82,11 +93,15 @@ actor BrokerFeed {
         self.ownTopics = ownTopics
         self.log = log
         self.reader = reader
+        self.discoveryLinks = discoveryLinks
         self.discovered = discovered
     }
 
     /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch.
     nonisolated func sessionLost() { sessionWasLost.store(true, ordering: .releasing) }
+
+    /// Messages may have been missed. Takes effect before the next batch.
+    nonisolated func reconnected() { hasReconnected.store(true, ordering: .releasing) }
 
     /// Replaces the routes. Returns when all earlier batches are durable, so that the old routes are no longer in use.
     func setRoutes(_ routes: [Route]) async {
@@ -102,6 +117,7 @@ actor BrokerFeed {
         begin()
         defer { end() }
         if sessionWasLost.exchange(false, ordering: .acquiring) { await gateway.handle(.sessionLost(broker)) }
+        if hasReconnected.exchange(false, ordering: .acquiring) { sparkplug.reconnected() }
         let stored = await findStored(batch)
         var work = BatchWork(messages: batch.messages.count)
         var claims: [Claim] = []
@@ -115,12 +131,18 @@ actor BrokerFeed {
             for rejection in routing.rejections { reject(rejection, of: Ledger.unrouted, &work) }
             for target in routing.targets {
                 claims.append(Claim(place: index, device: target.device, route: target.route))
+                guard routes[target.route].kind == .sparkplug else { continue }
+                let (decoder, request) = sparkplug.receive(inbound.message, now: clock.now, wall: clock.stamp.wall)
+                claims[claims.count - 1].decoder = decoder
+                if let request { discoveryLinks?.send(request, to: broker) }
             }
         }
         let share = await share(claims, batch)
         let now = clock.now
         for claim in share.claims {
-            add(batch.messages[claim.place], at: claim.place, for: claim.device, routes[claim.route], now: now, &work)
+            add(
+                batch.messages[claim.place], at: claim.place, for: claim.device, routes[claim.route], claim.decoder,
+                now: now, &work)
         }
         await decode(&work)
         await commit(work, batch, leaving: share.stoodBy)
@@ -139,7 +161,9 @@ actor BrokerFeed {
             guard let route = routes.first(where: { $0.shared == message.route }) ?? formerRoutes[message.route] else {
                 continue
             }
-            add(message.payload.inbound, at: index, for: message.payload.device, route, now: now, &work)
+            add(
+                message.payload.inbound, at: index, for: message.payload.device, route, message.payload.decoder,
+                now: now, &work)
         }
         await decode(&work)
         let entries = work.readings.filter { !$0.isEmpty }.map { Entry($0, mark: nil) }
@@ -163,6 +187,8 @@ actor BrokerFeed {
         let place: Int
         let device: DeviceID
         let route: Int
+        /// For formats in which earlier messages say how to read this one.
+        var decoder: (any Decoder)?
     }
 
     /// `true` for topics that this gateway or another one of its cluster publishes.
@@ -200,11 +226,12 @@ actor BrokerFeed {
             key: MessageKey(hash: message.deliveryHash, route: route, isQueuedOffline: inbound.qos > 0),
             bytes: message.topic.utf8.count + message.payload.count, arrival: inbound.arrival,
             messageID: inbound.messageID, isRedelivery: inbound.isRedelivery, isQueued: inbound.isQueued,
-            payload: StandbyMessage(inbound: inbound, device: claim.device))
+            payload: StandbyMessage(inbound: inbound, device: claim.device, decoder: claim.decoder))
     }
 
     private func add(
-        _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: Route, now: MonotonicInstant,
+        _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: Route, _ decoder: (any Decoder)?,
+        now: MonotonicInstant,
         _ work: inout BatchWork
     ) {
         guard inbound.oversize == 0 else {
@@ -213,9 +240,9 @@ actor BrokerFeed {
             return reject(Rejection(.tooLarge, detail), of: device, &work)
         }
         let message = RoutedMessage(
-            message: inbound.message, decoder: route.decoder,
+            message: inbound.message, decoder: decoder ?? route.decoder,
             stamp: clock.stamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000)),
-            isQueued: inbound.isQueued)
+            isQueued: inbound.isQueued, rules: route.device.rules)
         work.add(message, at: place, for: device, configured: route.device)
     }
 

@@ -9,7 +9,7 @@ import TOMLConfiguration
 package final class DeviceDirectory: Sendable {
     package struct Entry: Sendable {
         package let device: Device
-        /// `mqtt`, `gpio` or `simulated`.
+        /// Its name in the configuration.
         package let driver: String
         /// How long its readings may wait for a commit.
         package let window: Duration
@@ -25,6 +25,7 @@ package final class DeviceDirectory: Sendable {
 
     private let slots = Mutex<[DeviceID: Slot]>([:])
     private let budget = SeriesBudget()
+    private let patternFailures = Mutex<[String: Rejection]>([:])
     /// Shared by all devices.
     let pressure = RingPressure()
 
@@ -46,7 +47,7 @@ package final class DeviceDirectory: Sendable {
             let device = Device(
                 id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
             let entry = Entry(device, configured)
-            slots[id] = Slot(entry: entry, silenceCheck: configured.hasDriver ? nil : now)
+            slots[id] = Slot(entry: entry, silenceCheck: now)
             return (entry, true)
         }
     }
@@ -59,13 +60,22 @@ package final class DeviceDirectory: Sendable {
                 slots[id]?.entry.device
                 ?? Device(id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
             let entry = Entry(device, configured)
-            slots[id] = Slot(entry: entry, silenceCheck: configured.hasDriver ? nil : now)
+            slots[id] = Slot(entry: entry, silenceCheck: now)
             return entry
         }
     }
 
     func remove(_ id: DeviceID) {
         slots.withLock { $0[id] = nil }
+    }
+
+    /// Records why the driver of an element with `{device}` finds no device.
+    func setFailure(_ failure: Rejection?, of pattern: String) { patternFailures.withLock { $0[pattern] = failure } }
+
+    var failures: [(device: DeviceID, fault: Rejection)] {
+        patternFailures.withLock(\.self).sorted { $0.key < $1.key }.compactMap { pattern, fault in
+            DeviceID(validating: pattern).map { ($0, fault) }
+        }
     }
 
     // MARK: Silence

@@ -1,6 +1,7 @@
 import Devices
 import Environment
 import GatewayCore
+import GatewaySetup
 import Logging
 import MQTTLink
 import Model
@@ -30,6 +31,7 @@ final class IngestLinks: Sendable {
             @Sendable (_ broker: String, _ sessionLost: @escaping @Sendable () -> Void) ->
                 @Sendable (LinkEvent) ->
                 Void
+        var discoveryLinks: DiscoveryLinks?
     }
 
     private struct Entry: Sendable {
@@ -81,8 +83,8 @@ final class IngestLinks: Sendable {
         var entries: [String: Entry] = [:]
         var formerSessions: [FormerSession] = []
         for broker in configuration.brokers {
-            let routes = try configuration.routes(from: broker.name)
-            guard !routes.isEmpty else { continue }
+            let routes = try configuration.routes(from: broker.name, announced: context.discoveryLinks)
+            guard configuration.reads(from: broker.name) else { continue }
             let held = await memory.exchange(broker.name, for: Self.filters(routes))
             entries[broker.name] = await Self.entry(broker, routes, held: held, configuration, context)
             guard let client = await memory.formerClient(of: broker) else { continue }
@@ -124,7 +126,7 @@ final class IngestLinks: Sendable {
 
     /// Applies a new configuration to the link of `broker`. Messages that have arrived already use the old routes.
     func exchange(_ broker: BrokerConfiguration, in configuration: GatewayConfiguration) async throws -> Exchange {
-        let routes = try configuration.routes(from: broker.name)
+        let routes = try configuration.routes(from: broker.name, announced: context.discoveryLinks)
         let held = await memory.exchange(broker.name, for: Self.filters(routes))
         let window = Self.window(routes, configuration)
         guard let old = entries.withLock({ $0[broker.name] }), old.isShared == broker.shared, !hasMoved(broker),
@@ -163,7 +165,7 @@ final class IngestLinks: Sendable {
         let feed = BrokerFeed(
             broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
             gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
-            reader: reader, discovered: shared.discovered)
+            reader: reader, discoveryLinks: shared.discoveryLinks, discovered: shared.discovered)
         if let reader {
             await shared.sharing?.begin(reader) { [weak feed] in await feed?.takeOver($0, $1) }
         }
@@ -175,7 +177,9 @@ final class IngestLinks: Sendable {
             events: { event in
                 tell(event)
                 switch event {
-                case .connected(let sessionPresent, _): reader?.link(.up(hasSession: sessionPresent))
+                case .connected(let sessionPresent, _):
+                    feed.reconnected()
+                    reader?.link(.up(hasSession: sessionPresent))
                 case .disconnected: reader?.link(.down)
                 case .refused(let filter, _): reader?.link(.refused(current.subscribed(by: filter)))
                 case .subscribed(let filter, _): reader?.link(.granted(current.subscribed(by: filter)))
@@ -223,9 +227,21 @@ final class IngestLinks: Sendable {
 
 extension GatewayConfiguration {
     /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not have.
-    func routes(from broker: String) throws -> [BrokerFeed.Route] {
+    func routes(from broker: String, announced: DiscoveryLinks? = nil) throws -> [BrokerFeed.Route] {
         try devices.flatMap { device -> [BrokerFeed.Route] in
             guard case .mqtt(let source) = device.source, source.broker == broker else { return [] }
+            if let discovery = source.discovery {
+                return (announced?.catalog(discovery, at: broker).feeds ?? []).compactMap { feed in
+                    guard let id = device.deviceID(named: feed.device),
+                        let topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
+                    else { return nil }
+                    var route = BrokerFeed.Route(
+                        topic: topic, decoder: feed.decoder, device: device, kind: source.decoder,
+                        decoding: source.decoding)
+                    route.announced = feed
+                    return route
+                }
+            }
             return try source.routes(id: device.id).map { route, decoding in
                 BrokerFeed.Route(
                     topic: route, decoder: source.decoder.makeDecoder(decoding), device: device, kind: source.decoder,

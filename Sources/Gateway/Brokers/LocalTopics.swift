@@ -1,3 +1,5 @@
+import BrokerSinks
+import GatewayCore
 import MQTTLink
 import Model
 import RingLog
@@ -8,7 +10,7 @@ struct LocalTopics: Sendable {
     let publishers: [PublishLink]
 
     /// The prefix of all topics that the gateway publishes.
-    static func prefix(_ gateway: String) -> String { "covey/\(level(gateway))/" }
+    static func prefix(_ gateway: String) -> String { "covey/\(gateway.asTopicLevel)/" }
 
     static func presence(_ gateway: String) -> PublishLink.Presence {
         PublishLink.Presence(
@@ -16,30 +18,24 @@ struct LocalTopics: Sendable {
     }
 
     /// Publishes the newest value of each series. Older ones of the same batch would be overwritten at once.
-    func announce(_ readings: [StoredReading]) {
+    func announce(_ readings: [StoredReading], latest: LatestTable) {
         guard !publishers.isEmpty else { return }
         var newest: [Series: Value] = [:]
-        for stored in readings { newest[stored.reading.series] = stored.reading.value }
+        for reading in readings.lazy.map(\.reading) {
+            if reading.deviceTime != nil, let current = latest.reading(of: reading.series),
+                reading.predates(current.reading)
+            {
+                continue
+            }
+            newest[reading.series] = reading.value
+        }
         for (series, value) in newest.sorted(by: { $0.key < $1.key }) {
             // Slashes in a device's name separate topic levels.
             let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
-                Self.level(String($0))
+                String($0).asTopicLevel
             }
-            let topic = Self.prefix(gateway) + "\(device.joined(separator: "/"))/\(Self.level(series.metric))"
-            for publisher in publishers { publisher.offerLatest(topic: topic, payload: Self.payload(value)) }
+            let topic = Self.prefix(gateway) + "\(device.joined(separator: "/"))/\(series.metric.asTopicLevel)"
+            for publisher in publishers { publisher.offerLatest(topic: topic, payload: value.plainText) }
         }
-    }
-
-    /// The value without JSON around it: `21.5`, `true`, `Online`.
-    private static func payload(_ value: Value) -> [UInt8] {
-        if case .text(let text) = value { return Array(text.utf8) }
-        var json = JSONWriter()
-        json.value(value)
-        return json.bytes
-    }
-
-    /// A name as one topic level. Characters that topics must not contain become `_`.
-    private static func level(_ name: String) -> String {
-        String(name.map { "+#/\0".contains($0) ? "_" : $0 })
     }
 }

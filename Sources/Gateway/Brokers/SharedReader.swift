@@ -1,3 +1,4 @@
+import Devices
 import Environment
 import GatewayCore
 import MQTTLink
@@ -10,6 +11,8 @@ import Synchronization
 struct StandbyMessage: Sendable {
     let inbound: InboundMessage
     let device: DeviceID
+    /// Replaces that of its route.
+    var decoder: (any Devices.Decoder)?
 }
 
 /// The shell of ``SharedFeed``, for one broker that other gateways of the cluster may read as well.

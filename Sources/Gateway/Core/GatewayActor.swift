@@ -34,7 +34,7 @@ package actor GatewayActor {
     /// Handlers for directives that other parts perform.
     package struct DirectiveHandlers: Sendable {
         let send: @Sendable (_ sink: Int, SendOrder) -> Bool
-        let stored: @Sendable ([StoredReading], ClockTable) -> Void
+        let stored: @Sendable ([StoredReading], LatestTable, ClockTable) -> Void
         let report: @Sendable (Report) -> Void
         let committed: @Sendable (_ readings: Int, Duration) -> Void
         var datagram: @Sendable ([UInt8], PeerAddress) -> Void = { _, _ in }
@@ -187,7 +187,7 @@ package actor GatewayActor {
         case .query(let news): outlets.query(news)
         case .acknowledge(let tickets):
             for ticket in tickets { waiting.removeValue(forKey: ticket)?.resume() }
-        case .stored(let readings): outlets.stored(readings, core.ring.clock)
+        case .stored(let readings): outlets.stored(readings, core.latest, core.ring.clock)
         case .send(let sink, let request, let source):
             inFlight[sink, default: []].insert(request.id)
             if !outlets.send(sink, SendOrder(request: request, source: source)) {

@@ -13,6 +13,7 @@ struct SinkRunner: Sendable {
     /// The name of the upload.
     let label: String
     let sink: ReplaceableSink
+    let filter: SeriesFilter
     let orders: Mailbox<GatewayActor.SendOrder>
     let gateway: GatewayActor
     let node: NodeID
@@ -59,12 +60,13 @@ struct SinkRunner: Sendable {
         // The node id changes if the gateway finds that its card was cloned.
         let (clock, current) = await gateway.read { ($0.ring.clock, $0.identity?.node) }
         let items = readings.map { NativeBatch.Item($0, clock: clock) }
-        let batch = NativeBatch(
+        var batch = NativeBatch(
             node: order.source.owner?.node ?? current ?? node,
             gateway: order.source.owner.map { $0.name ?? "" } ?? name,
             log: request.log, base: request.range.lowerBound, items: items)
+        batch.mayChangeTimes = readings.contains { !$0.reading.stamp.isTrusted }
         let began = self.clock.now
-        let outcome = await sink.send(batch)
+        let outcome = await FilteredSink(sink, filter).send(batch)
         instruments.answered(outcome, by: index, in: began.duration(to: self.clock.now))
         await gateway.handle(.sent(sink: index, request.id, outcome, SendDevices(readings)))
     }

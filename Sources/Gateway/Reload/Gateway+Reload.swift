@@ -54,6 +54,38 @@ extension Gateway {
         logLines(report.failures) { logger.error("another address: \($0)") }
     }
 
+    /// Creates announced devices and subscribes to their topics, until the task is cancelled.
+    func followAnnouncements() async throws {
+        while try await parts.discoveryLinks.arrivals.next(upTo: 1) != nil {
+            // Announcements come in bursts.
+            try await parts.clock.sleep(for: .milliseconds(300))
+            let (changed, rejected) = await parts.onReader { [parts] _ in parts.discoveryLinks.apply() }
+            await parts.countUnrouted(rejected)
+            guard !changed.isEmpty else { continue }
+            await readAnnounced(at: changed)
+            // A device that keeps changing its announcement must not wear out the card.
+            try await parts.clock.sleep(for: .seconds(5))
+        }
+    }
+
+    private func readAnnounced(at brokers: Set<String>) async {
+        await changes.enter()
+        defer { changes.leave() }
+        let current = parts.live.current
+        for device in current.devices {
+            guard case .mqtt(let source) = device.source, let discovery = source.discovery else { continue }
+            for name in Set(parts.discoveryLinks.catalog(discovery, at: source.broker).feeds.map(\.device)) {
+                do { _ = try parts.device(named: name, of: device) } catch {
+                    parts.log.rejection(of: Ledger.unrouted, error)
+                }
+            }
+        }
+        var report = ReloadReport()
+        await connect(
+            current.brokers.filter { brokers.contains($0.name) && current.reads(from: $0.name) }, in: current, &report)
+        logLines(report.failures) { logger.error("announced devices: \($0)") }
+    }
+
     /// Reads the key file and the certificates again. A person may thus change the key of a cluster while it runs.
     private func renewKeys(_ report: inout ReloadReport) async {
         guard let link = parts.peerLink else { return }
@@ -83,6 +115,8 @@ extension Gateway {
     private func apply(_ steps: ReloadSteps) async -> ReloadReport {
         var report = ReloadReport()
         threshold.level = Logger.Level(rawValue: steps.new.log.level.rawValue) ?? .notice
+        await replace(steps.patternDrivers.stopped.compactMap(localChild), with: [], under: "devices", &report)
+        for device in steps.patternDrivers.stopped { parts.directory.setFailure(nil, of: device.id) }
         await addDevices(steps.namedDevices, &report)
         for broker in steps.unusedBrokers { await disconnect(broker, &report) }
         await connect(steps.usedBrokers, in: steps.new, &report)
@@ -96,7 +130,24 @@ extension Gateway {
             case .removed: await remove(id, &report)
             }
         }
+        await replace([], with: steps.patternDrivers.started.compactMap(localChild), under: "devices", &report)
+        let (old, new) = (Set(steps.old.discoveryPlans), Set(steps.new.discoveryPlans))
+        await replace(
+            old.subtracting(new).map(discoveryChild), with: new.subtracting(old).map(discoveryChild), under: "brokers",
+            &report)
         return report
+    }
+
+    private func replace(_ old: [ChildSpec], with new: [ChildSpec], under parent: String, _ report: inout ReloadReport)
+        async
+    {
+        do {
+            for child in old { try await supervisor.remove(child.id, under: [parent]) }
+            for child in new { try await supervisor.add(child, under: [parent]) }
+            report.done += old.map { "\($0.id) is stopped" } + new.map { "\($0.id) is started" }
+        } catch {
+            report.failures.append("\(parent): \(error)")
+        }
     }
 
     // MARK: Devices

@@ -19,7 +19,7 @@ extension GatewayCore {
         if let devices, !ring.isCopy(devices.log) { sinks[sink].account.addSend(devices) }
         stepUpload(sink, .sendFinished(id, outcome), now: now)
         // Only now, as the receipt may change how many chunks may be under way, and the completed one is none of them.
-        if let devices, outcome == .accepted {
+        if let devices, outcome == .accepted || outcome == .omitted {
             reportReceipt(sink, devices.log, devices.range, digest: devices.digest, now: now)
         }
         let machine = sinks[sink].machine

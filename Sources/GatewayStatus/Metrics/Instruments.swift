@@ -75,13 +75,12 @@ package final class Instruments: Sendable {
     /// A sink has answered a request.
     package func answered(_ outcome: SendOutcome, by sink: Int, in duration: Duration) {
         let instruments = requests[sink]
-        let timer =
-            switch outcome {
-            case .accepted: instruments.accepted
-            case .refused: instruments.refused
-            case .unavailable: instruments.unavailable
-            }
-        timer.recordNanoseconds(duration.nanoseconds)
+        switch outcome {
+        case .accepted: instruments.accepted.recordNanoseconds(duration.nanoseconds)
+        case .refused: instruments.refused.recordNanoseconds(duration.nanoseconds)
+        case .unavailable: instruments.unavailable.recordNanoseconds(duration.nanoseconds)
+        case .omitted: break
+        }
     }
 
     /// The devices with lines of their own. A device keeps its lines, as a counter must not disappear.

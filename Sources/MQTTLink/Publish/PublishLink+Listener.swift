@@ -1,5 +1,6 @@
 package import Devices
 package import Environment
+import Model
 import Synchronization
 
 // Orders and their confirmations use the publishing link, because its session is clean: the broker keeps no orders for
@@ -9,6 +10,8 @@ extension PublishLink {
     package struct Listener: Sendable {
         let filters: [String]
         let orderFilters: [String]
+        /// Longer payloads are cut after one more byte.
+        package var payloadBytes = Limits.payloadBytes
         let message: @Sendable (Message) -> Void
         let notReadyReason: @Sendable (String?) -> Void
 

@@ -1,3 +1,4 @@
+package import Devices
 package import Environment
 package import Model
 import Synchronization
@@ -58,6 +59,8 @@ package final class PublishLink: Sendable {
     }
 
     let presence: Presence?
+    /// The last will of a link without presence, from the number of earlier connections.
+    let will: (@Sendable (UInt64) -> Message)?
     let seed: UInt64
     let events: @Sendable (LinkEvent) -> Void
     let shared: Mutex<Shared>
@@ -66,10 +69,12 @@ package final class PublishLink: Sendable {
     /// is called on the link's thread and must not block. It receives only the connecting, connected, refused and
     /// disconnected events of ``LinkEvent``.
     package init(
-        settings: BrokerSettings, presence: Presence?, limits: PublishLimits = PublishLimits(), seed: UInt64,
+        settings: BrokerSettings, presence: Presence?, will: (@Sendable (UInt64) -> Message)? = nil,
+        limits: PublishLimits = PublishLimits(), seed: UInt64,
         events: @escaping @Sendable (LinkEvent) -> Void
     ) {
         self.presence = presence
+        self.will = will
         self.seed = seed
         self.events = events
         shared = Mutex(Shared(queue: PublishQueue(limits: limits), settings: settings))

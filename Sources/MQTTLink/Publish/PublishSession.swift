@@ -18,6 +18,7 @@ final class PublishSession: ConnectionOwner {
     private var lastTick = MonotonicInstant(nanoseconds: 0)
     /// Id of the offline message whose acknowledgement a stop waits for.
     private var offlineMessageID: Int32?
+    private var will: Connection.Will?
     private let listener: PublishLink.Listener?
     /// The filters that the broker has not answered yet, by packet id.
     private var subscribing: [Int32: String] = [:]
@@ -66,7 +67,10 @@ final class PublishSession: ConnectionOwner {
     }
 
     private func prepare(_ version: MQTTVersion) throws(LinkEnd) -> Connection {
-        let will = link.presence.map { Connection.Will(topic: $0.topic, payload: $0.offline, isRetained: mayRetain) }
+        will = link.presence.map { Connection.Will(topic: $0.topic, payload: $0.offline, isRetained: mayRetain) }
+        if let message = link.will?(link.status.connects) {
+            will = Connection.Will(topic: message.topic, payload: message.payload, isRetained: message.isRetained)
+        }
         let opened = try Connection(settings: settings, version: version, session: .clean, will: will)
         opened.owner = self
         connection = opened
@@ -180,8 +184,8 @@ final class PublishSession: ConnectionOwner {
     private func finish(_ connection: Connection) throws(LinkEnd) {
         do {
             let deadline = monotonicNow().advanced(by: .milliseconds(600))
-            if let presence = link.presence {
-                let sent = connection.publish(topic: presence.topic, payload: presence.offline, retain: true)
+            if let will {
+                let sent = connection.publish(topic: will.topic, payload: will.payload, retain: will.isRetained)
                 if case .success(let messageID) = sent { offlineMessageID = messageID }
             }
             while offlineMessageID != nil, monotonicNow() < deadline {
@@ -199,7 +203,7 @@ final class PublishSession: ConnectionOwner {
     func received(_ message: mosquitto_message, identifiers: [UInt32]) {
         // One byte beyond the limit shows that the payload is too long.
         let payload = UnsafeRawBufferPointer(start: message.payload, count: Int(message.payloadlen)).prefix(
-            Limits.payloadBytes + 1)
+            (listener?.payloadBytes ?? 0) + 1)
         listener?.message(
             Message(topic: String(cString: message.topic), payload: Array(payload), isRetained: message.retain))
     }

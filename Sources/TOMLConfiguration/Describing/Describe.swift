@@ -39,7 +39,8 @@ extension GatewayConfiguration {
         writer.section("[log]")
         writer.text("level", log.level.rawValue)
         for broker in brokers { broker.write(to: &writer) }
-        for device in devices { device.write(to: &writer) }
+        var ids: Set<String> = []
+        for device in devices { device.write(to: &writer, isFirst: ids.insert(device.id).inserted) }
         if let cluster { cluster.write(to: &writer) }
         for upload in uploads { upload.write(to: &writer) }
         for bucket in buckets { bucket.write(to: &writer) }
@@ -96,7 +97,8 @@ extension BrokerConfiguration {
 }
 
 extension DeviceConfiguration {
-    fileprivate func write(to writer: inout TOMLWriter) {
+    /// Only the first element of a device has its limits.
+    fileprivate func write(to writer: inout TOMLWriter, isFirst: Bool) {
         writer.section("[[device]]")
         writer.text("id", id)
         writer.text("driver", source.driver.rawValue)
@@ -115,7 +117,10 @@ extension DeviceConfiguration {
             writer.raw("active_low", "\(pin.activeLow)")
             rules.write(to: &writer)
         case .simulated(let simulated): simulated.write(to: &writer)
+        case .local(let local): local.write(to: &writer)
         }
+        if !rules.isEmpty { writer.raw("rules", TOMLWriter.table(rules.map { ($0.pattern.pattern, $0.inlineTable) })) }
+        guard isFirst else { return }
         writer.duration("commit_window", commitWindow)
         writer.rate("max_rate", maximumRate)
         if let expectedInterval {
@@ -130,8 +135,19 @@ extension DeviceConfiguration {
 extension DeviceConfiguration.MQTTSource {
     fileprivate func write(to writer: inout TOMLWriter) {
         writer.text("broker", broker)
+        if let discovery {
+            writer.text("discover", discovery.format.rawValue)
+            return writer.text("base_topic", discovery.base)
+        }
         if topics.count == 1 { writer.text("topic", topics[0]) } else { writer.raw("topic", TOMLWriter.list(topics)) }
-        if !devicePath.isEmpty { writer.raw("device_path", TOMLWriter.list(devicePath)) }
+        PayloadFormat(decoder, decoding: decoding, naming: .payload(devicePath)).write(to: &writer)
+        commands?.write(to: &writer)
+    }
+}
+
+extension PayloadFormat {
+    func write(to writer: inout TOMLWriter) {
+        if case .payload(let paths) = naming { writer.list("device_path", paths) }
         writer.text("decoder", decoder.rawValue)
         if decoder.isPlain { writer.text("metric", decoding.metric) }
         if decoder == .number { writer.text("unit", decoding.unit) }
@@ -140,10 +156,9 @@ extension DeviceConfiguration.MQTTSource {
             let units = decoding.units.sorted { $0.key < $1.key }
             writer.raw("units", TOMLWriter.table(units.map { ($0.key, TOMLWriter.quoted($0.value)) }))
         }
-        if !decoder.isPlain { writer.text("time_zone", decoding.zone.name) }
+        if decoder.hasZone { writer.text("time_zone", decoding.zone.name) }
         if decoder == .json { writer.text("time_path", decoding.timePath) }
         if decoder == .zigbee2mqtt { writer.text("base_topic", decoding.baseTopic) }
-        commands?.write(to: &writer)
     }
 
     private var paths: String {
@@ -202,8 +217,10 @@ extension UploadConfiguration {
             writer.text("proxy", http.proxy?.url)
             writer.text("proxy_username", http.proxy?.username)
             writer.text("proxy_password_file", http.proxy?.passwordFile)
-            writer.raw("gzip", "\(http.gzip)")
-            writer.text("confirm", http.confirm)
+            writer.text("username", http.username)
+            writer.text("password_file", http.passwordFile)
+            if http.kind != .prometheus { writer.raw("gzip", "\(http.gzip)") }
+            if http.kind == .http { writer.text("confirm", http.confirm) }
             writer.duration("timeout", http.timeout)
         case .mqtt(let mqtt):
             writer.text("broker", mqtt.broker)
@@ -212,7 +229,29 @@ extension UploadConfiguration {
         case .file(let file):
             writer.text("path", file.path)
             writer.size("rotate_at", file.rotateAt)
+        case .postgres(let postgres):
+            writer.text("url", postgres.url)
+            writer.text("table", postgres.table)
+            writer.text("password_file", postgres.passwordFile)
+            writer.duration("timeout", postgres.timeout)
+        case .kafka(let kafka):
+            writer.list("servers", kafka.servers)
+            writer.text("topic", kafka.topic)
+            writer.raw(
+                "properties", TOMLWriter.table(kafka.properties.sorted(by: <).map { ($0, TOMLWriter.quoted($1)) }))
+            writer.text("password_file", kafka.passwordFile)
+            writer.duration("timeout", kafka.timeout)
+        case .homeAssistant(let broker, let prefix):
+            writer.text("broker", broker)
+            writer.text("discovery_prefix", prefix)
+        case .sparkplug(let sparkplug):
+            writer.text("broker", sparkplug.broker)
+            writer.text("group", sparkplug.group)
+            writer.text("primary_host", sparkplug.primaryHost)
+            writer.raw("require_subscriber", "\(sparkplug.needsSubscriber)")
         }
+        writer.list("only", filter.only.map(\.pattern))
+        writer.list("except", filter.except.map(\.pattern))
         writer.raw("required", "\(required)")
         writer.duration("linger", linger)
         writer.rate("max_rate", maximumRate)

@@ -22,6 +22,16 @@ struct TOMLWriter {
     /// Writes a comment for a key without a value.
     mutating func none(_ key: String, _ meaning: String = "not set") { output += "# \(key): \(meaning)\n" }
 
+    /// Writes nothing for an empty list.
+    mutating func list(_ key: String, _ texts: [String]) { if !texts.isEmpty { raw(key, Self.list(texts)) } }
+
+    /// The keys with values that `body` writes, as an inline table.
+    static func inline(_ body: (inout TOMLWriter) -> Void) -> String {
+        var writer = TOMLWriter()
+        body(&writer)
+        return "{ " + writer.output.split(separator: "\n").filter { !$0.hasPrefix("#") }.joined(separator: ", ") + " }"
+    }
+
     mutating func duration(_ key: String, _ value: Duration) { text(key, Self.exact(value)) }
 
     mutating func size(_ key: String, _ value: ByteCount) { text(key, Self.exact(value)) }

@@ -45,6 +45,10 @@ enum Bounds {
     static let simulatedInterval = Duration.milliseconds(1)...Duration.seconds(86_400)
     static let period = Duration.milliseconds(10)...Duration.seconds(365 * 86_400)
     static let amount = -1e12...1e12
+    /// Arguments, addresses, servers or patterns in one array.
+    static let listed = 256
+    /// A device that does not answer keeps its bus for this time.
+    static let modbusTimeout = Duration.milliseconds(10)...Duration.seconds(10)
     static let linger = Duration.zero...Duration.seconds(600)
     static let timeout = Duration.milliseconds(100)...Duration.seconds(600)
     static let chunksInFlight: ClosedRange<Int64> = 1...Int64(Limits.chunksInFlight)

@@ -20,10 +20,16 @@ struct CrossChecks {
         }
         reportDuplicates(of: devices, "two devices use the topic") { device in
             guard case .mqtt(let mqtt) = device.source else { return [] }
-            return mqtt.topics.compactMap(Self.filter).map { "\($0.subscription) of broker \(mqtt.broker)" }
+            return (mqtt.discovery?.filters ?? mqtt.topics).compactMap(Self.filter).map {
+                "\($0.subscription) of broker \(mqtt.broker)"
+            }
         }
+        reportDuplicates(of: devices, "two devices listen on") { device in
+            if case .local(.http(let http)) = device.source { ["port \(http.port) of \(http.host)"] } else { [] }
+        }
+        reportSerialSettings()
         for device in devices { noteMixedSeries(device) }
-        reportDuplicates(of: uploads, "two uploads go to") { [Self.target($0.target)] }
+        reportDuplicates(of: uploads, "two uploads go to") { [$0.target.place] }
         reportDuplicates(of: brokers, "two brokers have one client_id at the same address:") {
             ["\($0.clientID) \($0.address)"]
         }
@@ -85,27 +91,40 @@ struct CrossChecks {
         do throws(TopicFilterError) { return try TopicFilter(topic) } catch { return nil }
     }
 
-    private static func target(_ target: UploadConfiguration.Target) -> String {
-        switch target {
-        case .http(let http): http.url
-        case .mqtt(let mqtt): "\(mqtt.topic) of broker \(mqtt.broker)"
-        case .file(let file): file.path
-        }
-    }
-
     /// Reports a device that would receive the messages of an upload and store them again, in an endless loop.
     private func reportLoop(_ upload: Located<UploadConfiguration>) {
-        guard case .mqtt(let target) = upload.value.target else { return }
-        let topic = target.topic.split(separator: "{gateway}", omittingEmptySubsequences: false).joined(
-            separator: gateway)
+        let (broker, topic): (String, String)
+        switch upload.value.target {
+        case .mqtt(let target):
+            let parts = target.topic.split(separator: "{gateway}", omittingEmptySubsequences: false)
+            (broker, topic) = (target.broker, parts.joined(separator: gateway))
+        case .homeAssistant(let name, _): (broker, topic) = (name, "covey-values/series")
+        case .sparkplug(let target):
+            (broker, topic) = (target.broker, "spBv1.0/\(target.group)/DDATA/\(gateway)/device")
+        case .http, .file, .postgres, .kafka: return
+        }
         for device in devices {
-            guard case .mqtt(let source) = device.value.source, source.broker == target.broker,
+            guard case .mqtt(let source) = device.value.source, source.broker == broker,
                 source.topics.contains(where: { Self.filter($0)?.match(topic) != nil })
             else { continue }
             findings.fault(
                 at: upload.position,
                 "device \(quoted(device.value.id)) receives the messages of this upload: readings would loop",
                 suggestion: "its section begins on line \(device.position.line)")
+        }
+    }
+
+    private func reportSerialSettings() {
+        var first: [String: Located<ModbusSettings.Bus>] = [:]
+        for device in devices {
+            guard case .local(.modbus(let modbus)) = device.value.source, case .serial(let path, _, _, _) = modbus.bus
+            else { continue }
+            let known = first[path] ?? Located(value: modbus.bus, position: device.position)
+            first[path] = known
+            guard known.value != modbus.bus else { continue }
+            findings.fault(
+                at: device.position, "all devices on \(path) need the same baud, parity and stop_bits",
+                suggestion: "the first begins on line \(known.position.line)")
         }
     }
 

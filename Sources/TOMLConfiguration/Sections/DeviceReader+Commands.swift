@@ -64,7 +64,7 @@ extension DeviceReader {
         return topic == nil ? nil : output
     }
 
-    private static func plainTopic(_ item: TOMLItem) throws(InvalidValue) -> String {
+    static func plainTopic(_ item: TOMLItem) throws(InvalidValue) -> String {
         let topic = try Read.text(item)
         guard !topic.contains(where: "+#{".contains) else {
             throw InvalidValue("must be one topic without '+', '#' and braces, not \(quoted(topic))")

@@ -3,21 +3,45 @@ import Model
 
 /// The keys of `driver = "mqtt"`.
 extension DeviceReader {
-    private static let laterDecoders = ["esphome", "shelly", "senml", "line", "sparkplug", "homeassistant"]
-
     func mqtt() -> DeviceConfiguration.MQTTSource? {
         let broker = reader.broker(among: brokers)
-        let topics = reader.required("topic", example: "topic = \"tele/soil-3/SENSOR\"", Self.topics)
+        if reader.has("discover") { return discovered(at: broker) }
+        var topics = reader.value("topic", Self.topics)?.value
         let devicePath = reader.value("device_path", Self.devicePath)?.value ?? []
-        let decoder = reader.required("decoder", example: "decoder = \"json\"") { (item) throws(InvalidValue) in
-            try Read.choice(item, DecoderKind.self, later: Self.laterDecoders)
+        let decoder = reader.value("decoder") { (item) throws(InvalidValue) in
+            if case .string("homeassistant") = item.value {
+                throw InvalidValue("cannot be \"homeassistant\"", suggestion: "use discover = \"home-assistant\"")
+            }
+            return try Read.choice(item, DecoderKind.self)
+        }?.value
+        let decoding = decoding(decoder)
+        if !reader.has("topic") {
+            if isPattern, let usual = decoder?.defaultTopics(decoding), !usual.isEmpty,
+                usual.allSatisfy({ (try? TopicFilter($0)) != nil })
+            {
+                topics = usual
+            } else {
+                reader.reportMissing("topic", example: "topic = \"tele/soil-3/SENSOR\"")
+            }
         }
-        let decoding = decoding(decoder?.value)
-        let commands = commands(readings: topics?.value.first)
+        if !reader.has("decoder") { reader.reportMissing("decoder", example: "decoder = \"json\"") }
+        let commands = commands(readings: topics?.first)
         guard let broker, let topics, let decoder else { return nil }
         return DeviceConfiguration.MQTTSource(
-            broker: broker, topics: topics.value, devicePath: devicePath, decoder: decoder.value, decoding: decoding,
+            broker: broker, topics: topics, devicePath: devicePath, decoder: decoder, decoding: decoding,
             commands: commands)
+    }
+
+    private func discovered(at broker: String?) -> DeviceConfiguration.MQTTSource? {
+        let format = reader.choice("discover", default: AnnouncementSource.Format.homeAssistant)
+        let base = reader.value("base_topic", Self.plainTopic)?.value ?? format.defaultBase
+        for key in ["topic", "decoder"] where reader.has(key) { reader.fault(key, "has no meaning with `discover`") }
+        if !isPattern { reader.fault("discover", "needs {device} in `id`", suggestion: "id = \"{device}\"") }
+        return broker.map {
+            DeviceConfiguration.MQTTSource(
+                broker: $0, topics: [], devicePath: [], decoder: .json, decoding: DecoderSettings(),
+                discovery: AnnouncementSource(format, base: base))
+        }
     }
 
     /// One topic, or an array of them.
@@ -46,7 +70,7 @@ extension DeviceReader {
     }
 
     /// `"id"`, or several members that name a device together.
-    private static func devicePath(_ item: TOMLItem) throws(InvalidValue) -> [String] {
+    static func devicePath(_ item: TOMLItem) throws(InvalidValue) -> [String] {
         guard case .array(let items) = item.value else { return [try path(item)] }
         guard (1...Bounds.nameParts).contains(items.count) else {
             throw InvalidValue("must contain 1 to \(Bounds.nameParts) paths")
@@ -56,14 +80,16 @@ extension DeviceReader {
         return paths
     }
 
-    private func decoding(_ decoder: DecoderKind?) -> DecoderSettings {
+    func decoding(_ decoder: DecoderKind?) -> DecoderSettings {
         var settings = DecoderSettings()
-        settings.metric = metric()
-        settings.unit = unit()
+        settings.metric = reader.metric()
+        settings.unit = reader.unit()
         settings.paths = reader.value("paths", Self.paths)?.value ?? []
         settings.units = reader.value("units", Self.units)?.value ?? [:]
-        // Tasmota sends its local time, and is usually in the same zone as the gateway.
-        settings.zone = reader.value("time_zone", Self.zone)?.value ?? (decoder == .tasmota ? Self.localZone : .utc)
+        // Tasmota and rtl_433 send their local time, and are usually in the same zone as the gateway.
+        settings.zone =
+            reader.value("time_zone", Self.zone)?.value
+            ?? (decoder == .tasmota || decoder == .rtl433 ? Self.localZone : .utc)
         settings.timePath = reader.value("time_path", Self.path)?.value
         settings.baseTopic = reader.text("base_topic")?.value ?? settings.baseTopic
         guard let decoder else { return settings }
@@ -74,6 +100,8 @@ extension DeviceReader {
             case .json: ["metric", "unit", "base_topic"]
             case .tasmota: ["metric", "unit", "time_path", "base_topic"]
             case .zigbee2mqtt: ["metric", "unit", "time_path"]
+            default:
+                ["metric", "unit", "paths", "units", "time_path", "base_topic"] + (decoder.hasZone ? [] : ["time_zone"])
             }
         for key in meaningless where reader.table[key] != nil {
             let instead = [
@@ -81,7 +109,9 @@ extension DeviceReader {
             ][key]
             reader.findings.fault(
                 at: reader.keyPosition(key), "`\(key)` has no meaning with decoder = \"\(decoder.rawValue)\"",
-                suggestion: instead.map { "use \($0)" })
+                suggestion: instead.map {
+                    meaningless.contains("paths") && !decoder.isPlain ? "use `rules`" : "use \($0)"
+                })
         }
         return settings
     }

@@ -17,30 +17,43 @@ struct DeviceReader {
         self.brokers = brokers
     }
 
-    private static let later = ["exec", "sysfs", "iio", "hwmon", "w1", "system"]
     private static let mqttKeys = [
         "broker", "topic", "device_path", "decoder", "paths", "units", "time_zone", "time_path", "base_topic",
-        "commands",
+        "commands", "discover",
     ]
     private static let gpioKeys = ["chip", "line", "edge", "mode", "bias", "active_low", "debounce"]
     private static let sharedKeys = ["metric", "unit", "interval"]
     private static let simulatedKeys = ["wave", "period", "amplitude", "mean", "noise", "seed"]
+    private static let localKeys: [(DeviceConfiguration.DriverKind, [String])] = [
+        (.exec, ["command", "devices", "timeout"]), (.file, ["path"]), (.http, ["listen", "token_file"]),
+        (.modbus, ["host", "serial", "baud", "parity", "stop_bits", "unit_id", "registers"]),
+        (.bluetooth, ["adapter", "address"]),
+    ]
+
+    /// `true` if the id contains `{device}`.
+    var isPattern: Bool {
+        if case .string(let id) = reader.table["id"]?.item.value { id.contains("{device}") } else { false }
+    }
 
     /// `nil` if the id or a key that the driver needs is missing or invalid.
     func read() -> DeviceConfiguration? {
         let id = reader.required("id", example: "id = \"door\"", Names.deviceID)
         let driver = reader.required("driver", example: "driver = \"mqtt\"") { (item) throws(InvalidValue) in
-            try Read.choice(item, DeviceConfiguration.DriverKind.self, later: Self.later)
+            if case .string(let word) = item.value, ["sysfs", "iio", "hwmon", "w1"].contains(word) {
+                throw InvalidValue("cannot be \(quoted(word))", suggestion: "did you mean \"file\"?")
+            }
+            return try Read.choice(item, DeviceConfiguration.DriverKind.self)
         }
         let window = reader.duration("commit_window", in: Bounds.commitWindow, words: [("sync", .zero)])
         let maximumRate = reader.rate("max_rate")
         let expectedInterval = reader.duration("expected_interval", in: Bounds.expectedInterval)
         let priority = reader.integer("priority", in: Bounds.priority, default: Defaults.priority)
+        let rules = rules()
         guard let driver else {
             reader.finish(
-                unless: "driver", is: Self.later,
+                unless: "driver", is: [],
                 accepting: Self.mqttKeys + Self.gpioKeys + Self.simulatedKeys + Self.sharedKeys + Self.outputKeys
-                    + Self.commandKeys)
+                    + Self.commandKeys + Self.localKeys.flatMap(\.1))
             return nil
         }
         let source = source(driver.value)
@@ -51,7 +64,7 @@ struct DeviceReader {
         guard let id, let source else { return nil }
         return DeviceConfiguration(
             id: id.value, source: source, commitWindow: window ?? storage.commitWindow, maximumRate: maximumRate,
-            expectedInterval: expectedInterval, priority: priority)
+            expectedInterval: expectedInterval, priority: priority, rules: rules)
     }
 
     private static func foreign(to kind: DeviceConfiguration.DriverKind) -> [(keys: [String], owner: String)] {
@@ -59,7 +72,7 @@ struct DeviceReader {
             (DeviceConfiguration.DriverKind.mqtt, mqttKeys + ["metric", "unit"]), (.gpio, gpioKeys + ["interval"]),
             (.simulated, simulatedKeys + ["metric", "unit", "interval"]),
         ]
-        return owners.filter { $0.0 != kind }.map { (keys: $0.1, owner: "driver = \"\($0.0.rawValue)\"") }
+        return (owners + localKeys).filter { $0.0 != kind }.map { (keys: $0.1, owner: "driver = \"\($0.0.rawValue)\"") }
             + [
                 (outputKeys, "driver = \"gpio\" with mode = \"output\""),
                 (commandKeys, "driver = \"mqtt\" with `commands`"),
@@ -71,6 +84,12 @@ struct DeviceReader {
         case .mqtt: mqtt().map { .mqtt($0) }
         case .gpio: gpio()
         case .simulated: .simulated(simulated())
+        case .exec: exec().map { .local($0) }
+        case .file: file().map { .local($0) }
+        case .system: .local(.system(interval: pollInterval(default: Defaults.period)))
+        case .modbus: modbus().map { .local($0) }
+        case .http: http().map { .local($0) }
+        case .bluetooth: .local(bluetooth())
         }
     }
 
@@ -79,8 +98,9 @@ struct DeviceReader {
         guard let id else { return }
         let hasPattern = id.value.contains("{device}")
         guard driver == .mqtt else {
-            if hasPattern {
-                reader.findings.fault(at: id.position, "`id` may contain {device} only with driver = \"mqtt\"")
+            if hasPattern, ![.exec, .file, .http, .bluetooth].contains(driver) {
+                reader.findings.fault(
+                    at: id.position, "`id` must not contain {device} with driver = \"\(driver.rawValue)\"")
             }
             return
         }
@@ -105,6 +125,11 @@ struct DeviceReader {
             }
             return
         }
+        if hasPattern, case .string(let word) = reader.table["decoder"]?.item.value,
+            DecoderKind(rawValue: word)?.namesDevices == true
+        {
+            return
+        }
         guard let topic = topics.first(where: { $0.contains("{device}") != hasPattern }) else { return }
         let hasCapture = !hasPattern
         if hasPattern, !hasCapture {
@@ -120,7 +145,7 @@ struct DeviceReader {
 
     private func simulated() -> SimulatedSettings {
         SimulatedSettings(
-            metric: metric() ?? "value", unit: unit(),
+            metric: reader.metric() ?? "value", unit: reader.unit(),
             wave: reader.choice("wave", default: SimulatedSettings.Wave.sine),
             period: reader.duration("period", in: Bounds.period) ?? Defaults.period,
             amplitude: reader.number("amplitude", in: 0...Bounds.amount.upperBound, default: 1),
@@ -128,14 +153,6 @@ struct DeviceReader {
             noise: reader.number("noise", in: 0...Bounds.amount.upperBound, default: 0),
             interval: reader.duration("interval", in: Bounds.simulatedInterval) ?? Defaults.simulatedInterval,
             seed: UInt64(reader.integer("seed", in: 0...Int64.max, default: 1)))
-    }
-
-    func metric() -> String? {
-        reader.value("metric") { (item) throws(InvalidValue) in
-            let name = try Read.text(item)
-            try Self.checkMetric(name)
-            return name
-        }?.value
     }
 
     static func checkMetric(_ name: String) throws(InvalidValue) {
@@ -146,14 +163,6 @@ struct DeviceReader {
                 "must be a name of 1 to \(Limits.metricNameBytes) bytes without spaces, '/', '+' and '#', not \(quoted(name))"
             )
         }
-    }
-
-    func unit() -> String? {
-        reader.value("unit") { (item) throws(InvalidValue) in
-            let unit = try Read.text(item)
-            try Self.checkUnit(unit)
-            return unit
-        }?.value
     }
 
     static func checkUnit(_ unit: String) throws(InvalidValue) {

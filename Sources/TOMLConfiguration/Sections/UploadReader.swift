@@ -2,9 +2,9 @@ import Model
 
 /// Reads one `[[upload]]`.
 struct UploadReader {
-    private let reader: TableReader
+    let reader: TableReader
     /// The brokers of the configuration.
-    private let brokers: BrokerNames
+    let brokers: BrokerNames
 
     init(_ table: TOMLTable, findings: Findings, folder: String, brokers: BrokerNames) {
         reader = TableReader(
@@ -12,13 +12,16 @@ struct UploadReader {
         self.brokers = brokers
     }
 
-    private static let later = ["influx", "postgres", "mqtt-sn", "kafka", "nats", "s3"]
+    private static let later = ["mqtt-sn", "nats", "s3"]
     private static let httpKeys = [
         "url", "headers", "confirm", "token_file", "ca_file", "cert_file", "key_file", "proxy", "proxy_username",
-        "proxy_password_file", "gzip", "timeout",
+        "proxy_password_file", "gzip", "timeout", "username", "password_file",
     ]
-    private static let mqttKeys = ["broker", "topic", "require_subscriber"]
-    private static let fileKeys = ["path", "rotate_at"]
+    private static let owners: [(UploadConfiguration.SinkKind, [String])] = [
+        (.http, httpKeys), (.mqtt, ["broker", "topic", "require_subscriber"]), (.file, ["path", "rotate_at"]),
+        (.postgres, ["table"]), (.kafka, ["servers", "properties"]), (.homeAssistant, ["discovery_prefix"]),
+        (.sparkplug, ["group", "primary_host"]),
+    ]
 
     /// `nil` if the name or a key that the sink needs is missing or invalid.
     func read() -> UploadConfiguration? {
@@ -26,42 +29,68 @@ struct UploadReader {
         let kind = reader.required("sink", example: "sink = \"http\"") { (item) throws(InvalidValue) in
             try Read.choice(item, UploadConfiguration.SinkKind.self, later: Self.later)
         }
-        let required = reader.flag("required", default: true)
+        // Home Assistant gets only current values, so nothing has to be kept for it.
+        let required = reader.flag("required", default: kind?.value != .homeAssistant)
+        let filter = SeriesFilter(
+            only: reader.list("only").map(Glob.init), except: reader.list("except").map(Glob.init))
         let linger = reader.duration("linger", in: Bounds.linger)
         let maximumRate = reader.rate("max_rate")
         let chunks = reader.integer(
-            "chunks_in_flight", in: Bounds.chunksInFlight, default: Limits.chunksInFlight)
+            "chunks_in_flight", in: Bounds.chunksInFlight,
+            default: kind?.value == .prometheus ? 1 : Limits.chunksInFlight)
         guard let kind else {
-            reader.finish(unless: "sink", is: Self.later, accepting: Self.httpKeys + Self.mqttKeys + Self.fileKeys)
+            reader.finish(unless: "sink", is: Self.later, accepting: Self.owners.flatMap(\.1))
             return nil
         }
         let target = target(kind.value)
         reader.finish(
             foreign: Self.foreign(to: kind.value),
-            hints: ["token": "write the token to a file, and its path to token_file"])
+            hints: [
+                "token": "write the token to a file, and its path to token_file",
+                "password": "write the password to a file, and its path to password_file",
+            ])
         guard let name, let target else { return nil }
         return UploadConfiguration(
             name: name.value, target: target, required: required, linger: linger ?? Defaults.linger,
-            maximumRate: maximumRate, chunksInFlight: chunks)
+            maximumRate: maximumRate, chunksInFlight: chunks, filter: filter)
     }
 
     private static func foreign(to kind: UploadConfiguration.SinkKind) -> [(keys: [String], owner: String)] {
-        let owners = [
-            (UploadConfiguration.SinkKind.http, httpKeys), (.mqtt, mqttKeys), (.file, fileKeys),
-        ]
-        return owners.filter { $0.0 != kind }.map { (keys: $0.1, owner: "sink = \"\($0.0.rawValue)\"") }
+        owners.filter { $0.0 != kind }.map { (keys: $0.1, owner: "sink = \"\($0.0.rawValue)\"") }
     }
 
     private func target(_ kind: UploadConfiguration.SinkKind) -> UploadConfiguration.Target? {
         switch kind {
-        case .http: http().map { .http($0) }
+        case .http, .influx, .prometheus: http(kind).map { .http($0) }
+        case .postgres: postgres()
+        case .kafka: kafka()
+        case .homeAssistant: homeAssistant()
+        case .sparkplug: sparkplug()
         case .mqtt: mqtt().map { .mqtt($0) }
         case .file: file().map { .file($0) }
         }
     }
 
-    private func http() -> UploadConfiguration.HTTPTarget? {
-        let url = reader.required("url", example: "url = \"https://ingest.example/v1/readings\"", Address.http)
+    func timeout() -> Duration { reader.duration("timeout", in: Bounds.timeout) ?? Defaults.timeout }
+
+    private func http(_ kind: UploadConfiguration.SinkKind) -> UploadConfiguration.HTTPTarget? {
+        let example =
+            switch kind {
+            case .influx: "http://127.0.0.1:8086/write?db=site"
+            case .prometheus: "http://127.0.0.1:9090/api/v1/write"
+            default: "https://ingest.example/v1/readings"
+            }
+        let url = reader.required("url", example: "url = \"\(example)\"", Address.http)
+        let precision = url?.value.url.split(whereSeparator: "?&".contains).first { $0.hasPrefix("precision=") }
+        if kind == .influx, let precision, !precision.hasPrefix("precision=n") {
+            reader.fault("url", "must not contain \(precision)", suggestion: "times are sent in nanoseconds")
+        }
+        let (username, passwordFile) = (reader.text("username")?.value, reader.file("password_file", isSecret: true))
+        for (key, needed) in [("username", "password_file"), ("password_file", "username")]
+        where reader.has(key) && !reader.has(needed) {
+            reader.fault(key, "also needs `\(needed)`")
+        }
+        if username != nil, reader.has("token_file") { reader.fault("username", "cannot be used with `token_file`") }
         let headers = reader.value("headers", Self.headers)
         let tokenFile = reader.file("token_file", isSecret: true)
         var tls = TLSFiles()
@@ -71,15 +100,18 @@ struct UploadReader {
             tls = reader.tlsFiles()
         }
         let proxy = proxy()
-        let gzip = reader.flag("gzip", default: false)
-        let timeout = reader.duration("timeout", in: Bounds.timeout)
+        let gzip = kind != .prometheus && reader.flag("gzip", default: false)
+        let (confirm, timeout) = (kind == .http ? reader.text("confirm")?.value : nil, timeout())
         guard let url else { return nil }
-        if tokenFile != nil, !url.value.isTLS, !Self.isLoopback(url.value.url) {
-            reader.findings.note(at: url.position, "the token is sent unencrypted", suggestion: "use https://")
+        if tokenFile ?? passwordFile != nil, !url.value.isTLS, !Self.isLoopback(url.value.url) {
+            reader.findings.note(
+                at: url.position, "the \(tokenFile == nil ? "password" : "token") is sent unencrypted",
+                suggestion: "use https://")
         }
         return UploadConfiguration.HTTPTarget(
-            url: url.value.url, headers: headers?.value ?? [], tokenFile: tokenFile, tls: tls, proxy: proxy,
-            gzip: gzip, confirm: reader.value("confirm", Read.text)?.value, timeout: timeout ?? Defaults.timeout)
+            kind: kind, url: url.value.url, headers: headers?.value ?? [], tokenFile: tokenFile, username: username,
+            passwordFile: passwordFile, tls: tls, proxy: proxy,
+            gzip: gzip, confirm: confirm, timeout: timeout)
     }
 
     private func proxy() -> UploadConfiguration.Proxy? {

@@ -11,7 +11,7 @@ extension TableReader {
     }
 
     func number(_ key: String, in range: ClosedRange<Double>, default fallback: Double) -> Double {
-        value(key) { (item) throws(InvalidValue) in try Read.number(item, in: range) }?.value ?? fallback
+        number(key, in: range) ?? fallback
     }
 
     func choice<Choice: CaseIterable & RawRepresentable>(
@@ -29,6 +29,32 @@ extension TableReader {
 
     func size(_ key: String, in range: ClosedRange<ByteCount>, default fallback: ByteCount) -> ByteCount {
         value(key) { (item) throws(InvalidValue) in try Read.size(item, in: range) }?.value ?? fallback
+    }
+
+    func number(_ key: String, in range: ClosedRange<Double>) -> Double? {
+        value(key) { (item) throws(InvalidValue) in try Read.number(item, in: range) }?.value
+    }
+
+    /// One text, or an array of them.
+    func list(_ key: String, _ read: (TOMLItem) throws(InvalidValue) -> String = Read.text) -> [String] {
+        value(key) { (item) throws(InvalidValue) in try Names.list(item, limit: Bounds.listed, read) }?.value ?? []
+    }
+
+    func metric(_ key: String = "metric") -> String? { text(key, checkedBy: DeviceReader.checkMetric) }
+
+    func unit() -> String? { text("unit", checkedBy: DeviceReader.checkUnit) }
+
+    private func text(_ key: String, checkedBy check: (String) throws(InvalidValue) -> Void) -> String? {
+        value(key) { (item) throws(InvalidValue) in
+            let text = try Read.text(item)
+            try check(text)
+            return text
+        }?.value
+    }
+
+    /// `message` follows the key's name.
+    func fault(_ key: String, _ message: String, suggestion: String? = nil) {
+        findings.fault(at: keyPosition(key), "`\(key)` \(message)", suggestion: suggestion)
     }
 
     func rate(_ key: String) -> Rate? { value(key, Read.rate)?.value }

@@ -15,6 +15,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
     /// 0 to 9. While readings not yet uploaded fill the ring, new readings of devices with the lowest priority are
     /// dropped first.
     package var priority: Int
+    package var rules: [ValueRule]
 
     package enum Source: Hashable, Sendable {
         case mqtt(MQTTSource)
@@ -22,13 +23,14 @@ package struct DeviceConfiguration: Hashable, Sendable {
         /// `driver = "gpio"` with `mode = "output"`.
         case output(OutputPin, OutputRules)
         case simulated(SimulatedSettings)
+        case local(LocalSource)
 
         /// The chip and line of a GPIO input or output.
         package var pin: (chip: String, line: Line)? {
             switch self {
             case .gpio(let input): (input.chip, input.line)
             case .output(let output, _): (output.chip, output.line)
-            case .mqtt, .simulated: nil
+            case .mqtt, .simulated, .local: nil
             }
         }
 
@@ -38,6 +40,12 @@ package struct DeviceConfiguration: Hashable, Sendable {
             case .mqtt: .mqtt
             case .gpio, .output: .gpio
             case .simulated: .simulated
+            case .local(.exec): .exec
+            case .local(.file): .file
+            case .local(.system): .system
+            case .local(.modbus): .modbus
+            case .local(.http): .http
+            case .local(.bluetooth): .bluetooth
             }
         }
     }
@@ -47,12 +55,18 @@ package struct DeviceConfiguration: Hashable, Sendable {
         case mqtt
         case gpio
         case simulated
+        case exec
+        case file
+        case system
+        case modbus
+        case http
+        case bluetooth
     }
 
     package struct MQTTSource: Hashable, Sendable {
         /// The name of a ``BrokerConfiguration``.
         package var broker: String
-        /// Valid ``TopicFilter``s, which may contain `{device}` and `{metric}`; at least one.
+        /// Valid ``TopicFilter``s, which may contain `{device}` and `{metric}`; none with ``discovery``.
         package var topics: [String]
         /// Members of the payload that name the device, instead of a level of the topic.
         package var devicePath: [String]
@@ -60,6 +74,8 @@ package struct DeviceConfiguration: Hashable, Sendable {
         package var decoding: DecoderSettings
         /// `nil` if the device accepts no commands.
         package var commands: MQTTOutput?
+        /// Set if announcements give the topics and say how to decode them.
+        package var discovery: AnnouncementSource?
 
         /// The route and decoder settings of each topic for the device with this id.
         package func routes(id: String) throws(TopicFilterError) -> [(route: TopicRoute, decoding: DecoderSettings)] {
@@ -78,6 +94,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
 
         private func naming(_ topic: String) -> DeviceNaming {
             if !devicePath.isEmpty { return .payload(devicePath) }
+            if decoder.namesDevices, !topic.contains("{device}") { return .format(decoder) }
             let isWhole = decoder == .zigbee2mqtt && topic == decoding.baseTopic + "/{device}/#"
             return isWhole ? .friendlyName(base: decoding.baseTopic) : .level
         }

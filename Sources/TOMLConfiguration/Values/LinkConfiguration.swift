@@ -43,18 +43,49 @@ package struct UploadConfiguration: Hashable, Sendable {
     package var maximumRate: Rate?
     /// 1 to 4 chunks.
     package var chunksInFlight: Int
+    package var filter: SeriesFilter
 
     package enum Target: Hashable, Sendable {
         case http(HTTPTarget)
         case mqtt(MQTTTarget)
         case file(FileTarget)
+        case postgres(PostgresTarget)
+        case kafka(KafkaTarget)
+        case homeAssistant(broker: String, prefix: String)
+        case sparkplug(SparkplugTarget)
+
+        /// Where the readings go, for messages. Uploads with equal places would store everything twice.
+        package var place: String {
+            switch self {
+            case .http(let http): http.url
+            case .mqtt(let mqtt): "\(mqtt.topic) of broker \(mqtt.broker)"
+            case .file(let file): file.path
+            case .postgres(let postgres): "\(postgres.table) of \(postgres.url)"
+            case .kafka(let kafka): "\(kafka.topic) of \(kafka.servers.sorted().joined(separator: ","))"
+            case .homeAssistant(let broker, let prefix): "\(prefix) of broker \(broker)"
+            case .sparkplug(let sparkplug): "spBv1.0/\(sparkplug.group) of broker \(sparkplug.broker)"
+            }
+        }
+
+        /// The broker to which the sink has a connection of its own, if any.
+        package var sessionBroker: String? {
+            switch self {
+            case .homeAssistant(let broker, _): broker
+            case .sparkplug(let sparkplug): sparkplug.broker
+            case .http, .mqtt, .file, .postgres, .kafka: nil
+            }
+        }
 
         /// The sink's name in the configuration.
         package var sink: SinkKind {
             switch self {
-            case .http: .http
+            case .http(let target): target.kind
             case .mqtt: .mqtt
             case .file: .file
+            case .postgres: .postgres
+            case .kafka: .kafka
+            case .homeAssistant: .homeAssistant
+            case .sparkplug: .sparkplug
             }
         }
     }
@@ -64,15 +95,26 @@ package struct UploadConfiguration: Hashable, Sendable {
         case http
         case mqtt
         case file
+        case influx
+        case postgres
+        case kafka
+        case prometheus
+        case homeAssistant = "homeassistant"
+        case sparkplug
     }
 
     package struct HTTPTarget: Hashable, Sendable {
+        /// `http`, `influx` or `prometheus`.
+        package var kind: SinkKind
         /// An `http://` or `https://` URL with a host and an optional port and path.
         package var url: String
         /// In the order of the file.
         package var headers: [Header]
         /// Absolute path. The first line of the file is sent as `Authorization: Bearer`.
         package var tokenFile: String?
+        /// For basic authentication; both or none.
+        package var username: String?
+        package var passwordFile: String?
         package var tls: TLSFiles
         package var proxy: Proxy?
         package var gzip: Bool
@@ -102,6 +144,30 @@ package struct UploadConfiguration: Hashable, Sendable {
         package var topic: String
         /// `true` if a message that the broker discards without a subscriber does not count as delivered.
         package var needsSubscriber = true
+    }
+
+    package struct PostgresTarget: Hashable, Sendable {
+        /// A connection URI of libpq, without a password.
+        package var url: String
+        package var table: String
+        package var passwordFile: String?
+        package var timeout: Duration
+    }
+
+    package struct KafkaTarget: Hashable, Sendable {
+        package var servers: [String]
+        package var topic: String
+        /// Those of librdkafka.
+        package var properties: [String: String]
+        package var passwordFile: String?
+        package var timeout: Duration
+    }
+
+    package struct SparkplugTarget: Hashable, Sendable {
+        package var broker: String
+        package var group: String
+        package var primaryHost: String?
+        package var needsSubscriber: Bool
     }
 
     package struct FileTarget: Hashable, Sendable {

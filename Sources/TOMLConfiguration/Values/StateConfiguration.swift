@@ -27,7 +27,7 @@ extension DeviceConfiguration {
         switch source {
         case .output: true
         case .mqtt(let mqtt): mqtt.commands != nil
-        case .gpio, .simulated: false
+        case .gpio, .simulated, .local: false
         }
     }
 }

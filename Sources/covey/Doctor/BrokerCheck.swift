@@ -50,7 +50,7 @@ struct BrokerCheck: Sendable {
     private var filters: [String] {
         let filters = configuration.devices.flatMap { device -> [String] in
             guard case .mqtt(let source) = device.source, source.broker == broker.name else { return [] }
-            return source.topics.compactMap { try? TopicFilter($0).subscription }
+            return (source.discovery?.filters ?? source.topics).compactMap { try? TopicFilter($0).subscription }
         }
         return Set(filters).sorted()
     }

@@ -37,6 +37,7 @@ struct DoctorCommand: AsyncParsableCommand {
             findings.append(Finding("configuration", .ok, "\(file) has no faults"))
             findings += configuration.notes.map { Finding("configuration", .warning, $0.text(path: file)) }
             findings += await check(configuration)
+            if file == ServiceCommand.configuration { findings += DriverDropIn.findings(configuration) }
         }
         Progress.end()
         let output = Output()

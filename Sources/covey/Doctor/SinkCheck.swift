@@ -1,8 +1,8 @@
+import BrokerSinks
 import Commissioning
 import Gateway
 import Glibc
 import HTTPSinks
-import LocalSinks
 import MQTTLink
 import Model
 import Sinks
@@ -23,7 +23,9 @@ struct SinkCheck: Sendable {
     var check: Check {
         Check(name) {
             switch upload.target {
-            case .http(let target): await finding(target)
+            case .http, .postgres, .kafka: await sendEmptyBatch()
+            // The check of their broker covers them. A message would change what the receiver shows.
+            case .homeAssistant, .sparkplug: []
             case .mqtt(let target): await finding(target)
             case .file(let target): [finding(target)]
             }
@@ -36,13 +38,12 @@ struct SinkCheck: Sendable {
             log: LogID(0), base: .zero, items: [])
     }
 
-    private func finding(_ target: UploadConfiguration.HTTPTarget) async -> [Finding] {
+    private func sendEmptyBatch() async -> [Finding] {
         let transport = HTTPTransport()
         do {
-            let sink = try HTTPSink(target.probe(timeout: min(target.timeout, Self.timeout)), transport: transport)
-            let outcome = await sink.send(batch)
+            let outcome = try await upload.target.makeSink(transport: transport, limit: Self.timeout)?.send(batch)
             await transport.shutdown()
-            return [finding(outcome, at: target.url)]
+            return outcome.map { [finding($0, at: upload.target.place)] } ?? []
         } catch {
             return [Finding(name, .problem, "\(error)")]
         }
@@ -69,7 +70,7 @@ struct SinkCheck: Sendable {
         }
         do {
             let sink = try MQTTSink(topic: target.topic) { topic, payload in
-                await link.publish(topic: topic, payload: payload).result(
+                await link.publish(topic: topic, payload: payload).outcome(
                     of: topic, needsSubscriber: target.needsSubscriber)
             }
             return [finding(await sink.send(batch), at: "broker \(broker.name)")]
@@ -93,7 +94,7 @@ struct SinkCheck: Sendable {
 
     private func finding(_ outcome: SendOutcome, at place: String) -> Finding {
         switch outcome {
-        case .accepted: Finding(name, .ok, "\(place) accepts batches")
+        case .accepted, .omitted: Finding(name, .ok, "\(place) accepts batches")
         case .refused(let reason):
             Finding(name, .ok, "\(place) answers; it refuses a batch without readings: \(reason)")
         case .unavailable(let reason, _): Finding(name, .problem, "\(place): \(reason)")

@@ -27,6 +27,12 @@ struct InitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Seconds to listen at the brokers, 1 to 600.", valueName: "seconds"))
     var wait = 5
 
+    @Flag(
+        help:
+            "Keep the configuration. Open the service's sandbox as far as its drivers need it, and restart the service."
+    )
+    var drivers = false
+
     @OptionGroup(title: "Settings")
     var settings: SetupOptions
 
@@ -35,6 +41,7 @@ struct InitCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if drivers { return try installDropIn() }
         let file = SetupFile(path: output)
         try file.checkReplaceable(force: force)
         let dialog = Dialog(isOpen: !yes && isatty(STDIN_FILENO) == 1)
@@ -94,6 +101,13 @@ struct InitCommand: AsyncParsableCommand {
         try report.written(output, old: try file.write(plan.text), lines: plan.text.count { $0 == "\n" })
         let mayStart = ServiceCommand.canStart(output) && dialog.confirm("Start the gateway?")
         try report.start(output, mayStart: mayStart)
+    }
+
+    private func installDropIn() throws {
+        switch GatewayConfiguration.load(path: ServiceCommand.configuration) {
+        case .success(let configuration): print(try DriverDropIn(configuration).install())
+        case .failure(let faults): throw Failure(.unhealthy, faults.lines.joined(separator: "; "))
+        }
     }
 
     private static let nothing =

@@ -1,9 +1,8 @@
 import Gateway
-import HTTPSinks
 import MQTTLink
 import TOMLConfiguration
 
-// Settings of the links and sinks that `init` and `doctor` use for a moment.
+// Settings of the links that `init` and `doctor` use for a moment.
 
 extension BrokerConfiguration {
     /// The settings of a connection that leaves nothing at the broker: it has a client id of its own, so that it does not
@@ -19,13 +18,3 @@ extension BrokerConfiguration {
 
 /// A client id that no other client has, within the 23 characters that every broker accepts.
 func probeClientID() -> String { "covey-probe-" + String(UInt32.random(in: .min ... .max), radix: 16) }
-
-extension UploadConfiguration.HTTPTarget {
-    /// Without `confirm`, which receivers only have to send for readings.
-    func probe(timeout: Duration) -> HTTPSinkConfiguration {
-        var settings = settings
-        settings.confirmation = nil
-        settings.timeout = timeout
-        return settings
-    }
-}

@@ -1,3 +1,5 @@
+import Model
+
 /// Buckets and their entries for people.
 enum StateText {
     static func buckets(_ buckets: [JSONValue]) -> Table {

@@ -1,3 +1,5 @@
+import Model
+
 /// The supervision tree as a table: the tree drawn with box characters, and the state of each child beside it.
 struct TreeText {
     /// Limit up to which all children of a parent are shown. Beyond it only those with problems are, because a gateway

@@ -1,18 +1,6 @@
 package import Model
 package import Sinks
 
-/// The reason why a message was not published, as text for users.
-package struct PublishFailure: Error, Hashable, Sendable {
-    package let message: String
-    /// `true` if the broker may accept smaller parts.
-    package let isTooLarge: Bool
-
-    package init(_ message: String, isTooLarge: Bool = false) {
-        self.message = message
-        self.isTooLarge = isTooLarge
-    }
-}
-
 /// An invalid topic template, with a message for `covey check`.
 package struct TopicTemplateError: Error, Hashable, Sendable, CustomStringConvertible {
     package let message: String
@@ -24,7 +12,7 @@ package struct TopicTemplateError: Error, Hashable, Sendable, CustomStringConver
 package struct MQTTSink: Sink {
     /// Publishes with QoS 1 and returns when the broker has acknowledged the message.
     package typealias Publish =
-        @Sendable (_ topic: String, _ payload: [UInt8]) async -> Result<Void, PublishFailure>
+        @Sendable (_ topic: String, _ payload: [UInt8]) async -> SendOutcome
 
     private let parts: [Part]
     private let publish: Publish
@@ -41,12 +29,7 @@ package struct MQTTSink: Sink {
     }
 
     package func send(_ batch: NativeBatch) async -> SendOutcome {
-        switch await publish(topic(for: batch), batch.json) {
-        case .success: .accepted
-        case .failure(let failure):
-            failure.isTooLarge
-                ? .refused(reason: failure.message) : .unavailable(reason: failure.message, retryAfter: nil)
-        }
+        await publish(topic(for: batch), batch.json)
     }
 
     /// The topic of a batch. Characters of a gateway's name that would add levels or wildcards are replaced.
@@ -54,7 +37,7 @@ package struct MQTTSink: Sink {
         parts.reduce(into: "") { topic, part in
             switch part {
             case .text(let text): topic += text
-            case .gateway: topic += String(batch.gateway.map { "/+#\0".contains($0) ? "_" : $0 })
+            case .gateway: topic += batch.gateway.asTopicLevel
             case .node: topic += batch.node.description
             case .log: topic += batch.log.description
             }

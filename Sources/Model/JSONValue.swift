@@ -1,7 +1,5 @@
-import Model
-
-/// A JSON document as a tree, for rendering what the daemon says. Numbers keep their text, objects their order.
-indirect enum JSONValue: Hashable {
+/// A JSON document as a tree, for documents whose structure matters. Numbers keep their text, objects their order.
+package indirect enum JSONValue: Hashable, Sendable {
     case null
     case flag(Bool)
     case number(String)
@@ -9,41 +7,46 @@ indirect enum JSONValue: Hashable {
     case array([JSONValue])
     case object([Member])
 
-    struct Member: Hashable {
-        let name: String
-        let value: JSONValue
+    package struct Member: Hashable, Sendable {
+        package let name: String
+        package let value: JSONValue
+
+        package init(name: String, value: JSONValue) {
+            self.name = name
+            self.value = value
+        }
     }
 
-    /// `nil` where `bytes` are not one whole JSON document, or nest deeper than a status ever does.
-    init?(_ bytes: some Sequence<UInt8>) {
+    /// `nil` where `bytes` are not one whole JSON document, or nest deeper than 64 levels.
+    package init?(_ bytes: some Sequence<UInt8>) {
         var parser = JSONParser(bytes: Array(bytes))
         guard let value = parser.document() else { return nil }
         self = value
     }
 
     /// A member of an object; `nil` for anything else.
-    subscript(_ name: String) -> JSONValue? {
+    package subscript(_ name: String) -> JSONValue? {
         guard case .object(let members) = self else { return nil }
         return members.first { $0.name == name }?.value
     }
 
     /// The member with this name if it is a text; otherwise empty.
-    func text(_ name: String) -> String { self[name]?.string ?? "" }
+    package func text(_ name: String) -> String { self[name]?.string ?? "" }
 
-    var members: [Member] { if case .object(let members) = self { members } else { [] } }
-    var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
-    var integer: Int64? {
+    package var members: [Member] { if case .object(let members) = self { members } else { [] } }
+    package var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
+    package var integer: Int64? {
         if case .number(let text) = self {
             Int64(text) ?? Double(text).flatMap { Int64(exactly: $0.rounded()) }
         } else {
             nil
         }
     }
-    var double: Double? { if case .number(let text) = self { Double(text) } else { nil } }
-    var string: String? { if case .text(let text) = self { text } else { nil } }
+    package var double: Double? { if case .number(let text) = self { Double(text) } else { nil } }
+    package var string: String? { if case .text(let text) = self { text } else { nil } }
 
     /// What a person reads: text without quotes, `–` for null, a summary for what holds others.
-    var plain: String {
+    package var plain: String {
         switch self {
         case .null: "–"
         case .flag(let flag): flag ? "true" : "false"

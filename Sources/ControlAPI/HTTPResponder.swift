@@ -1,0 +1,60 @@
+import Model
+import NIOCore
+import NIOHTTP1
+
+/// Answers the requests of one connection of an ``HTTPServer``.
+protocol HTTPResponder: Sendable {
+    var channel: any Channel { get }
+    var limits: ControlLimits { get }
+    /// Returns `true` if the connection can be used for another request. Throws if the connection failed or the task
+    /// was cancelled.
+    func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool
+}
+
+extension HTTPResponder {
+    static var json: String { "application/json" }
+
+    func send(_ error: ControlError, fields: [(String, String)] = [], for request: HTTPRequestHead) async throws -> Bool
+    {
+        try await send(.init(statusCode: error.code.rawValue), Self.json, error.json, fields: fields, for: request)
+    }
+
+    /// Sends an error to a client that has not sent a valid request, and ends the connection.
+    func refuse(_ error: ControlError) async throws {
+        let request = HTTPRequestHead(version: .http1_1, method: .GET, uri: "/", headers: ["connection": "close"])
+        _ = try await send(error, for: request)
+    }
+
+    func send(
+        _ status: HTTPResponseStatus, _ type: String, _ body: [UInt8], fields: [(String, String)] = [],
+        for request: HTTPRequestHead
+    ) async throws -> Bool {
+        var head = head(status, type, for: request)
+        head.headers.add(name: "content-length", value: String(body.count))
+        head.headers.add(contentsOf: fields)
+        channel.write(HTTPServerResponsePart.head(head), promise: nil)
+        if request.method != .HEAD, !body.isEmpty {
+            channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
+        }
+        try await write(.end(nil))
+        return request.isKeepAlive
+    }
+
+    func head(_ status: HTTPResponseStatus, _ type: String, for request: HTTPRequestHead) -> HTTPResponseHead {
+        var headers: HTTPHeaders = ["content-type": type, "cache-control": "no-store"]
+        if !request.isKeepAlive { headers.add(name: "connection", value: "close") }
+        return HTTPResponseHead(version: request.version, status: status, headers: headers)
+    }
+
+    /// Returns once the kernel has the data, so that a slow reader's back-pressure reaches the producer.
+    func write(_ part: HTTPServerResponsePart) async throws {
+        let channel = channel
+        let timer = channel.eventLoop.scheduleTask(in: TimeAmount(limits.writeTime)) { channel.close(promise: nil) }
+        defer { timer.cancel() }
+        try await withTaskCancellationHandler {
+            try await channel.writeAndFlush(part).get()
+        } onCancel: {
+            channel.close(promise: nil)
+        }
+    }
+}

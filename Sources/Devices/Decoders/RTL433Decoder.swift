@@ -1,0 +1,26 @@
+import Model
+
+/// `rtl_433`: one JSON event for each radio message. Names end in their units: `temperature_C`.
+struct RTL433Decoder: Decoder {
+    let zone: TimeZoneRules
+
+    private static let naming = ["model", "channel", "id"]
+    private static let skipped = Set(naming + ["time", "mic", "protocol", "mod", "type"])
+
+    /// `MODEL-CHANNEL-ID`; `nil` for the receiver's own logs and statistics.
+    static func deviceName(in message: Message) throws(Rejection) -> String? {
+        let json = try JSONValue(payload: message.payload)
+        return json["model"] == nil ? nil : naming.compactMap { json[$0]?.plain }.joined(separator: "-")
+    }
+
+    func decode(_ message: Message) -> Decoded {
+        Decoded { () throws(Rejection) in
+            let json = try JSONValue(payload: message.payload)
+            var decoded = Decoded()
+            guard json["model"] != nil else { return decoded }
+            let time = json["time"]?.scalar.flatMap { DeviceTime.read($0, zone: zone) }
+            try decoded.add(json, as: "", time: time, skipping: Self.skipped, units: Units.rtl433)
+            return decoded
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import Model
+
+/// For formats whose values depend on the structure around them.
+extension JSONValue {
+    init(payload: [UInt8]) throws(Rejection) {
+        try checkText(payload)
+        if let document = JSONValue(payload.dropFirst(byteOrderMark(of: payload))) {
+            self = document
+            return
+        }
+        // The scanner names the place of the fault.
+        _ = try LeafCollector.collect(payload, rules: LeafRules())
+        throw Rejection(.malformed, "the payload is not JSON")
+    }
+
+    /// The member or element at the end of a path.
+    func value(at path: [String]) -> JSONValue? {
+        path.reduce(Optional(self)) { value, name in
+            guard case .array(let elements) = value else { return value?[name] }
+            return Int(name).flatMap { elements.indices.contains($0) ? elements[$0] : nil }
+        }
+    }
+
+    /// `nil` for `null`, an empty text, arrays and objects.
+    var scalar: Value? {
+        switch self {
+        case .number(let text):
+            // As with the decoder `json`, a whole number that a double cannot hold stays text.
+            if let whole = Int128(text), Double(exactly: whole) == nil { .text(text) } else { double.map(Value.number) }
+        case .flag(let flag): .flag(flag)
+        case .text(let text): text.isEmpty ? nil : .text(text)
+        case .null, .array, .object: nil
+        }
+    }
+
+    var time: Milliseconds? { scalar.flatMap { DeviceTime.read($0, zone: .utc) } }
+}
+
+extension Decoded {
+    /// Adds all values in `json`, named by their dotted paths after `name`.
+    ///
+    /// - Parameters:
+    ///   - skipped: Names of members that are no readings.
+    ///   - units: A table of ``Units`` by the ends of names.
+    mutating func add(
+        _ json: JSONValue, as name: String, time: Milliseconds? = nil, skipping skipped: Set<String> = [],
+        units: [String: String] = [:]
+    ) throws(Rejection) {
+        try checkSize()
+        guard name.utf8.count <= Limits.metricNameBytes else {
+            return rejections.append(
+                Rejection(.badName, "\(place(name.utf8)): a path over \(Limits.metricNameBytes) bytes"))
+        }
+        if var value = json.scalar {
+            var unit: String?
+            if case .text(let text) = value, case .number(let number, let written) = TextNumber(text.utf8),
+                !IdentifyingName.matches(Array(name.utf8))
+            {
+                (value, unit) = (.number(number), written)
+            }
+            if case .number = value { unit = unit ?? Units.unit(ending: name, in: units) }
+            return add {
+                Measurement(metric: name.isEmpty ? "value" : name, unit: unit, value: value, deviceTime: time)
+            }
+        }
+        let prefix = name.isEmpty ? "" : name + "."
+        for member in json.members where !skipped.contains(member.name) {
+            try add(member.value, as: prefix + member.name, time: time, skipping: skipped, units: units)
+        }
+        for (index, element) in json.elements.enumerated() {
+            try add(element, as: prefix + String(index), time: time, skipping: skipped, units: units)
+        }
+    }
+}
+
+extension PlainValue {
+    /// A number, a state or a text; `nil` if the sensor says that it has no value.
+    static func optional(_ payload: [UInt8], metric: String) throws(Rejection) -> Measurement? {
+        let bytes = trimmed(payload)
+        if bytes.isEmpty || NotFinite.end(in: bytes, at: 0) == bytes.count || bytes.elementsEqual("None".utf8) {
+            return nil
+        }
+        try checkText(payload)
+        if !IdentifyingName.matches(Array(metric.utf8)), let read = try? read(bytes) {
+            return Measurement(metric: metric, unit: read.unit, value: read.value)
+        }
+        return Measurement(metric: metric, value: try text(bytes))
+    }
+}

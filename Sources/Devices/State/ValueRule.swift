@@ -1,0 +1,115 @@
+package import Model
+
+/// Converts, checks and thins out the values of the metrics that match a pattern, in the order of its members.
+package struct ValueRule: Hashable, Sendable {
+    package var pattern: Glob
+    /// Numbers for texts, and for the flags `true` and `false`.
+    package var map: [String: Double] = [:]
+    package var scale = 1.0
+    package var offset = 0.0
+    package var minimum: Double?
+    package var maximum: Double?
+    package var rename: String?
+    package var unit: String?
+    /// A number is stored if it differs from the last stored one by more than this; other values, if they differ.
+    package var deadband: Double?
+    package var minimumInterval: Duration?
+
+    package init(_ pattern: String) {
+        self.pattern = Glob(pattern)
+    }
+
+    /// Equal on all gateways with the same rule.
+    package var fingerprint: String {
+        let numbers = [scale, offset, minimum, maximum, deadband, minimumInterval?.inSeconds].map { "\($0 ?? .nan)" }
+        let words = map.map { "\($0.key)=\($0.value)" }.sorted()
+        return ([pattern.pattern, rename ?? "", unit ?? ""] + numbers + words).joined(separator: " ")
+    }
+
+    func convert(_ measurement: inout Measurement) throws(Rejection) {
+        if let raw = try number(of: measurement) {
+            let number = raw.scaled(by: scale, offset: offset)
+            if let minimum, number < minimum {
+                throw Rejection(.outOfRange, "\(excerpt(measurement.metric.utf8)): \(number) is below min = \(minimum)")
+            }
+            if let maximum, number > maximum {
+                throw Rejection(.outOfRange, "\(excerpt(measurement.metric.utf8)): \(number) is above max = \(maximum)")
+            }
+            measurement.value = .number(number)
+            // The device's unit is wrong for a scaled value.
+            measurement.unit = unit ?? (scale.magnitude == 1 ? measurement.unit : nil)
+        }
+        if let rename { measurement.metric = rename }
+    }
+
+    private func number(of measurement: Measurement) throws(Rejection) -> Double? {
+        switch measurement.value {
+        case .number(let number): return number
+        case .flag(let flag):
+            // Decoders have turned words such as `ON` and `open` into flags already.
+            return map.filter { PlainValue.flag($0.key.utf8) == flag }.min { $0.key < $1.key }?.value
+        case .text(let text):
+            if map.isEmpty { return nil }
+            if let number = map[text] { return number }
+            throw Rejection(.wrongType, "\(excerpt(measurement.metric.utf8)): \(excerpt(text.utf8)) is not in `map`")
+        }
+    }
+
+    func reasonToDrop(_ reading: Reading, after last: Reading?) -> DropReason? {
+        guard let last, !reading.predates(last) else { return nil }
+        // The time of a stale reading is that of its arrival: hours of a broker's queue come within a second.
+        if let minimumInterval, reading.quality != .stale,
+            .microseconds(abs(reading.stamp.uptime.rawValue - last.stamp.uptime.rawValue)) < minimumInterval
+        {
+            return .minInterval
+        }
+        guard let deadband, reading.quality == last.quality else { return nil }
+        if case .number(let new) = reading.value, case .number(let old) = last.value {
+            return new.scaled(by: 1, offset: -old).magnitude <= deadband ? .deadband : nil
+        }
+        return reading.value == last.value ? .deadband : nil
+    }
+}
+
+extension [ValueRule] {
+    /// The rule with exactly this name, or else the first that matches.
+    func rule(for metric: String) -> ValueRule? {
+        first { $0.pattern.pattern == metric } ?? first { $0.pattern.matches(metric) }
+    }
+
+    /// Converts the values. Returns the rule of each that remains, or nothing if there are no rules.
+    func apply(to decoded: inout Decoded) -> [ValueRule?] {
+        if isEmpty { return [] }
+        var applied: [ValueRule?] = []
+        for var measurement in exchange(&decoded.measurements, with: []) {
+            let rule = rule(for: measurement.metric)
+            do throws(Rejection) {
+                try rule?.convert(&measurement)
+                decoded.measurements.append(measurement)
+                applied.append(rule)
+            } catch {
+                decoded.rejections.append(error)
+            }
+        }
+        decoded.missing = decoded.missing.map { path in
+            PathSetting(path: path.path, metric: rule(for: path.metric ?? path.path)?.rename ?? path.metric)
+        }
+        return applied
+    }
+}
+
+extension Double {
+    /// `self × factor + offset` to 15 digits, so that 231 × 0.1 is 23.1 and not 23.100000000000001. Short decimals
+    /// also take less space in the ring.
+    package func scaled(by factor: Double, offset: Double = 0) -> Double {
+        if factor == 1, offset == 0 { return self }
+        let size = Swift.max((self * factor).magnitude, offset.magnitude)
+        guard (1e-7..<1e14).contains(size) else { return self * factor + offset }
+        var power = 1.0
+        while size * power < 1e14 { power *= 10 }
+        return ((self * factor + offset) * power).rounded() / power
+    }
+
+    /// The number that the sender of a 32-bit value meant: 23.1 and not 23.100000381469727.
+    package init(decimal value: Float) { self = Double(value.description) ?? Double(value) }
+}

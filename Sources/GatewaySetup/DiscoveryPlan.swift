@@ -1,0 +1,27 @@
+// Pure.
+package import Devices
+package import TOMLConfiguration
+
+/// What the gateway must hear and say at a broker so that it can read its devices. That needs a connection with a clean
+/// session, which gets all retained messages.
+package struct DiscoveryPlan: Hashable, Sendable {
+    package let broker: BrokerConfiguration
+    package let sources: [AnnouncementSource]
+    /// Victron's devices publish only while they get keep-alive requests.
+    package let hasVictron: Bool
+}
+
+extension GatewayConfiguration {
+    /// Also for brokers with Sparkplug devices, which must be asked for their births.
+    package var discoveryPlans: [DiscoveryPlan] {
+        brokers.compactMap { broker in
+            let feeds = devices.compactMap { device -> DeviceConfiguration.MQTTSource? in
+                if case .mqtt(let source) = device.source, source.broker == broker.name { source } else { nil }
+            }
+            let plan = DiscoveryPlan(
+                broker: broker, sources: feeds.compactMap(\.discovery),
+                hasVictron: feeds.contains { $0.decoder == .victron })
+            return plan.hasVictron || !plan.sources.isEmpty || feeds.contains { $0.decoder == .sparkplug } ? plan : nil
+        }
+    }
+}

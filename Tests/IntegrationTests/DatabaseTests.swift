@@ -1,0 +1,180 @@
+import DatabaseSinks
+import Glibc
+import Model
+import Sinks
+import TestKit
+import Testing
+
+private let json = device("{device}", "mqtt", "topic = 'json/{device}'", "decoder = 'json'")
+private let tasmota = #"{"DS18B20":{"Temperature":20.5},"TempUnit":"C"}"#
+
+private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device: String = "a", metric: String = "b")
+    -> NativeBatch
+{
+    let items = values.enumerated().map {
+        NativeBatch.Item(
+            offset: Offset(UInt64($0)), series: Series(device: DeviceID(device), metric: metric),
+            time: Milliseconds(time),
+            value: $1, quality: .good)
+    }
+    return NativeBatch(node: NodeID(high: 1, low: 2), gateway: "g", log: LogID(3), base: .zero, items: items)
+}
+
+@Suite struct PostgresTests {
+    @Test func `each reading is there once after crashes of both sides, and the recipe finds its sensor`() async throws
+    {
+        let server = try await DatabaseServer(.postgres)
+        let upload = try recipe(#"sink = "postgres""#).replacing("127.0.0.1", with: server.address)
+        try await Site.run(recipe("tasmota") + upload) { site in
+            try await site.uploadThroughCrashes {
+                await server.kill()
+            } start: {
+                try await server.start()
+            }
+            #expect(try await server.query("SELECT count(*), count(DISTINCT value) FROM readings") == "3000|3000")
+            try await site.publish("tele/soil-3/SENSOR", tasmota)
+            try await site.expectUploaded(3001)
+            let query = try recipe("date_bin").replacing("$__timeFilter(t)", with: "t > now() - interval '1 h'")
+            #expect(try await server.query(query).hasSuffix("|soil-3|20.5"))
+        }
+    }
+
+    @Test func `a bad row costs only itself, and a type conflict names series, types and remedy`() async throws {
+        let server = try await DatabaseServer(.postgres)
+        try await Site.run(json + upload("postgres", "url = '\(server.url)'", "except = '*/rssi'")) { site in
+            try await site.publish("json/tank", #"{"open":true,"rssi":-70}"#)
+            try await site.expectUploaded(2)
+            try await server.query("ALTER TABLE readings ALTER value TYPE integer")
+            try await site.publish("json/tank", #"{"level":1.5,"count":2,"note":"a\tb\\.\n\u0000'"}"#)
+            try await site.expectUploaded(5)
+            try await site.gateway?.expect(
+                #"tank/level is a float here and integer in the database; ALTER TABLE "readings" ALTER value"#)
+            let rows = try await server.query(#"SELECT metric, value, text FROM readings ORDER BY "offset""#)
+            #expect(rows == "open|1|\ncount|2|\nnote||a\tb\\.\n\u{FFFD}'")
+        }
+    }
+
+    @Test func `a row keeps its first time, and a server that hangs or lacks the key gets nothing`() async throws {
+        let server = try await DatabaseServer(.postgres)
+        func sink(_ table: String, _ timeout: Duration = hangLimit) throws -> PostgresSink {
+            try PostgresSink(url: server.url, table: table, passwordFile: nil, timeout: timeout)
+        }
+        #expect(try await sink("readings").send(batch([])) == .accepted)
+        #expect(try await server.query("SELECT to_regclass('readings') IS NULL") == "t")
+        for time in [5000, 1_763_700_000_123] as [Int64] {
+            var unsynced = batch([.number(1)], at: time)
+            unsynced.mayChangeTimes = true
+            #expect(try await sink("public.readings").send(unsynced) == .accepted)
+        }
+        #expect(try await server.query("SELECT extract(epoch FROM t)::bigint FROM readings") == "5")
+        try await server.query("CREATE TABLE bare (LIKE readings)")
+        #expect(try await "\(sink("bare").send(batch([.number(1)])))".contains("needs a unique key"))
+
+        let impatient = try sink("readings", .seconds(1))
+        try await until("it is connected") { await impatient.send(batch([])) == .accepted }
+        let newest =
+            "SELECT pid FROM pg_stat_activity WHERE application_name = 'covey' ORDER BY backend_start DESC LIMIT 1"
+        let backend = try #require(await pid_t(server.query(newest)))
+        kill(backend, SIGSTOP)
+        defer { kill(backend, SIGKILL) }
+        #expect(
+            await impatient.send(batch([.number(1)])) == .unavailable(reason: "no answer within 1 s", retryAfter: nil))
+    }
+}
+
+@Suite struct InfluxTests {
+    @Test func `each reading is there once after crashes of both sides, and the recipe finds its sensor`() async throws
+    {
+        let server = try await DatabaseServer(.influx)
+        let upload = try recipe(#"sink = "influx""#).replacing("127.0.0.1:8086", with: server.address)
+        try await Site.run(recipe("tasmota") + upload) { site in
+            try await site.uploadThroughCrashes {
+                await server.kill()
+            } start: {
+                try await server.start()
+            }
+            #expect(try await server.query("SELECT count(value), sum(value) FROM meter").hasSuffix(",3000,4501500"))
+            try await site.publish("tele/soil-3/SENSOR", tasmota)
+            try await site.expectUploaded(3001)
+            let query = try recipe("mean(").replacing("$timeFilter", with: "time > now() - 1h").replacing(
+                "$__interval", with: "1m")
+            #expect(try await server.query(query).hasSuffix(",20.5"))
+        }
+    }
+
+    @Test func `odd names arrive, and a type conflict costs one reading`() async throws {
+        let server = try await DatabaseServer(.influx)
+        try await Site.run(json + upload("influx", "url = '\(server.url)'", "gzip = true")) { site in
+            try await site.publish("json/Küche, Nord\\", #"{"a b=c":"say \"x\"\\","time":5,"level":1}"#)
+            try await site.expectUploaded(3)
+            try await site.publish("json/Küche, Nord\\", #"{"level":"low","open":true}"#)
+            try await site.expectUploaded(5)
+            try await site.gateway?.expect("/level is a string here and float in the database; use `rename`")
+            let row = try await server.query(#"SELECT last(*) FROM "Küche, Nord/""#)
+            #expect(
+                row.contains("last_a b=c,last_level,last_open,last_time_\n") && row.hasSuffix(#""say ""x""\",1,true,5"#)
+            )
+        }
+    }
+
+    @Test func `VictoriaMetrics takes both protocols`() async throws {
+        let server = try await DatabaseServer(.victoriaMetrics)
+        let uploads =
+            upload("influx", "url = '\(server.url)'")
+            + upload("prometheus", "url = 'http://\(server.address)/api/v1/write'")
+        try await Site.run(uploads) { site in
+            try await site.publish("load/tank", "21.5")
+            for name in ["tank_value", #"sensor_value{device="tank"}"#] {
+                try await until("\(name) is there", every: .milliseconds(200)) {
+                    try await server.query(name).contains("[21.5]")
+                }
+            }
+        }
+    }
+}
+
+@Suite struct PrometheusTests {
+    @Test func `late readings wait until Prometheus accepts them`() async throws {
+        let server = try await DatabaseServer(.prometheus)
+        let lines = device("m", "mqtt", "topic = 'lines'", "decoder = 'line'")
+        try await Site.run(lines + upload("prometheus", "url = '\(server.url)'")) { site in
+            let now = time(nil)
+            try await site.publish(
+                "lines", (1...300).map { "tank level=\($0) \(now - 400 + $0)\n" }.joined() + #"tank mode="eco""#)
+            try await site.expectUploaded(301)
+            try await site.publish("lines", "tank level=1000 \(now - 500)")
+            try await site.expectInStatus("set storage.tsdb.out_of_order_time_window")
+            try await site.expect("m/tank.level 300")
+            await server.kill()
+            try await server.start(settings: "storage: { tsdb: { out_of_order_time_window: 7d } }")
+            try await site.restart()
+            try await site.expectUploaded(302)
+            #expect(try await server.query("sum_over_time(sensor_tank_level[1h])").contains(#""46150""#))
+        }
+    }
+}
+
+@Suite struct KafkaTests {
+    @Test func `each reading arrives with its key after outages of both sides`() async throws {
+        let cluster = try counterpart("kafka")
+        try await cluster.expect("listening on")
+        let address = String(try #require(cluster.log.first { $0.hasPrefix("listening") }?.split(separator: " ").last))
+        try await Site.run(upload("kafka", "servers = '\(address)'")) { site in
+            try await site.uploadThroughCrashes {
+                cluster.send(SIGUSR1)
+                try await cluster.expect("is down")
+            } start: {
+                cluster.send(SIGUSR2)
+            }
+            let lines = try await output(of: ["kcat", "-CqeK|", "-b", address, "-t", "readings"]).split(separator: "\n")
+            #expect(lines.count >= 4000 && lines.allSatisfy { $0.hasPrefix("site|") })
+            let records = Set(lines).compactMap { JSONValue($0.utf8.dropFirst(5)) }
+            #expect(records.compactMap { $0["value"]?.integer }.sorted() == Array(1...3000))
+            #expect(Set(records.map { [$0["node"], $0["log"], $0["offset"]] }).count == 3000)
+        }
+        let wrong = try KafkaSink(
+            servers: [address], topic: "t", properties: ["ack": "1"], passwordFile: nil, timeout: hangLimit)
+        #expect(await "\(wrong.send(batch([])))".contains("No such configuration property"))
+        await cluster.kill()
+    }
+}

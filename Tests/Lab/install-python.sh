@@ -1,0 +1,13 @@
+#!/bin/sh
+# Creates the Python environment for Tests/Counterparts, once: Debian's packages, and from PyPI what Debian lacks.
+#
+#   install-python.sh FOLDER
+set -eu
+
+folder=${1:?usage: install-python.sh FOLDER}
+requirements=$(dirname "$0")/../Counterparts/requirements.txt
+
+cmp -s "$requirements" "$folder/requirements.txt" && exit
+/usr/bin/python3 -m venv --system-site-packages "$folder"
+"$folder/bin/pip" install --quiet --no-compile --no-deps --use-pep517 --requirement "$requirements"
+cp "$requirements" "$folder/requirements.txt"
