@@ -262,7 +262,11 @@ struct Zigbee2MQTTDecoderTests {
 struct DecoderKindTests {
     @Test("each listed name has a decoder, and other names have none")
     func names() {
-        #expect(DecoderKind.names == ["json", "number", "tasmota", "text", "zigbee2mqtt"])
+        #expect(
+            DecoderKind.names == [
+                "chirpstack", "esphome", "json", "line", "number", "rtl_433", "senml", "shelly", "sparkplug", "tasmota",
+                "text", "ttn", "victron", "zigbee2mqtt",
+            ])
         for name in DecoderKind.names { #expect(makeDecoder(named: name) != nil) }
         #expect(makeDecoder(named: "tasmoto") == nil)
     }

@@ -109,7 +109,7 @@ import Testing
                 "Prologue-TH-1-9/temperature_C 2 °C", "c0/battery/512/Soc 2 %", "senml/t 2 °C", "t/ENERGY.Power 2 W",
                 "z/humidity 2 %")
             let victron = try background([
-                "stdbuf", "-oL", "mosquitto_sub", "-h", "127.0.0.1", "-p", "\(site.broker.port)", "-dt", "R/#",
+                "stdbuf", "-oL", "mosquitto_sub", "-h", "127.0.0.1", "-p", "\(site.broker.port)", "-d", "-t", "R/#",
             ])
             try await victron.expect("SUBACK")
             try await site.publish("N/c0/system/0/Serial", #"{"value":"c0"}"#, retain: true)

@@ -46,10 +46,11 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             try await site.expectUploaded(2)
             try await server.query("ALTER TABLE readings ALTER value TYPE integer")
             try await site.publish("json/tank", #"{"level":1.5,"count":2,"note":"a\tb\\.\n\u0000'"}"#)
-            try await site.expectUploaded(5)
+            try await site.expectOneRefusal()
             try await site.gateway?.expect(
                 #"tank/level is a float here and integer in the database; ALTER TABLE "readings" ALTER value"#)
-            let rows = try await server.query(#"SELECT metric, value, text FROM readings ORDER BY "offset""#)
+            let rows = try await server.query(
+                #"SELECT metric, value, text FROM readings WHERE device = 'tank' ORDER BY "offset""#)
             #expect(rows == "open|1|\ncount|2|\nnote||a\tb\\.\n\u{FFFD}'")
         }
     }
@@ -108,7 +109,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             try await site.publish("json/Küche, Nord\\", #"{"a b=c":"say \"x\"\\","time":5,"level":1}"#)
             try await site.expectUploaded(3)
             try await site.publish("json/Küche, Nord\\", #"{"level":"low","open":true}"#)
-            try await site.expectUploaded(5)
+            try await site.expectOneRefusal()
             try await site.gateway?.expect("/level is a string here and float in the database; use `rename`")
             let row = try await server.query(#"SELECT last(*) FROM "Küche, Nord/""#)
             #expect(

@@ -37,7 +37,7 @@ extension Site {
             try await body(site)
             #expect(try await site.status().ledger.balances)
         } catch {
-            Issue.record(error, "\(site.gateway?.log.suffix(30).joined(separator: "\n") ?? "")")
+            Issue.record("\(error)\n\(site.gateway?.log.suffix(30).joined(separator: "\n") ?? "")")
         }
         #expect(await site.terminate() == .exited(0))
         await site.end()
@@ -102,6 +102,14 @@ extension Site {
         try await until("\(count) readings are uploaded", every: .milliseconds(50)) {
             let ledger = try await status().ledger
             return ledger.stored == count && ledger.pending == 0
+        }
+    }
+
+    /// A reading counts as refused only once the sink has accepted a later one, so `meter` keeps sending.
+    func expectOneRefusal() async throws {
+        try await until("one reading is refused", every: .milliseconds(200)) {
+            try await publish(1...1)
+            return try await status().ledger.sinks.values.contains { $0.refused == 1 }
         }
     }
 

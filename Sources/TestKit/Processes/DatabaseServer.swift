@@ -77,6 +77,7 @@ package final class DatabaseServer: Sendable {
             ]
             probe = curl(address + "/-/ready")
         }
+        chmod(directory + "/settings", 0o644)
         let started = try background(Self.user + command)
         process.withLock { $0 = started }
         try await until("\(command[0]) answers", every: .milliseconds(100)) {
