@@ -34,7 +34,8 @@ DEB_TEST_PACKAGES := mmdebstrap debian-archive-keyring systemd-container lintian
 TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish linux-source-6.1 flex bison bc libelf-dev xz-utils kmod \
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd tzdata python3 mmdebstrap debian-archive-keyring \
     curl postgresql influxdb prometheus victoria-metrics kcat rtl-433 gnumeric socat python3-venv python3-dbus python3-gi \
-    python3-pymodbus python3-serial python3-serial-asyncio $(GPIO_PACKAGES)
+    python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
+    python3-jsonschema python3-aiosmtpd $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 

@@ -97,6 +97,7 @@ let package = Package(
         module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
         module("Sinks", ["Environment", "Model"], fast),
         module("Commands", ["Model", "SharedState"], small),
+        module("Rules", ["Model"], small),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "GatewayCore",
@@ -113,7 +114,12 @@ let package = Package(
             ["CMosquitto", "COpenSSL", "Devices", "Environment", "MQTTSession", "Model", "TLS", "Threads"]),
         module("LocalSinks", ["Model", "Sinks", "Threads"], small),
         module("HTTPSinks", ["CCurl", "CZlib", "Model", "Sinks", "TLS", "Threads"], small),
-        module("ControlAPI", ["Model"] + nio, small),
+        .target(
+            name: "WebPage",
+            resources: ["index.html", "style.css", "elements.js", "views.js", "connection.js"].map {
+                .embedInCode("Page/" + $0)
+            }, swiftSettings: strict),
+        module("ControlAPI", ["Model", "TLS", "WebPage"] + nio, small),
         module("DatabaseSinks", ["COptional", "Model", "Posix", "Sinks", "Threads"], small),
         module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Sinks", "Supervision"], small),
         module(
@@ -124,7 +130,7 @@ let package = Package(
         module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIODriver", "Model", "Outputs", "Posix", "Threads"], small),
-        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs"], small),
+        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Rules"], small),
         module(
             "GatewaySetup",
             ["Devices", "GatewayCore", "Model", "Replication", "RingLog", "Sinks", "TOMLConfiguration"], small),
@@ -134,7 +140,7 @@ let package = Package(
             "GatewayStatus",
             [
                 "ClusterLink", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS", "MQTTLink",
-                "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "SharedFeeds",
+                "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules", "SharedFeeds",
                 "SharedState", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", logging, metrics,
             ]),
         module(
@@ -150,8 +156,10 @@ let package = Package(
                 "GatewayControl", "GatewayCore",
                 "GatewaySetup", "GatewayStatus", "HTTPSinks", "KeyValue", "LocalDrivers", "LocalSinks", "LogFormat",
                 "MDNS", "MQTTLink",
-                "MQTTSession", "Membership", "Model", "OutputService", "Posix", "Replication", "RingLog", "SQLiteStore",
-                "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Threads", logging,
+                "MQTTSession", "Membership", "Model", "OutputService", "Posix", "Replication", "RingLog", "Rules",
+                "SQLiteStore",
+                "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration", "Threads",
+                logging,
             ]),
         module("Commissioning", ["Devices", "Model", "TOMLConfiguration"], small),
 
@@ -217,6 +225,7 @@ let package = Package(
         tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
         tests("KeyValueTests", ["KeyValue", "TestKit"]),
         tests("DevicesTests", ["Devices", "Environment", "Model"]),
+        tests("RulesTests", ["Environment", "Model", "Rules"]),
         tests("SinksTests", ["Environment", "Model", "Sinks"]),
         tests(
             "GatewayCoreTests",

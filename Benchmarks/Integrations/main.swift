@@ -3,7 +3,8 @@ import Devices
 import Model
 import TestKit
 
-// integration-benchmark [READINGS] [RUNS]: the time of each decoder, and uploads next to the databases' own bulk writes.
+// integration-benchmark [READINGS] [RUNS]: the time of each decoder, and uploads next to the databases' own bulk writes,
+// and the cost of open pages.
 
 func decoding() throws {
     let metrics = ["level", "flow", "pressure"].map {
@@ -62,7 +63,7 @@ func decoding() throws {
 }
 
 /// The seconds in which a real gateway uploads its backlog, and in which the database's own client writes the same.
-func upload(_ count: Int, to kind: DatabaseServer.Kind) async throws -> (covey: Double, plain: Double) {
+func upload(_ count: Int, to kind: DatabaseServer.Kind, lines: Int) async throws -> (covey: Double, plain: Double) {
     let (server, broker) = (try await DatabaseServer(kind), try MosquittoBroker(options: Publishers.unlimited))
     try await broker.start()
     await server.kill()
@@ -104,10 +105,10 @@ func upload(_ count: Int, to kind: DatabaseServer.Kind) async throws -> (covey: 
             "\(Files.sibling("covey")) query --since 1d --limit \(count) --format line --socket \(gateway.socket)"
         let offsets = #"awk '{ printf "%s%06d\n", substr($0, 1, length - 6), (NR - 1) % 1000000 }'"#
         try await output(of: [
-            "sh", "-c", "\(export) | \(offsets) | split -l 5000 --numeric-suffixes=1000 -a 4 - \(file)",
+            "sh", "-c", "\(export) | \(offsets) | split -l \(lines) --numeric-suffixes=1000 -a 4 - \(file)",
         ])
         try await server.query("DROP DATABASE site; CREATE DATABASE site")
-        let requests = (0..<(count + 4999) / 5000).map {
+        let requests = (0..<(count + lines - 1) / lines).map {
             curl(server.url, "--data-binary", "@\(file)\(1000 + $0)").dropFirst()
         }
         began = monotonicSeconds()
@@ -120,15 +121,63 @@ func upload(_ count: Int, to kind: DatabaseServer.Kind) async throws -> (covey: 
     return (covey, plain)
 }
 
+/// Ingest at full speed from 1,000 devices, while so many clients follow the stream of the view with all values.
+func ingest(_ count: Int, pages: Int) async throws -> (rate: Double, residentMiB: Double) {
+    let (broker, address) = (
+        try MosquittoBroker(options: Publishers.unlimited), "127.0.0.1:\(try MosquittoBroker.freePort())"
+    )
+    try await broker.start()
+    let gateway = try await RunningGateway {
+        RunningGateway.head($0).replacing("[api]", with: "[api]\nlisten = '\(address)'")
+            + RunningGateway.mqtt(port: broker.port)
+    }
+    func publish(_ count: Int) async throws {
+        let total = try gateway.status().ledger.received + count
+        try await CountingPublisher(port: broker.port, clientID: "load").publish(count: count) {
+            ("bench/d\($0 % 1000)/temp", Array("\($0)".utf8))
+        }
+        try await until("all is stored", every: .milliseconds(100)) { try gateway.status().ledger.stored == total }
+    }
+    try await publish(1000)
+    var streams: [ChildProcess] = []
+    for _ in 0..<pages {
+        for path in ["/", "/v1/devices", "/v1/latest?history=24"] {
+            try await output(of: curl(address + path, "-o", "/dev/null"))
+        }
+        streams.append(try background(curl(address + "/v1/events?latest", "-o", "/dev/null")))
+    }
+    let began = monotonicSeconds()
+    try await publish(count)
+    let result = (Double(count) / (monotonicSeconds() - began), Double(try gateway.usage().residentKiB) / 1024)
+    guard streams.allSatisfy(\.isRunning) else { throw ChildFailure(description: "a stream has ended") }
+    await gateway.end()
+    await broker.stop()
+    return result
+}
+
 let numbers = CommandLine.arguments.dropFirst().compactMap { Int($0) }
 let (count, runs) = (numbers.first ?? 300_000, numbers.dropFirst().first ?? 3)
 try decoding()
-var report = Report("databases", columns: ["database", "Covey, readings/s", "plain write", "ratio"])
-for (kind, name) in [(DatabaseServer.Kind.postgres, "PostgreSQL"), (.influx, "InfluxDB")] {
+var report = Report(
+    "databases", columns: ["database", "rows in a plain write", "Covey, readings/s", "plain write", "ratio"])
+for (kind, name, lines) in [
+    (DatabaseServer.Kind.postgres, "PostgreSQL", count), (.influx, "InfluxDB", 512), (.influx, "InfluxDB", 5000),
+] {
     var times: [(covey: Double, plain: Double)] = []
-    for _ in 0..<runs { times.append(try await upload(count, to: kind)) }
+    for _ in 0..<runs { times.append(try await upload(count, to: kind, lines: lines)) }
     report.add(
-        name, Spread(times.map { Double(count) / $0.covey }).text, Spread(times.map { Double(count) / $0.plain }).text,
+        name, "\(lines)", Spread(times.map { Double(count) / $0.covey }).text,
+        Spread(times.map { Double(count) / $0.plain }).text,
         Spread(times.map { $0.plain / $0.covey }).median.text(2))
+}
+try report.publish()
+
+report = Report("pages", columns: ["open pages", "messages/s", "RSS, MiB"])
+var results: [Int: [(rate: Double, residentMiB: Double)]] = [:]
+for _ in 0..<runs {
+    for pages in [0, 1, 200] { results[pages, default: []].append(try await ingest(2 * count, pages: pages)) }
+}
+for (pages, runs) in results.sorted(by: { $0.key < $1.key }) {
+    report.add("\(pages)", Spread(runs.map(\.rate)).text, Spread(runs.map(\.residentMiB)).median.text(1))
 }
 try report.publish()

@@ -18,7 +18,7 @@ let pure: Set<String> = [
     "CCovey", "CTOML", "CZlib", "Model", "Environment", "LogFormat", "SupervisionCore", "Membership", "GossipState", "Replication", "RingLog",
     "Devices", "Sinks", "GatewayCore", "Posix", "TOMLConfiguration", "Simulator", "ModelTests", "LogFormatTests",
     "SupervisionCoreTests", "MembershipTests", "GossipStateTests", "ReplicationTests", "RingLogTests", "DevicesTests", "SinksTests",
-    "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "GatewaySetup", "MQTTSession", "Outputs",
+    "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "GatewaySetup", "MQTTSession", "Outputs", "Rules",
 ]
 package.targets.removeAll { !pure.contains($0.name) }
 package.products = []

@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import NIOHTTP1
+import TLS
 
 /// One client connection. It reads a request, answers it, then reads the next one. Pipelined requests wait in the
 /// socket.
@@ -19,7 +20,9 @@ struct Connection: Sendable {
 
     /// The channel reads nothing until it is served, and is not wrapped in a `NIOAsyncChannel` before. A wrapper must
     /// not be released unused, which would happen to a client that connects while the server stops.
-    static func configure(_ limits: ControlLimits) -> @Sendable (any Channel) -> EventLoopFuture<any Channel> {
+    static func configure(_ limits: ControlLimits, _ tls: TLSContext?)
+        -> @Sendable (any Channel) -> EventLoopFuture<any Channel>
+    {
         { channel in
             channel.eventLoop.makeCompletedFuture {
                 var decoding = NIOHTTPDecoderLimitConfiguration()
@@ -28,6 +31,7 @@ struct Connection: Sendable {
                 decoding.maxHeaderFieldCount = 64
                 let decoder = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
                 let pipeline = channel.pipeline.syncOperations
+                if let tls { try pipeline.addHandler(TLSHandler(tls)) }
                 try pipeline.addHandler(HTTPResponseEncoder())
                 try pipeline.addHandler(ByteToMessageHandler(decoder))
                 return channel

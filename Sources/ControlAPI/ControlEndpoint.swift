@@ -4,7 +4,7 @@ import Glibc
 package enum ControlEndpoint: Hashable, Sendable {
     /// A Unix socket; its directory must exist. Mode 0660.
     case unix(path: String)
-    /// A loopback address: `127.0.0.1`, `::1` or `localhost`. Port 0 picks a free one.
+    /// Port 0 picks a free one.
     case tcp(host: String, port: Int)
 
     /// The kernel's limit for a Unix socket's path, in bytes of UTF-8.

@@ -59,7 +59,7 @@ package struct ListenError: Error, Hashable, Sendable, CustomStringConvertible {
         case notASocket
         /// Another process listens there.
         case inUse
-        /// TCP is limited to loopback addresses, because the interface has no passwords.
+        /// Other addresses need a token and TLS.
         case notLoopback
         case system
     }

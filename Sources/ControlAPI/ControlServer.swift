@@ -6,33 +6,35 @@ package struct ControlServer: Sendable {
     private let version: String
     private let backend: any ControlBackend
     private let limits: ControlLimits
+    private let access: Access
 
     /// `version` is the program's, for `/v1/version`.
     package init(
         _ endpoint: ControlEndpoint, version: String, backend: any ControlBackend,
-        limits: ControlLimits = ControlLimits()
+        limits: ControlLimits = ControlLimits(), access: Access = Access()
     ) {
         self.endpoint = endpoint
         self.version = version
         self.backend = backend
         self.limits = limits
+        self.access = access
     }
 
     /// Serves clients until the task is cancelled, then returns within a second, even if streams are open. Calls
     /// `ready` with the endpoint and its actual port once clients are served. Throws ``ListenError`` if it cannot
     /// listen.
     package func run(ready: @Sendable (ControlEndpoint) async -> Void = { _ in }) async throws {
-        guard endpoint.isLocal else {
+        guard endpoint.isLocal || access.isFitForNetwork else {
             throw ListenError(
                 .notLoopback,
-                "\(endpoint) is not a loopback address, and the interface has no passwords; put a proxy before 127.0.0.1"
+                "\(endpoint) is not a loopback address, and needs a token and TLS"
             )
         }
         let gate = CallGate(limits: limits)
-        let isUnix = if case .unix = endpoint { true } else { false }
-        let server = HTTPServer(endpoint: endpoint, limits: limits) {
+        let server = HTTPServer(endpoint: endpoint, limits: limits, tls: access.tls) { channel in
             Responder(
-                channel: $0, backend: backend, version: version, gate: gate, limits: limits, acceptsCommands: isUnix)
+                channel: channel, backend: backend, version: version, gate: gate, limits: limits,
+                role: { access.role(of: $0, on: endpoint) })
         }
         try await server.run(ready: ready)
     }

@@ -19,6 +19,11 @@ extension HTTPResponder {
         try await send(.init(statusCode: error.code.rawValue), Self.json, error.json, fields: fields, for: request)
     }
 
+    func askForToken(_ request: HTTPRequestHead) async throws -> Bool {
+        let error = ControlError(.unauthorized, "the token is missing or wrong", hint: "Authorization: Bearer TOKEN")
+        return try await send(error, fields: [("www-authenticate", "Bearer")], for: request)
+    }
+
     /// Sends an error to a client that has not sent a valid request, and ends the connection.
     func refuse(_ error: ControlError) async throws {
         let request = HTTPRequestHead(version: .http1_1, method: .GET, uri: "/", headers: ["connection": "close"])

@@ -3,11 +3,13 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Synchronization
+import TLS
 
 /// Serves HTTP/1.1 on one endpoint. It has its own event loop thread, and no client can stop it.
 struct HTTPServer: Sendable {
     let endpoint: ControlEndpoint
     let limits: ControlLimits
+    var tls: TLSContext?
     let responder: @Sendable (any Channel) -> any HTTPResponder
 
     /// See ``ControlServer/run(ready:)``.
@@ -20,7 +22,7 @@ struct HTTPServer: Sendable {
                 let file = try UnixListener(path: path)
                 defer { file.unlinkFile() }
                 let listener = try await bootstrap(threads).bind(
-                    file.descriptor, childChannelInitializer: Connection.configure(limits))
+                    file.descriptor, childChannelInitializer: Connection.configure(limits, tls))
                 await ready(endpoint)
                 try await accept(listener)
             case .tcp(let host, let port):
@@ -56,7 +58,7 @@ struct HTTPServer: Sendable {
     ) async throws -> NIOAsyncChannel<any Channel, Never> {
         do {
             return try await bootstrap(threads).bind(
-                host: host, port: port, childChannelInitializer: Connection.configure(limits))
+                host: host, port: port, childChannelInitializer: Connection.configure(limits, tls))
         } catch let error as IOError {
             let isTaken = error.errnoCode == EADDRINUSE
             throw ListenError(

@@ -37,9 +37,7 @@ private struct PostResponder: HTTPResponder {
         let offered =
             request.bearerToken ?? target.first { $0.hasPrefix("token=") }.flatMap { percentDecoded($0.dropFirst(6)) }
         if let token, !areEqualSecrets(token, offered ?? "") {
-            let error = ControlError(
-                .unauthorized, "the token is missing or wrong", hint: "Authorization: Bearer TOKEN")
-            return try await send(error, fields: [("www-authenticate", "Bearer")], for: request)
+            return try await askForToken(request)
         }
         guard request.method == .POST || request.method == .PUT else {
             let error = ControlError(.methodNotAllowed, "send readings with POST")
@@ -54,16 +52,4 @@ private struct PostResponder: HTTPResponder {
         // Not 204, as many sketches compare with 200.
         return try await send(.ok, Self.json, Array("{}".utf8), for: request)
     }
-}
-
-extension HTTPRequestHead {
-    var bearerToken: String? {
-        let words = headers.first(name: "authorization")?.split(separator: " ", maxSplits: 1) ?? []
-        return words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : nil
-    }
-}
-
-/// Takes the same time wherever they differ.
-func areEqualSecrets(_ one: String, _ other: String) -> Bool {
-    one.utf8.count == other.utf8.count && zip(one.utf8, other.utf8).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
 }

@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import NIOHTTP1
+import WebPage
 
 /// Answers the requests of one connection. Only one chunk is in transit at a time: a slow client delays its own stream
 /// alone, and loses its connection if a chunk takes longer than ``ControlLimits/writeTime``.
@@ -10,10 +11,18 @@ struct Responder: HTTPResponder {
     let version: String
     let gate: CallGate
     let limits: ControlLimits
-    /// `true` if the client may send orders, `false` if it may only read.
-    let acceptsCommands: Bool
+    /// The role of a token.
+    let role: @Sendable (String?) -> Access.Role
 
     func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool {
+        // The page holds no data, and asks for the token.
+        if request.uri.prefix(while: { $0 != "?" }) == "/", request.method == .GET || request.method == .HEAD {
+            let page = WebPage.make()
+            return try await send(
+                .ok, "text/html; charset=utf-8", page.html, fields: [("content-security-policy", page.securityPolicy)],
+                for: request)
+        }
+        guard role(request.bearerToken) >= .read else { return try await askForToken(request) }
         do {
             if let resource = try ResourceRequest(request, body: body, limits: limits) {
                 return try await answer(resource, request)
@@ -38,6 +47,13 @@ struct Responder: HTTPResponder {
         case .tail(let globs):
             let lines = try await ask { try await backend.tail(globs) }
             return try await stream(lines, for: request, isLive: true)
+        case .series(let series):
+            return try await stream(
+                series.steps(of: ask { try await backend.query(series.query) }), for: request, isLive: false)
+        case .events(let withLatest):
+            let id = request.headers.first(name: "last-event-id").flatMap { UInt64($0) }
+            return try await stream(
+                backend.events(after: id, withLatest: withLatest), "text/event-stream", for: request, isLive: true)
         case .health:
             let report = try await ask { try await backend.health() }
             return try await send(
@@ -64,7 +80,7 @@ struct Responder: HTTPResponder {
     }
 
     private func perform(_ order: ControlCommand, _ request: HTTPRequestHead) async throws -> Bool {
-        guard acceptsCommands else {
+        guard role(request.bearerToken) == .owner else {
             throw ControlError(
                 .forbidden, "orders are taken on the Unix socket alone",
                 hint: "covey leave, forget, join, key rotate, ring repair")
@@ -74,10 +90,15 @@ struct Responder: HTTPResponder {
     }
 
     private func answer(_ resource: ResourceRequest, _ request: HTTPRequestHead) async throws -> Bool {
-        guard acceptsCommands || resource.method == "GET" else {
+        if resource.method == "POST", resource.path.count == 2 || resource.path.last == "",
+            role(request.bearerToken) < .owner
+        {
+            throw ControlError(.forbidden, "voters are changed on the Unix socket only", hint: "covey state")
+        }
+        guard role(request.bearerToken) >= .control || resource.method == "GET" else {
             throw ControlError(
-                .forbidden, "writes and commands are accepted on the Unix socket only",
-                hint: "covey state, covey command")
+                .forbidden, "writes and commands need the Unix socket or the control token",
+                hint: "covey state, covey command, or control_token_file in [api]")
         }
         switch try await backend.respond(to: resource) {
         case .document(let status, let fields, let json):

@@ -6,6 +6,8 @@ enum Route: Hashable, Sendable {
     case latest([Glob], history: Int)
     case query(QueryRequest)
     case tail([Glob])
+    case series(SeriesRequest)
+    case events(withLatest: Bool)
 
     /// Parses a target (`/v1/query?glob=soil-*&limit=10`). Unknown parameters are errors: if they were ignored, a
     /// misspelt limit would give a wrong answer that looks right.
@@ -26,6 +28,8 @@ enum Route: Hashable, Sendable {
             let history = try parameters.integer("history", in: 0...Int64(Limits.historyValues)) ?? 0
             self = .latest(try parameters.globs(), history: Int(history))
         case "/v1/tail": self = .tail(try parameters.globs())
+        case "/v1/series": self = .series(try SeriesRequest(&parameters))
+        case "/v1/events": self = .events(withLatest: parameters.text("latest") != nil)
         case "/v1/query":
             let limit = try parameters.integer("limit", in: 1...Int64(limits.queryLimit))
             let range = Int64.min...Int64.max
@@ -41,7 +45,8 @@ enum Route: Hashable, Sendable {
         default:
             throw ControlError(
                 .notFound, "nothing is at \(shown(path))",
-                hint: "/v1/status, devices, uploads, peers, ring, latest, query, tail, state, command, version; "
+                hint:
+                    "/v1/status, devices, uploads, peers, ring, latest, query, series, tail, events, state, command, version; "
                     + "/healthz; /readyz; /metrics")
         }
         try parameters.finish()

@@ -94,7 +94,11 @@ private struct Assembly {
         let news = SharedBrokers.makeNews()
         let queries = RunningQueries()
         let deferred = DeferredWriter(store: storage.store, log: log)
-        var outlets = outlets(queues, topics, tails, instruments, deferred, peerLink, departure)
+        let monitoring = configuration.monitoring
+        let hasRules = !monitoring.alarms.isEmpty || !monitoring.derived.isEmpty
+        let ruleInbox = hasRules ? Mailbox<Reading>(capacity: RuleService.inboxCapacity, overflow: .dropOldest) : nil
+        let tracer = monitoring.traces.map { Tracer(target: $0, gateway: name, clock: clock) }
+        var outlets = outlets(queues, topics, tails, instruments, deferred, peerLink, departure, ruleInbox, tracer)
         outlets.query = { queries.deliver($0) }
         let memberChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
         outlets.brokers = { item in
@@ -132,7 +136,7 @@ private struct Assembly {
                 index: index, label: pair.0.name,
                 sink: sink(pair.0, makeSink), filter: pair.0.filter,
                 orders: pair.1, gateway: gateway, node: storage.node, name: name, disk: storage.disk, threads: threads,
-                clock: clock, instruments: instruments)
+                clock: clock, instruments: instruments, tracer: tracer)
         }
         await gateway.begin(directives)
         var configurations: ConfigurationCopies?
@@ -140,6 +144,8 @@ private struct Assembly {
             configurations = await ConfigurationCopies(
                 gateway: gateway, store: storage.store, deferred: deferred, clock: clock, log: log, name: name)
         }
+        let control = ControlService(
+            configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log)
         return Gateway.Parts(
             name: name, live: LiveConfiguration(configuration, since: clock.stamp.wall), node: storage.node,
             clock: clock, startedAt: clock.now, disk: storage.disk, threads: threads,
@@ -154,8 +160,8 @@ private struct Assembly {
             intake: Intake(directory: directory, gateway: gateway, clock: clock, log: log), discovery: discovery,
             discoveryLinks: discoveryLinks,
             firstContact: contact, findings: storage.findings,
-            control: ControlService(
-                configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log),
+            control: control, rules: RuleService(inbox: ruleInbox, makeSink, control: control, log: log),
+            tracer: tracer,
             memberChanges: memberChanges)
     }
 
@@ -206,7 +212,8 @@ private struct Assembly {
 
     private func outlets(
         _ queues: [Mailbox<GatewayActor.SendOrder>], _ topics: LocalTopics, _ tails: TailHub,
-        _ instruments: Instruments, _ deferred: DeferredWriter, _ peerLink: PeerLink?, _ departure: ClusterLeave
+        _ instruments: Instruments, _ deferred: DeferredWriter, _ peerLink: PeerLink?, _ departure: ClusterLeave,
+        _ ruleInbox: Mailbox<Reading>?, _ tracer: Tracer?
     ) -> GatewayActor.DirectiveHandlers {
         let log = log
         let owner = LogOwners.Owner(node: storage.node, name: name)
@@ -215,6 +222,7 @@ private struct Assembly {
             send: { queues[$0].offer($1) == nil },
             stored: { readings, latest, clock in
                 topics.announce(readings, latest: latest)
+                _ = ruleInbox?.offer(contentsOf: readings.map(\.reading))
                 guard tails.isFollowed else { return }
                 for stored in readings {
                     tails.publish(stored.reading.series) { stored.line(owner: owner, clock: clock) }
@@ -223,6 +231,7 @@ private struct Assembly {
             report: { log.report($0) },
             committed: { readings, duration in
                 instruments.committed(readings, in: duration)
+                tracer?.record("commit", duration, ["covey.readings": "\(readings)"])
                 guard readings > 0, ringUse.set() else { return }
                 deferred.write([.put(.identity, key: Storage.usedKey, value: Array("1".utf8))])
             })

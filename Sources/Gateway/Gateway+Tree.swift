@@ -1,3 +1,4 @@
+import GatewayStatus
 import BrokerSinks
 import ControlAPI
 import Devices
@@ -51,7 +52,7 @@ extension Gateway {
             },
             .supervisor("brokers", policy: SupervisorPolicy(stopOrder: .together)) { self.brokerChildren() },
             .supervisor("api") { self.apiChildren() },
-        ]
+        ] + monitoringChildren()
     }
 
     // MARK: Devices
@@ -200,10 +201,39 @@ extension Gateway {
         }
     }
 
+    // MARK: Rules, notifications and traces
+
+    private func monitoringChildren() -> [ChildSpec] {
+        func child(_ id: String, _ body: @escaping @Sendable (ChildContext) async throws -> Void) -> ChildSpec {
+            ChildSpec(
+                id, shutdownDeadline: .milliseconds(500), backoff: Self.backoff, exceeded: Self.linkCoolDown,
+                intensity: Self.tries, start: body)
+        }
+        let (parts, backend) = (parts, GatewayBackend(parts: parts, supervisor: supervisor, logger: logger))
+        var children = parts.rules.notifiers.map { notifier in
+            child("notify/\(notifier.configuration.name)") { _ in
+                try await notifier.run {
+                    let health = await backend.document().verdict.health.rawValue
+                    return [
+                        "gateway": parts.name, "health": health, "time": parts.clock.stamp.wall.iso8601,
+                        "text": "\(parts.name) is \(health)",
+                    ]
+                }
+            }
+        }
+        if parts.rules.inbox != nil { children.append(child("rules") { try await parts.rules.run($0) }) }
+        if let tracer = parts.tracer {
+            children.append(child("traces") { _ in try await tracer.run(parts.makeSink.transport, parts.log) })
+        }
+        return children
+    }
+
     // MARK: Control API
 
     private func apiChildren() -> [ChildSpec] {
-        let backend = GatewayBackend(parts: parts, supervisor: supervisor, logger: logger)
+        let (source, updates) = (GatewayBackend(parts: parts, supervisor: supervisor, logger: logger), LiveUpdates())
+        let backend = GatewayBackend(
+            parts: parts, supervisor: supervisor, logger: logger, feed: EventFeed { await updates.next(source) })
         let (logger, manager) = (logger, manager)
         let name = parts.name
         var children = [
@@ -220,9 +250,13 @@ extension Gateway {
         ]
         if let listen = configuration.api.listen {
             let child = ChildSpec("listen", backoff: Self.backoff, exceeded: Self.coolDown, intensity: Self.tries) {
-                _ in
+                [configuration] _ in
+                var limits = ControlLimits()
+                // A page has its stream, and a second connection for requests.
+                limits.connections += 2 * EventFeed.clientLimit
                 let server = ControlServer(
-                    .tcp(host: listen.host, port: listen.port), version: Self.version, backend: backend)
+                    .tcp(host: listen.host, port: listen.port), version: Self.version, backend: backend, limits: limits,
+                    access: try configuration.api.access())
                 try await server.run { logger.notice("HTTP on \($0)") }
             }
             children.append(child)

@@ -59,6 +59,8 @@ package final class Gateway: Sendable {
         let firstContact: FirstSubscription
         let findings: [String]
         let control: ControlService
+        let rules: RuleService
+        let tracer: Tracer?
         /// Has an element when the members may have changed.
         let memberChanges: Mailbox<Void>
 
@@ -104,6 +106,7 @@ package final class Gateway: Sendable {
     /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor gives up.
     package func run() async throws {
         await restoreLatest()
+        await parts.rules.restore()
         for spec in children() { try await supervisor.add(spec) }
         do {
             try await supervisor.run()

@@ -7,6 +7,7 @@ import LocalSinks
 import MQTTLink
 import Model
 import RingLog
+import Rules
 package import Sinks
 package import TOMLConfiguration
 
@@ -68,7 +69,8 @@ struct SinkFactory: Sendable {
                     newest.merge([reading.series: clock.time(of: reading.stamp).time], uniquingKeysWith: max)
                 }
                 return (series?.compactMap(own.reading) ?? own.all).map { NativeBatch.Item($0, clock: clock) }.filter {
-                    directory[$0.series.device] != nil && upload.filter.includes($0.series)
+                    (directory[$0.series.device] != nil || [.alarms, .derived].contains($0.series.device))
+                        && upload.filter.includes($0.series)
                         && (newest[$0.series] ?? $0.time <= $0.time || !isShared($0.series.device))
                 }
             })

@@ -163,6 +163,20 @@ package final class ControlService: Sendable {
         return .json { $0.outcome(outcome, of: order.command) }
     }
 
+    /// Sends a command of the configuration: device, verb and perhaps an argument. `report` gets its outcome in words.
+    package func command(_ words: [String], report: @escaping @Sendable (String) -> Void) {
+        let (text, fields) = (
+            words.joined(separator: " "),
+            Dictionary(uniqueKeysWithValues: zip(["verb", "argument"], words.dropFirst()))
+        )
+        do {
+            let request = try CommandRequest(device: words[0], newID: .random(in: .min ... .max)) { fields[$0] }
+            commands.submit(request) { report("\(text): \($0.state.rawValue)" + ($0.reason.map { ", " + $0 } ?? "")) }
+        } catch {
+            report("\(text): \(error)")
+        }
+    }
+
     package var document: ControlDocument {
         let problems =
             commands.notReadyReasons.map { "device \($0.key) accepts no commands: \($0.value)" }

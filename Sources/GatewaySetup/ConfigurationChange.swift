@@ -12,7 +12,7 @@ package import TOMLConfiguration
 /// | `[storage]` | `commit_window` is applied; the rest needs a restart |
 /// | `[log]` | applied |
 /// | `[cluster]` | its key file and certificates are read again; the rest needs a restart |
-/// | `[gateway]`, `[api]`, `[[state]]` | need a restart |
+/// | all others | need a restart |
 package struct ConfigurationChange: Equatable, Sendable {
     /// The configuration that is now in effect: the new settings where they can be applied, and otherwise those of the
     /// start.
@@ -45,6 +45,7 @@ package struct ConfigurationChange: Equatable, Sendable {
         var waiting: [String] = []
         if started.gateway != new.gateway { waiting.append("[gateway]") }
         if started.api != new.api { waiting.append("[api]") }
+        if started.monitoring != new.monitoring { waiting.append("[[alarm]], [[derived]], [[notify]] or [traces]") }
         if applied.storage != new.storage { waiting.append("[storage]") }
         if started.cluster != new.cluster { waiting.append("[cluster]") }
         waiting += Self.names(applied.uploads, new.uploads) { $0.name }.map { "[[upload]] \($0)" }
@@ -105,6 +106,7 @@ extension GatewayConfiguration {
 
     package func isPublishing(_ broker: BrokerConfiguration) -> Bool {
         broker.publish
+            || monitoring.notifiers.contains { if case .mqtt(broker.name, _) = $0.target { true } else { false } }
             || devices.contains {
                 if case .mqtt(let source) = $0.source {
                     source.broker == broker.name && $0.acceptsCommands

@@ -4,7 +4,7 @@ import Sinks
 
 // The two equations of the accounting: the member `ledger` of ``StatusDocument``.
 extension StatusDocument {
-    func writeLedger(to json: inout JSONWriter) {
+    func writeLedger(to json: inout JSONWriter, withStreams: Bool) {
         json.object { json in
             core.ledger.total.write(to: &json, waiting: core.ledger.totalWaiting)
             json.member("balanced", core.isBalanced)
@@ -15,6 +15,7 @@ extension StatusDocument {
                     json.object { sink.machine.counts.write(to: &$0) }
                 }
             }
+            guard withStreams else { return }
             json.key("streams")
             writeStreams(to: &json)
         }

@@ -30,6 +30,7 @@ package struct StatusDocument: Sendable {
     /// `nil` without `[cluster]`.
     package let cluster: ClusterDocument?
     let control: ControlDocument
+    package var monitoring = MonitoringDocument()
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
     let configuration: RunningConfiguration
@@ -93,7 +94,7 @@ package struct StatusDocument: Sendable {
             }
         }
         reasons += cluster?.reasons(now: now) ?? []
-        reasons += control.reasons
+        reasons += control.reasons + monitoring.problems
         reasons.append(contentsOf: Self.quarantined(tree))
         if let first = configuration.faults.first {
             let more = configuration.faults.count > 1 ? " (and \(configuration.faults.count - 1) more faults)" : ""
@@ -112,7 +113,8 @@ package struct StatusDocument: Sendable {
         return own + node.children.flatMap { quarantined($0) }
     }
 
-    package func write(to json: inout JSONWriter) {
+    /// - Parameter isBrief: `true` leaves out what grows with the devices: the tree and the ledger's streams.
+    package func write(to json: inout JSONWriter, isBrief: Bool = false) {
         let (health, reasons) = verdict
         json.object { json in
             json.member("gateway", gateway)
@@ -124,9 +126,11 @@ package struct StatusDocument: Sendable {
             json.key("configuration")
             configuration.write(to: &json)
             json.key("ledger")
-            writeLedger(to: &json)
-            json.key("tree")
-            tree.write(to: &json, now: now)
+            writeLedger(to: &json, withStreams: !isBrief)
+            if !isBrief {
+                json.key("tree")
+                tree.write(to: &json, now: now)
+            }
             json.key("ring")
             writeRing(to: &json)
             json.key("uploads")
@@ -140,6 +144,10 @@ package struct StatusDocument: Sendable {
             json.key("covey")
             if let cluster { cluster.write(to: &json) } else { json.null() }
             control.writeMembers(to: &json)
+            json.key("alarms")
+            writeAlarms(to: &json)
+            json.key("holdings")
+            writeHoldings(to: &json)
         }
     }
 }

@@ -43,4 +43,6 @@ struct HTTPRequest: Sendable {
     var timeout: Duration
     var tls = TLSFiles()
     var proxy: Proxy?
+    /// Set if the body is an e-mail.
+    var mail: (account: MailAccount, password: String?)?
 }

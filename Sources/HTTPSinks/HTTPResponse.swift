@@ -32,7 +32,7 @@ struct HTTPResponse {
     static let excerptBytes = 160
 
     /// - Parameter now: Unix time, for a `Retry-After` date in an answer without `Date`.
-    func outcome(for batch: NativeBatch, confirmation: HTTPConfirmation? = nil, now: Milliseconds) -> SendOutcome {
+    func outcome(for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, now: Milliseconds) -> SendOutcome {
         switch status {
         case 200..<300: return success(for: batch, confirmation)
         case 300..<400:
@@ -71,7 +71,7 @@ struct HTTPResponse {
         return type.hasPrefix("text/html") || type.hasPrefix("application/xhtml") || start == UInt8(ascii: "<")
     }
 
-    private func success(for batch: NativeBatch, _ confirmation: HTTPConfirmation?) -> SendOutcome {
+    private func success(for batch: NativeBatch?, _ confirmation: HTTPConfirmation?) -> SendOutcome {
         if isPage {
             return .unavailable(
                 reason: "\(line) with a web page: a captive portal, or the url is not that of a receiver",
@@ -85,7 +85,7 @@ struct HTTPResponse {
         if echo?.isError == true {
             return .unavailable(reason: "\(line), but the receiver failed: \(excerpt(body))", retryAfter: nil)
         }
-        guard let echo, echo.hasLog else {
+        guard let batch, let echo, echo.hasLog else {
             if case .echo = confirmation {
                 return .unavailable(
                     reason: "\(line), without the echo that `confirm` asks for: \(excerpt(body))", retryAfter: nil)

@@ -30,7 +30,7 @@ package final class HTTPSink: Sink {
     package func send(_ batch: NativeBatch) async -> SendOutcome {
         guard let body = configuration.format.body(of: batch) else { return .omitted }
         do throws(HTTPFailure) {
-            let answer = try await transport.execute(request(for: batch, body))
+            let answer = try await transport.execute(request(body, key: keys.withLock { $0.key(of: batch) }))
             if answer.status == 401 || answer.status == 403 { reloadToken() }
             let outcome = answer.outcome(for: batch, confirmation: configuration.confirmation, now: wallNow())
             switch outcome {
@@ -46,9 +46,27 @@ package final class HTTPSink: Sink {
         }
     }
 
-    private func request(for batch: NativeBatch, _ body: [UInt8]) -> HTTPRequest {
+    /// Sends one JSON document. Any 2xx is a receipt, if it contains the configured confirmation.
+    package static func post(_ json: [UInt8], to configuration: HTTPSinkConfiguration, by transport: HTTPTransport)
+        async -> SendOutcome
+    {
+        let sink: HTTPSink
+        do { sink = try HTTPSink(configuration, transport: transport) } catch {
+            return .unavailable(reason: error.message, retryAfter: nil)
+        }
+        do throws(HTTPFailure) {
+            let answer = try await transport.execute(sink.request(json))
+            // Chat services answer `ok` as a web page.
+            if (200..<300).contains(answer.status), configuration.confirmation == nil { return .accepted }
+            return answer.outcome(for: nil, confirmation: configuration.confirmation, now: wallNow())
+        } catch {
+            return .unavailable(reason: await sink.reason(of: error), retryAfter: nil)
+        }
+    }
+
+    private func request(_ body: [UInt8], key: String? = nil) -> HTTPRequest {
         var request = template
-        request.headers["Idempotency-Key"] = keys.withLock { $0.key(of: batch) }
+        request.headers["Idempotency-Key"] = key
         if let token = token.withLock(\.self) { request.headers["Authorization"] = token }
         request.body = body
         if configuration.gzip, let compressed = gzip(request.body) {

@@ -140,7 +140,7 @@ extension HTTPSinkConfiguration {
         return (format == .influx ? "Token " : "Bearer ") + token
     }
 
-    private static func text(_ path: String) throws(HTTPSinkError) -> String {
+    static func text(_ path: String) throws(HTTPSinkError) -> String {
         let bytes: Data
         do {
             bytes = try Data(contentsOf: URL(fileURLWithPath: path))

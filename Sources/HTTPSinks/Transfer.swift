@@ -24,6 +24,7 @@ final class Transfer: @unchecked Sendable {
     private let errorText = UnsafeMutablePointer<CChar>.allocate(capacity: Int(CURL_ERROR_SIZE))
     private var headers: UnsafeMutablePointer<curl_slist>?
     private var completion: Completion?
+    private var unsentMail: ArraySlice<UInt8> = []
     private var answer = HTTPResponse(status: 0, reasonPhrase: "", headers: [:], body: [], isTruncated: false)
 
     /// Throws if libcurl runs out of memory.
@@ -35,7 +36,12 @@ final class Transfer: @unchecked Sendable {
         setConnection(request)
         setTLS(request.tls)
         switch purpose {
-        case .answer: setContent(request)
+        case .answer:
+            if let mail = request.mail {
+                setMail(request.body, mail.account, mail.password)
+            } else {
+                setContent(request)
+            }
         case .certificate:
             for option in [CURLOPT_CONNECT_ONLY, CURLOPT_CERTINFO] { covey_curl_set_number(handle, option, 1) }
             for option in [CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST] { covey_curl_set_number(handle, option, 0) }
@@ -76,7 +82,7 @@ final class Transfer: @unchecked Sendable {
 
     private func setContent(_ request: HTTPRequest) {
         for (name, value) in request.headers.fields {
-            // `MessageIdentity:` would make libcurl omit the header, and `MessageIdentity;` sends it without a value.
+            // `Name:` would make libcurl omit the header, and `Name;` sends it without a value.
             headers = covey_curl_append(headers, value.isEmpty ? "\(name);" : "\(name): \(value)") ?? headers
         }
         // Many receivers do not support `Expect: 100-continue`, and each request would wait a second for them.
@@ -87,6 +93,26 @@ final class Transfer: @unchecked Sendable {
         request.body.withUnsafeBytes { body in
             _ = covey_curl_set_pointer(
                 handle, CURLOPT_COPYPOSTFIELDS, UnsafeMutableRawPointer(mutating: body.baseAddress))
+        }
+    }
+
+    private func setMail(_ message: [UInt8], _ account: MailAccount, _ password: String?) {
+        for address in account.to { headers = covey_curl_append(headers, address) ?? headers }
+        covey_curl_set_pointer(handle, CURLOPT_MAIL_RCPT, headers)
+        covey_curl_set_text(handle, CURLOPT_MAIL_FROM, account.from)
+        // A password is never sent without TLS.
+        let needsTLS = account.username != nil || account.caFile != nil
+        if needsTLS { covey_curl_set_number(handle, CURLOPT_USE_SSL, covey_curl_tls_required) }
+        covey_curl_set_text(handle, CURLOPT_USERNAME, account.username)
+        covey_curl_set_text(handle, CURLOPT_PASSWORD, password)
+        for option in [CURLOPT_UPLOAD, CURLOPT_FORBID_REUSE] { covey_curl_set_number(handle, option, 1) }
+        unsentMail = message[...]
+        covey_curl_set_pointer(handle, CURLOPT_READDATA, Unmanaged.passUnretained(self).toOpaque())
+        covey_curl_set_callback(handle, CURLOPT_READFUNCTION) { buffer, _, count, transfer in
+            let part = Transfer.at(transfer).unsentMail.prefix(count)
+            UnsafeMutableRawBufferPointer(start: buffer, count: count).copyBytes(from: part)
+            Transfer.at(transfer).unsentMail.removeFirst(part.count)
+            return part.count
         }
     }
 

@@ -16,7 +16,8 @@ struct Covey: AsyncParsableCommand {
             RunCommand.self, CheckCommand.self, StatusCommand.self, InitCommand.self, DoctorCommand.self,
             RestoreCommand.self,
             DevicesCommand.self, PeersCommand.self, UploadsCommand.self, QueryCommand.self, RingCommand.self,
-            LatestCommand.self, TailCommand.self, StateCommand.self, DeviceCommand.self, OutputsCommand.self,
+            LatestCommand.self, TailCommand.self, TopCommand.self, PlotCommand.self, StateCommand.self,
+            DeviceCommand.self, OutputsCommand.self,
             KeyCommand.self,
             JoinCommand.self, LeaveCommand.self, ForgetCommand.self, VersionCommand.self,
         ])

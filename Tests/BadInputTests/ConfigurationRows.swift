@@ -145,7 +145,7 @@ extension ConfigurationRow {
             do: "Create it. `covey run` starts without it, and the upload waits for it."),
         ConfigurationRow(
             "HTTP on all addresses", "[api]\nlisten = \"0.0.0.0:8470\"\n",
-            "2:10: `listen`: 0.0.0.0:8470 is not a loopback address, and the interface has no passwords (write \"127.0.0.1:8470\" and put a proxy before it)"
+            "2:10: `listen`: 0.0.0.0:8470 is not a loopback address, and needs a token and TLS (set read_token_file, cert_file and key_file, or write \"127.0.0.1:8470\")"
         ),
     ]
 

@@ -40,6 +40,8 @@ struct FakeDaemon: ControlBackend {
         }
         return Array("[\(wanted.joined(separator: ","))]".utf8)
     }
+    func events(after id: UInt64?, withLatest: Bool) -> LineStream { LineStream { nil } }
+
     func health() async throws -> HealthReport { HealthReport(.ok) }
     func respond(to request: ResourceRequest) -> ResourceResponse {
         .document(status: 200, fields: [], json: Array("[]".utf8))

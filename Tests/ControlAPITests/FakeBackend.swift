@@ -37,6 +37,8 @@ final class FakeBackend: ControlBackend {
     }
     func query(_ request: QueryRequest) async throws -> LineStream { try await onQuery(request) }
     func tail(_ globs: [Glob]) async throws -> LineStream { try await onTail(globs) }
+    func events(after id: UInt64?, withLatest: Bool) -> LineStream { LineStream { nil } }
+
     func health() async throws -> HealthReport { report }
     func perform(_ order: ControlCommand) async throws -> [UInt8] {
         if case .forget("alive") = order { throw ControlError(.conflict, "it is alive") }

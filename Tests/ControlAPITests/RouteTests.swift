@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("/", 404, "nothing is at"), ("/v1/status?x=1", 400, "unknown here"),
+        ("/v1", 404, "nothing is at"), ("/v1/status?x=1", 400, "unknown here"),
         ("/v1/query?limit=0", 400, "not a whole number from 1"),
         ("/v1/query?limit=many", 400, "limit="), ("/v1/query?since=1h", 400, "since="),
         ("/v1/query?limit=1&limit=2", 400, "stands twice"), ("/v1/query?gateway=", 400, "gateway= is empty"),

@@ -6,7 +6,7 @@ import Testing
 struct TripwireTests {
     private static let targets = [
         "Model", "Environment", "LogFormat", "Membership", "GossipState", "Replication", "SupervisionCore", "RingLog",
-        "KeyValue", "Devices", "MQTTSession", "Sinks", "GatewayCore", "SharedState", "Commands", "Outputs",
+        "KeyValue", "Devices", "MQTTSession", "Sinks", "GatewayCore", "SharedState", "Commands", "Outputs", "Rules",
     ]
 
     /// Lines that are allowed although they match: part of the path, part of the line, reason.

@@ -84,7 +84,7 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             #"2:10: `listen` must be HOST:PORT, not "[::1]:70000" (for example "127.0.0.1:8470")"#),
         FaultCase(
             "an address that other machines can reach", "[api]\nlisten = \"0.0.0.0:8470\"\n",
-            #"2:10: `listen`: 0.0.0.0:8470 is not a loopback address, and the interface has no passwords (write "127.0.0.1:8470" and put a proxy before it)"#
+            #"2:10: `listen`: 0.0.0.0:8470 is not a loopback address, and needs a token and TLS (set read_token_file, cert_file and key_file, or write "127.0.0.1:8470")"#
         ),
         FaultCase(
             "a socket path over the limit of the system",

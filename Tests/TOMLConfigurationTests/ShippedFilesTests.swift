@@ -34,6 +34,7 @@ import Testing
         let described = try loaded(configuration.describe())
         #expect(described.devices == configuration.devices && described.uploads == configuration.uploads)
         #expect(configuration.cluster != nil)
+        #expect(described.monitoring == configuration.monitoring && described.api == configuration.api)
     }
 
     @Test func theInstalledFileDocumentsAllKeys() throws {

@@ -18,6 +18,8 @@ struct GatewayBackend: ControlBackend {
     let parts: Gateway.Parts
     let supervisor: Supervisor
     let logger: Logger
+    /// `nil` for the backend that makes its updates.
+    var feed: EventFeed?
 
     func status() async throws -> [UInt8] {
         let document = await document()
@@ -122,6 +124,11 @@ struct GatewayBackend: ControlBackend {
         try await parts.control.respond(to: request)
     }
 
+    func events(after id: UInt64?, withLatest: Bool) throws(ControlError) -> LineStream {
+        guard let feed else { throw ControlError(.notFound, "there are no events here") }
+        return try feed.follow(after: id, withLatest: withLatest)
+    }
+
     func tail(_ globs: [Glob]) async throws -> LineStream { try parts.tails.follow(globs) }
 
     func query(_ request: QueryRequest) async throws -> LineStream {
@@ -169,7 +176,7 @@ struct GatewayBackend: ControlBackend {
         for (name, reader) in parts.ingestLinks.readers {
             shared[name] = SharedBrokerDocument(await reader.status, core: core)
         }
-        return StatusDocument(
+        var document = StatusDocument(
             gateway: parts.name, node: parts.node, version: Gateway.version,
             uptime: parts.startedAt.duration(to: parts.clock.now), core: core, commitAge: age, tree: tree,
             brokers: links.map { name, status in
@@ -185,5 +192,7 @@ struct GatewayBackend: ControlBackend {
             },
             control: parts.control.document, recovery: parts.findings, configuration: parts.live.snapshot,
             now: parts.clock.now)
+        document.monitoring = await parts.rules.document
+        return document
     }
 }

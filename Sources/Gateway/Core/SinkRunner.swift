@@ -22,6 +22,7 @@ struct SinkRunner: Sendable {
     let threads: StorageThreads
     let clock: any Environment.Clock
     let instruments: Instruments
+    let tracer: Tracer?
 
     func run(_ context: ChildContext) async throws {
         await gateway.sinkRestarted(index)
@@ -68,6 +69,9 @@ struct SinkRunner: Sendable {
         let began = self.clock.now
         let outcome = await FilteredSink(sink, filter).send(batch)
         instruments.answered(outcome, by: index, in: began.duration(to: self.clock.now))
+        tracer?.record(
+            "upload", began.duration(to: self.clock.now), ["covey.sink": label, "covey.batch": batch.idempotencyKey],
+            failure: outcome.failure)
         await gateway.handle(.sent(sink: index, request.id, outcome, SendDevices(readings)))
     }
 

@@ -71,6 +71,12 @@ package struct MetricsPage: Sendable {
             [("gateway", status.gateway), ("node", status.node.description)])
         text.gauge("covey_health", "0 ok, 1 degraded, 2 failed.", health.number)
         text.gauge("covey_health_reasons", "Sentences that covey status has for not being ok.", reasons.count)
+        text.gauge("covey_alarms_active", "Alarms of this gateway.", status.core.latest.activeAlarms.count)
+        text.counter(
+            "covey_rule_readings_skipped_total", "Readings that came too fast for the rules.",
+            status.monitoring.skippedReadings)
+        text.counter(
+            "covey_notifications_lost_total", "Notifications that were given up.", status.monitoring.lostNotifications)
         text.gauge("covey_uptime_seconds", "Since the gateway was opened.", status.uptime.inSeconds)
     }
 

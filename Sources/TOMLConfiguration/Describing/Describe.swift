@@ -14,6 +14,10 @@ extension GatewayConfiguration {
         writer.section("[api]")
         writer.text("socket", api.socket)
         writer.text("listen", api.listen?.description)
+        writer.text("read_token_file", api.readTokenFile)
+        writer.text("control_token_file", api.controlTokenFile)
+        writer.text("cert_file", api.certFile)
+        writer.text("key_file", api.keyFile)
         writer.section("[storage]")
         writer.size("ring_size", storage.ringSize)
         writer.duration("commit_window", storage.commitWindow)
@@ -44,6 +48,7 @@ extension GatewayConfiguration {
         if let cluster { cluster.write(to: &writer) }
         for upload in uploads { upload.write(to: &writer) }
         for bucket in buckets { bucket.write(to: &writer) }
+        monitoring.write(to: &writer)
         return writer.output
     }
 }
@@ -207,21 +212,7 @@ extension UploadConfiguration {
         writer.text("name", name)
         writer.text("sink", target.sink.rawValue)
         switch target {
-        case .http(let http):
-            writer.text("url", http.url)
-            if !http.headers.isEmpty {
-                writer.raw("headers", TOMLWriter.table(http.headers.map { ($0.name, TOMLWriter.quoted($0.value)) }))
-            }
-            writer.text("token_file", http.tokenFile)
-            http.tls.write(to: &writer)
-            writer.text("proxy", http.proxy?.url)
-            writer.text("proxy_username", http.proxy?.username)
-            writer.text("proxy_password_file", http.proxy?.passwordFile)
-            writer.text("username", http.username)
-            writer.text("password_file", http.passwordFile)
-            if http.kind != .prometheus { writer.raw("gzip", "\(http.gzip)") }
-            if http.kind == .http { writer.text("confirm", http.confirm) }
-            writer.duration("timeout", http.timeout)
+        case .http(let http): http.write(to: &writer)
         case .mqtt(let mqtt):
             writer.text("broker", mqtt.broker)
             writer.text("topic", mqtt.topic)
@@ -256,5 +247,24 @@ extension UploadConfiguration {
         writer.duration("linger", linger)
         writer.rate("max_rate", maximumRate)
         writer.raw("chunks_in_flight", "\(chunksInFlight)", unit: "chunks of 512 readings")
+    }
+}
+
+extension UploadConfiguration.HTTPTarget {
+    func write(to writer: inout TOMLWriter) {
+        writer.text("url", url)
+        if !headers.isEmpty {
+            writer.raw("headers", TOMLWriter.table(headers.map { ($0.name, TOMLWriter.quoted($0.value)) }))
+        }
+        writer.text("token_file", tokenFile)
+        tls.write(to: &writer)
+        writer.text("proxy", proxy?.url)
+        writer.text("proxy_username", proxy?.username)
+        writer.text("proxy_password_file", proxy?.passwordFile)
+        writer.text("username", username)
+        writer.text("password_file", passwordFile)
+        if kind != .prometheus { writer.raw("gzip", "\(gzip)") }
+        if kind == .http { writer.text("confirm", confirm) }
+        writer.duration("timeout", timeout)
     }
 }

@@ -47,6 +47,10 @@ enum Bounds {
     static let amount = -1e12...1e12
     /// Arguments, addresses, servers or patterns in one array.
     static let listed = 256
+    /// Alarms, and as many derived series. Each new series is matched against all of them.
+    static let rules = 256
+    /// Each has a queue.
+    static let notifiers = 16
     /// A device that does not answer keeps its bus for this time.
     static let modbusTimeout = Duration.milliseconds(10)...Duration.seconds(10)
     static let linger = Duration.zero...Duration.seconds(600)

@@ -28,14 +28,22 @@ extension RootReader {
             )
         }
         let listen = reader.value("listen", Read.hostPort)
-        if let listen, !listen.value.isLoopback {
+        let api = APIConfiguration(
+            socket: socket?.value ?? Defaults.socket, listen: listen?.value,
+            readTokenFile: reader.file("read_token_file", isSecret: true),
+            controlTokenFile: reader.file("control_token_file", isSecret: true), certFile: reader.file("cert_file"),
+            keyFile: reader.file("key_file", isSecret: true))
+        if reader.has("cert_file") != reader.has("key_file") {
+            reader.fault("cert_file", "and `key_file` belong together")
+        }
+        if let listen, !listen.value.isLoopback, api.certFile == nil || api.readTokenFile ?? api.controlTokenFile == nil
+        {
             findings.fault(
-                at: listen.position,
-                "`listen`: \(listen.value) is not a loopback address, and the interface has no passwords",
-                suggestion: "write \"127.0.0.1:\(listen.value.port)\" and put a proxy before it")
+                at: listen.position, "`listen`: \(listen.value) is not a loopback address, and needs a token and TLS",
+                suggestion: "set read_token_file, cert_file and key_file, or write \"127.0.0.1:\(listen.value.port)\"")
         }
         reader.finish()
-        return APIConfiguration(socket: socket?.value ?? Defaults.socket, listen: listen?.value)
+        return api
     }
 
     func storage(_ reader: TableReader, isClustered: Bool) -> StorageConfiguration {

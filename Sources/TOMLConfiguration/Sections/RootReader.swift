@@ -38,7 +38,8 @@ struct RootReader {
             brokers: brokers.compactMap { $0?.value },
             devices: devices.compactMap { $0?.value }, cluster: cluster(root),
             uploads: uploads.compactMap { $0?.value },
-            log: log(single("log", in: root)), buckets: buckets.compactMap { $0?.value })
+            log: log(single("log", in: root)), buckets: buckets.compactMap { $0?.value },
+            monitoring: monitoring(root, names))
         CommandChecks(findings: findings, configuration: configuration).run(devices.compactMap(\.self))
         CrossChecks(
             findings: findings, gateway: gateway.name, brokers: brokers.compactMap(\.self),
@@ -48,8 +49,24 @@ struct RootReader {
         return configuration
     }
 
-    private static let singles = ["gateway", "api", "storage", "cluster", "log"]
-    private static let repeated = ["broker", "device", "upload", "state"]
+    private func monitoring(_ root: TOMLTable, _ brokers: BrokerNames) -> MonitoringConfiguration {
+        func all<Part>(_ name: String, limit: Int, _ read: (MonitoringReader) -> Part?) -> [Part] {
+            each(name, by: "name", in: root, limit: limit) {
+                read(MonitoringReader(name, $0, findings: findings, folder: folder))
+            }.compactMap { $0?.value }
+        }
+        let notifiers = all("notify", limit: Bounds.notifiers) { $0.notifier(brokers: brokers) }
+        let traces = single("traces", in: root)
+        defer { traces.finish() }
+        return MonitoringConfiguration(
+            alarms: all("alarm", limit: Bounds.rules) { $0.alarm(notifiers: notifiers) },
+            derived: all("derived", limit: Bounds.rules) { $0.derived() },
+            notifiers: notifiers,
+            traces: root["traces"] == nil ? nil : UploadReader(traces, brokers: brokers).http(.http))
+    }
+
+    private static let singles = ["gateway", "api", "storage", "cluster", "log", "traces"]
+    private static let repeated = ["broker", "device", "upload", "state", "alarm", "derived", "notify"]
 
     private func reportUnknownSections(_ root: TOMLTable) {
         let sections = Self.singles + Self.repeated

@@ -12,6 +12,9 @@ struct UploadReader {
         self.brokers = brokers
     }
 
+    /// For other sections with the keys of `sink = "http"`.
+    init(_ reader: TableReader, brokers: BrokerNames) { (self.reader, self.brokers) = (reader, brokers) }
+
     private static let later = ["mqtt-sn", "nats", "s3"]
     private static let httpKeys = [
         "url", "headers", "confirm", "token_file", "ca_file", "cert_file", "key_file", "proxy", "proxy_username",
@@ -73,7 +76,7 @@ struct UploadReader {
 
     func timeout() -> Duration { reader.duration("timeout", in: Bounds.timeout) ?? Defaults.timeout }
 
-    private func http(_ kind: UploadConfiguration.SinkKind) -> UploadConfiguration.HTTPTarget? {
+    func http(_ kind: UploadConfiguration.SinkKind) -> UploadConfiguration.HTTPTarget? {
         let example =
             switch kind {
             case .influx: "http://127.0.0.1:8086/write?db=site"

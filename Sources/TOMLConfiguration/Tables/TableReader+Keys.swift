@@ -76,7 +76,7 @@ extension TableReader {
     /// The absolute path of a file that must exist and be readable.
     func file(_ key: String, isSecret: Bool = false) -> String? {
         guard let path = path(key) else { return nil }
-        let holdsText = key.hasSuffix("password_file") || key == "token_file"
+        let holdsText = key.hasSuffix("password_file") || key.hasSuffix("token_file")
         let content = holdsText ? Paths.secretFault(in: path.value) : Paths.certificateFault(in: path.value)
         report(Paths.readability(of: path.value) ?? content, of: key, at: path.position)
         if isSecret, findings.files != .none, Paths.isReadableByOthers(path.value) {

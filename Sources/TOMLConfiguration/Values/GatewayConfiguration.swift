@@ -17,6 +17,7 @@ package struct GatewayConfiguration: Hashable, Sendable {
     package var log: LogConfiguration
     /// In the order of the file; names are distinct.
     package var buckets: [StateConfiguration]
+    package var monitoring = MonitoringConfiguration()
     /// Notes that are not faults, in the order of the file.
     package var notes: [Fault] = []
 }
@@ -49,6 +50,11 @@ package struct APIConfiguration: Hashable, Sendable {
     package var socket: String
     /// Additional address for HTTP; `nil` for only the socket.
     package var listen: HostPort?
+    /// Absolute paths. Outside the loopback there are a token, a certificate and its key.
+    package var readTokenFile: String?
+    package var controlTokenFile: String?
+    package var certFile: String?
+    package var keyFile: String?
 }
 
 /// `[storage]`.

@@ -69,6 +69,13 @@ struct StatusText {
 
     /// Conditions that are not faults but need attention.
     private mutating func remarks() {
+        let alarms = status["alarms"]?.elements ?? []
+        for alarm in alarms.prefix(Self.reasonsShown) {
+            remark("alarm", "\(alarm.text("name")), on \(alarm.text("gateway"))")
+        }
+        if alarms.count > Self.reasonsShown {
+            remark("alarm", "\(alarms.count - Self.reasonsShown) more; covey latest '(alarms)'")
+        }
         let ring = status["ring"]
         let lost = total(ring?["lost"]) ?? 0
         if lost > 0 {

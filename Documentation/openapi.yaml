@@ -1,0 +1,429 @@
+openapi: 3.1.0
+info:
+  title: Covey
+  version: '1'
+  description: >-
+    Times are Unix milliseconds. Objects may have more members, and get new ones. With application/x-ndjson the schema is that of one line;
+    other lines are empty, or have note, dropped or error. A plus in a query is a plus.
+tags:
+  - { name: read, description: Needs the read or the control token. }
+  - { name: control, description: Needs the control token. }
+  - { name: socket, description: Only on the Unix socket. }
+security: [{ token: [] }]
+paths:
+  /v1/status:
+    get:
+      tags: [read]
+      summary: Everything that covey status shows
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Status' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/devices:
+    get:
+      tags: [read]
+      summary: The devices of this gateway
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Device' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/uploads:
+    get:
+      tags: [read]
+      summary: The uploads
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Upload' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/peers:
+    get:
+      tags: [read]
+      summary: The other gateways
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Peer' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/ring:
+    get:
+      tags: [read]
+      summary: Segments and logs of the ring
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Ring' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/version:
+    get:
+      tags: [read]
+      summary: The version of the program
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Version' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/latest:
+    get:
+      tags: [read]
+      summary: The newest reading of each series
+      parameters:
+        - { name: glob, in: query, schema: { type: string }, example: tank, description: 'Pattern for DEVICE/METRIC or DEVICE; may be repeated' }
+        - { name: history, in: query, schema: { type: integer }, example: 3, description: 'Up to 24 last values' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Reading' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/query:
+    get:
+      tags: [read]
+      summary: Stored readings of the cluster, oldest first
+      parameters:
+        - { name: glob, in: query, schema: { type: string }, example: tank, description: 'Pattern for DEVICE/METRIC or DEVICE; may be repeated' }
+        - { name: since, in: query, schema: { type: integer }, example: 0 }
+        - { name: until, in: query, schema: { type: integer }, example: 9000000000000, description: 'Excluded' }
+        - { name: limit, in: query, schema: { type: integer }, example: 10, description: 'Only the newest' }
+        - { name: gateway, in: query, schema: { type: string }, example: north, description: 'Name, or start of a node id' }
+      responses:
+        '200': { description: Success, content: { application/x-ndjson: { schema: { $ref: '#/components/schemas/Reading' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/series:
+    get:
+      tags: [read]
+      summary: One series in equal steps of time
+      parameters:
+        - { name: device, in: query, required: true, schema: { type: string }, example: tank }
+        - { name: metric, in: query, required: true, schema: { type: string }, example: level }
+        - { name: since, in: query, required: true, schema: { type: integer }, example: 0 }
+        - { name: until, in: query, required: true, schema: { type: integer }, example: 9000000000000, description: 'Excluded' }
+        - { name: points, in: query, schema: { type: integer }, example: 300, description: '1 to 2000 steps' }
+        - { name: gateway, in: query, schema: { type: string }, example: north, description: 'Name, or start of a node id' }
+      responses:
+        '200': { description: Success, content: { application/x-ndjson: { schema: { $ref: '#/components/schemas/Step' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/tail:
+    get:
+      tags: [read]
+      summary: Readings as they become durable
+      parameters:
+        - { name: glob, in: query, schema: { type: string }, example: tank, description: 'Pattern for DEVICE/METRIC or DEVICE; may be repeated' }
+      responses:
+        '200': { description: Success, content: { application/x-ndjson: { schema: { $ref: '#/components/schemas/Reading' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/events:
+    get:
+      tags: [read]
+      summary: Live updates; see Web.md
+      parameters:
+        - { name: latest, in: query, schema: { type: string }, example: '', description: 'Include changed values' }
+        - { name: Last-Event-ID, in: header, schema: { type: string } }
+      responses:
+        '200': { description: Success, content: { text/event-stream: { schema: { type: string } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /healthz:
+    get:
+      tags: [read]
+      summary: Health
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Health' } } } }
+        '503': { description: Failed, content: { application/json: { schema: { $ref: '#/components/schemas/Health' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /readyz:
+    get:
+      tags: [read]
+      summary: Health
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Health' } } } }
+        '503': { description: Failed, content: { application/json: { schema: { $ref: '#/components/schemas/Health' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /metrics:
+    get:
+      tags: [read]
+      summary: Metrics for Prometheus
+      responses:
+        '200': { description: Success, content: { text/plain: { schema: { type: string } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/state:
+    get:
+      tags: [read]
+      summary: The buckets of shared state
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Bucket' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/state/{bucket}/{key}:
+    parameters:
+      - { name: bucket, in: path, required: true, schema: { type: string }, example: setpoints }
+      - { name: key, in: path, required: true, schema: { type: string }, example: night }
+      - { name: If-Match, in: header, schema: { type: string } }
+      - { name: If-None-Match, in: header, schema: { type: string } }
+      - { name: Idempotency-Key, in: header, schema: { type: string } }
+      - { name: Covey-Session, in: header, schema: { type: string } }
+    put:
+      tags: [control]
+      summary: Write a value
+      requestBody: { content: { text/plain: { schema: { type: string } } } }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [read]
+      summary: Read a value
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [control]
+      summary: Delete a value
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        default: { $ref: '#/components/responses/Error' }
+    post:
+      tags: [control]
+      summary: Change a counter or a set
+      parameters:
+        - { name: add, in: query, schema: { type: integer }, example: 1 }
+        - { name: insert, in: query, schema: { type: string } }
+        - { name: remove, in: query, schema: { type: string } }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/state/{bucket}:
+    parameters:
+      - { name: bucket, in: path, required: true, schema: { type: string }, example: setpoints }
+    get:
+      tags: [read]
+      summary: The entries of a bucket
+      parameters:
+        - { name: prefix, in: query, schema: { type: string }, example: ni }
+        - { name: watch, in: query, schema: { type: string }, description: 'Answer with server-sent events' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Entry' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+    post:
+      tags: [socket]
+      summary: Change the voters of a linearizable bucket
+      parameters:
+        - { name: add_voter, in: query, schema: { type: string }, example: south }
+        - { name: remove_voter, in: query, schema: { type: string } }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Bucket' } } } }
+        '400': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/command:
+    post:
+      tags: [control]
+      summary: Send a command, and wait for its outcome
+      parameters:
+        - { name: device, in: query, required: true, schema: { type: string }, example: heater }
+        - { name: verb, in: query, required: true, schema: { type: string }, example: 'on' }
+        - { name: argument, in: query, schema: { type: string } }
+        - { name: id, in: query, schema: { type: string }, description: 'A command with a known id is not run again' }
+        - { name: expires, in: query, schema: { type: string }, example: 1min }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Outcome' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/join:
+    post:
+      tags: [socket]
+      summary: Join a cluster
+      parameters:
+        - { name: address, in: query, required: true, schema: { type: string }, description: 'HOST:PORT; may be repeated' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/forget:
+    post:
+      tags: [socket]
+      summary: Forget a dead gateway
+      parameters:
+        - { name: node, in: query, required: true, schema: { type: string }, example: south }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '409': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/key/rotate:
+    post:
+      tags: [socket]
+      summary: Change the cluster key
+      parameters:
+        - { name: without, in: query, schema: { type: string }, description: 'A gateway to leave out; may be repeated' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '409': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/key/abort:
+    post:
+      tags: [socket]
+      summary: Abort that change
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '409': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/ring/repair:
+    post:
+      tags: [socket]
+      summary: Restore damaged readings from peers
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/leave:
+    post:
+      tags: [socket]
+      summary: Leave the cluster
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        default: { $ref: '#/components/responses/Error' }
+components:
+  securitySchemes:
+    token: { type: http, scheme: bearer }
+  responses:
+    Error: { description: An error, content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } } }
+  schemas:
+    Error:
+      type: object
+      required: [error]
+      properties:
+        error: { type: string }
+        hint: { type: string }
+        code: { type: string }
+    Health:
+      type: object
+      required: [health, reasons]
+      properties:
+        health: { enum: [ok, degraded, failed] }
+        reasons: { type: array, items: { type: string } }
+    Version:
+      type: object
+      required: [version]
+      properties:
+        version: { type: string }
+    Reading:
+      type: object
+      required: [gateway, device, metric, t, value, quality]
+      properties:
+        gateway: { type: [string, 'null'] }
+        device: { type: string }
+        metric: { type: string }
+        t: { type: integer }
+        value: { type: [number, boolean, string] }
+        quality: { enum: [good, clock-unsynced, edges-missed, stale, bad] }
+        unit: { type: string }
+        node: { type: string }
+        log: { type: [string, 'null'] }
+        offset: { type: [integer, 'null'] }
+        device_t: { type: integer }
+        history: { type: array }
+    Step:
+      type: object
+      required: [t, min, max, mean, count]
+      properties:
+        t: { type: integer }
+        min: { type: number }
+        max: { type: number }
+        mean: { type: number }
+        count: { type: integer }
+    Status:
+      type: object
+      required: [gateway, node, version, health, reasons, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings]
+      properties:
+        gateway: { type: string }
+        node: { type: string }
+        version: { type: string }
+        health: { enum: [ok, degraded, failed] }
+        reasons: { type: array, items: { type: string } }
+        uptime_s: { type: integer }
+        configuration: { type: object }
+        ledger: { type: object }
+        tree: { type: object }
+        ring: { type: object }
+        uploads: { type: array, items: { $ref: '#/components/schemas/Upload' } }
+        brokers: { type: array }
+        peers: { type: array, items: { $ref: '#/components/schemas/Peer' } }
+        covey: { type: [object, 'null'] }
+        state: { type: array, items: { $ref: '#/components/schemas/Bucket' } }
+        commands: { type: object, additionalProperties: { type: integer } }
+        alarms: { type: array, items: { $ref: '#/components/schemas/Alarm' } }
+        holdings: { type: object }
+    Alarm:
+      type: object
+      required: [name, gateway, since_t]
+      properties:
+        name: { type: string }
+        gateway: { type: string }
+        since_t: { type: integer }
+    Device:
+      type: object
+      required: [id, driver, state, restarts, last_t, series, received, waiting, stored, duplicate, rejected, dropped, taken_by, last_error]
+      properties:
+        id: { type: string }
+        driver: { type: string }
+        state: { type: string }
+        restarts: { type: integer }
+        last_t: { type: [integer, 'null'] }
+        series: { type: integer }
+        received: { type: integer }
+        waiting: { type: integer }
+        stored: { type: integer }
+        duplicate: { type: integer }
+        rejected: { type: object, additionalProperties: { type: integer } }
+        dropped: { type: object, additionalProperties: { type: integer } }
+        taken_by: { type: [string, 'null'] }
+        last_error: { type: [string, 'null'] }
+    Upload:
+      type: object
+      required: [name, state, required, stored, uploaded, pending, refused, evicted, damaged, last_error, refused_readings]
+      properties:
+        name: { type: string }
+        state: { type: string }
+        required: { type: boolean }
+        stored: { type: integer }
+        uploaded: { type: integer }
+        pending: { type: integer }
+        refused: { type: integer }
+        evicted: { type: object, additionalProperties: { type: integer } }
+        damaged: { type: integer }
+        last_error: { type: [string, 'null'] }
+        refused_readings: { type: array }
+    Peer:
+      type: object
+      required: [name, node, address, state, since_s, protocol]
+      properties:
+        name: { type: string }
+        node: { type: string }
+        address: { type: string }
+        state: { type: string }
+        since_s: { type: integer }
+        protocol: { type: string }
+    Ring:
+      type: object
+      required: [gateway, node, bytes, readings, copies, oldest_t, newest_t, segments, logs]
+      properties:
+        gateway: { type: string }
+        node: { type: string }
+        bytes: { type: integer }
+        readings: { type: integer }
+        copies: { type: integer }
+        oldest_t: { type: [integer, 'null'] }
+        newest_t: { type: [integer, 'null'] }
+        segments: { type: array }
+        logs: { type: array }
+    Bucket:
+      type: object
+      required: [name, model, store, keys, available, reasons, voters]
+      properties:
+        name: { type: string }
+        model: { type: string }
+        store: { type: string }
+        keys: { type: integer }
+        available: { type: boolean }
+        reasons: { type: array, items: { type: string } }
+        voters: { type: array, items: { type: string } }
+    Entry:
+      type: object
+      required: [key, value, revision, conflicts]
+      properties:
+        key: { type: string }
+        value: {}
+        revision: { type: [string, 'null'] }
+        conflicts: { type: array }
+        session: { type: [string, 'null'] }
+    Outcome:
+      type: object
+      required: [id, device, verb, argument, state, reason, gateway]
+      properties:
+        id: { type: string }
+        device: { type: string }
+        verb: { type: string }
+        argument: { type: [string, 'null'] }
+        state: { type: string }
+        reason: { type: [string, 'null'] }
+        gateway: { type: [string, 'null'] }

@@ -1,0 +1,76 @@
+import BrokerSinks
+import Environment
+import GatewayStatus
+import HTTPSinks
+import MQTTLink
+import Model
+import Sinks
+import Supervision
+import Synchronization
+import TOMLConfiguration
+
+/// Delivers the notifications of one `[[notify]]` in their order, and its heartbeats.
+final class Notifier: Sendable {
+    /// The pause doubles up to five minutes, so these take about a day.
+    private static let attempts = 300
+
+    let configuration: NotifierConfiguration
+    /// Each has the member `text`.
+    let queue = Mailbox<[String: String]>(capacity: 256, overflow: .dropOldest)
+    private let sinks: SinkFactory
+    private let lastFailure = Mutex<String?>(nil)
+    private let givenUp = Atomic<UInt64>(0)
+
+    init(_ configuration: NotifierConfiguration, _ sinks: SinkFactory) {
+        self.configuration = configuration
+        self.sinks = sinks
+    }
+
+    var problem: String? { lastFailure.withLock(\.self).map { "notifications to \(configuration.name) fail: \($0)" } }
+    var lost: UInt64 { queue.counts.dropped + givenUp.load(ordering: .relaxed) }
+
+    /// `heartbeat` returns the content of one. They are never queued: a late one would hide an outage.
+    func run(heartbeat: @escaping @Sendable () async -> [String: String]) async throws {
+        async let _ = sendHeartbeats(heartbeat)
+        while let notification = try await queue.next(upTo: 1)?.first {
+            var outcome = await send(notification)
+            for attempt in 1..<Self.attempts {
+                guard case .unavailable = outcome else { break }
+                try await sinks.clock.sleep(for: .seconds(min(300, 1 << min(attempt - 1, 9))))
+                outcome = await send(notification)
+            }
+            if outcome != .accepted { givenUp.add(1, ordering: .relaxed) }
+        }
+    }
+
+    private func sendHeartbeats(_ content: () async -> [String: String]) async throws {
+        while let interval = configuration.heartbeat {
+            let isSent = await send(content()) == .accepted
+            try await sinks.clock.sleep(for: isSent ? interval : min(interval, .seconds(30)))
+        }
+    }
+
+    private func send(_ members: [String: String]) async -> SendOutcome {
+        let sorted = members.sorted(by: <)
+        var json = JSONWriter()
+        json.object { for (key, text) in sorted { $0.member(key, text) } }
+        let outcome: SendOutcome
+        switch configuration.target {
+        case .webhook(let target): outcome = await HTTPSink.post(json.bytes, to: target.settings, by: sinks.transport)
+        case .mqtt(let broker, let topic):
+            let published = await sinks.publishers[broker]?.publish(topic: topic, payload: json.bytes) ?? .cancelled
+            outcome = published.outcome(of: topic, needsSubscriber: false)
+        case .mail(let mail):
+            let account = MailAccount(
+                url: mail.url, from: mail.from, to: mail.to, username: mail.username, passwordFile: mail.passwordFile,
+                caFile: mail.caFile)
+            outcome = await account.send(
+                subject: members["text"] ?? "", text: sorted.map { "\($0): \($1)\r\n" }.joined(), by: sinks.transport)
+        }
+        switch outcome {
+        case .accepted, .omitted: lastFailure.withLock { $0 = nil }
+        case .refused(let reason), .unavailable(let reason, _): lastFailure.withLock { $0 = reason }
+        }
+        return outcome
+    }
+}

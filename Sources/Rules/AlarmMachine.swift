@@ -1,0 +1,205 @@
+import Model
+
+/// The beginning or end of an alarm.
+package struct AlarmChange: Hashable, Sendable {
+    package enum Cause: Sendable {
+        case rule
+        /// It was active before the start. Its notification may have been lost; its command must not be repeated.
+        case restart
+        /// Another gateway reads the series now.
+        case handover
+    }
+
+    package let rule: AlarmRule
+    package let series: String
+    package let isActive: Bool
+    package let cause: Cause
+    /// `is 1.5 °C, below 2`
+    package let detail: String
+
+    package var metric: String { AlarmMachine.metric(rule, series) }
+    /// The command to send; empty for none.
+    package var command: [String] { cause != .rule ? [] : isActive ? rule.command : rule.clearCommand }
+    package var text: String { "\(isActive ? "ALARM" : "cleared") \(rule.name): \(series) \(detail)" }
+}
+
+/// Decides when alarms begin and end. Pure. Memory and work for each alarm are constant.
+package struct AlarmMachine: Sendable {
+    /// Pairs of rule and series.
+    package static let limit = 4096
+
+    private struct Alarm: Sendable {
+        let rule: Int
+        let series: String
+        var isActive = false
+        var isOwn = true
+        var heardAt: Duration
+        var newest: Duration?
+        var window = Window()
+        var violatedSince: Duration?
+        /// `true` while the value, and not silence, keeps the alarm active.
+        var isBeyond = false
+        var value: (number: Double, unit: String?)?
+    }
+
+    private let rules: [AlarmRule]
+    private var alarms: [Alarm] = []
+    /// By `DEVICE/METRIC`, so that an alarm outlives a change of the unit.
+    private var matches: [String: [Int]] = [:]
+    /// For each rule with `silent` that no series has matched yet, the alarm that says so.
+    private var absences: [Int: Int] = [:]
+    /// Metrics that were active before the start, and belong to no alarm so far.
+    package private(set) var unclaimed: Set<String>
+    package private(set) var isOverLimit = false
+    /// The caller takes them after each call.
+    package var changes: [AlarmChange] = []
+
+    package init(_ rules: [AlarmRule], active: Set<String> = [], now: Duration) {
+        self.rules = rules
+        unclaimed = active
+        for (index, rule) in rules.enumerated() where rule.silence != nil {
+            absences[index] = add(index, "no \(rule.series.pattern)", now: now)
+        }
+    }
+
+    package mutating func observe(_ reading: Observation, now: Duration) {
+        guard reading.series.device != .alarms else { return }
+        for index in indexes(of: reading.series, now: now) where reading.origin != .recalled {
+            guard alarms[index].newest.map({ $0 <= reading.time }) ?? true else { continue }
+            (alarms[index].newest, alarms[index].heardAt) = (reading.time, now)
+            alarms[index].isOwn = reading.origin == .own
+            guard reading.origin == .own else {
+                (alarms[index].violatedSince, alarms[index].isBeyond) = (nil, false)
+                set(index, false, .handover, "is read by another gateway")
+                continue
+            }
+            if let number = reading.value.asNumber { Self.compare(number, reading, &alarms[index], rules) }
+            evaluate(index, at: reading.time, now: now)
+        }
+    }
+
+    /// Call it about once a second.
+    package mutating func tick(now: Duration) {
+        for index in alarms.indices where alarms[index].isOwn { evaluate(index, at: now, now: now) }
+    }
+
+    private mutating func evaluate(_ index: Int, at time: Duration, now: Duration) {
+        let (alarm, rule) = (alarms[index], rules[alarms[index].rule])
+        if let since = alarm.violatedSince, time - since >= rule.hold { alarms[index].isBeyond = true }
+        if let silence = rule.silence, now - alarm.heardAt > silence {
+            let isAbsent = absences[alarm.rule] == index
+            set(index, true, .rule, isAbsent ? "has appeared" : "is silent for \(silence.text)")
+        } else if alarm.newest != nil {
+            let isBeyond = alarms[index].isBeyond
+            set(index, isBeyond, .rule, Self.detail(alarm, rule, isBeyond: isBeyond))
+        }
+    }
+
+    private mutating func set(
+        _ index: Int, _ isActive: Bool, _ cause: AlarmChange.Cause, _ detail: @autoclosure () -> String
+    ) {
+        guard exchange(&alarms[index].isActive, with: isActive) != isActive else { return }
+        let alarm = alarms[index]
+        changes.append(
+            AlarmChange(
+                rule: rules[alarm.rule], series: alarm.series, isActive: isActive, cause: cause, detail: detail()))
+    }
+
+    private mutating func indexes(of series: Series, now: Duration) -> [Int] {
+        let name = series.description
+        if let known = matches[name] { return known }
+        var found: [Int] = []
+        for (index, rule) in rules.enumerated() where rule.series.matches(series) {
+            if let absence = absences.removeValue(forKey: index) {
+                alarms[absence].isOwn = false
+                set(absence, false, .rule, "is missing any more")
+            }
+            if alarms.count < Self.limit { found.append(add(index, name, now: now)) } else { isOverLimit = true }
+        }
+        if !found.isEmpty || matches.count < Limits.series { matches[name] = found }
+        return found
+    }
+
+    private mutating func add(_ rule: Int, _ series: String, now: Duration) -> Int {
+        alarms.append(Alarm(rule: rule, series: series, heardAt: now))
+        let index = alarms.count - 1
+        if unclaimed.remove(Self.metric(rules[rule], series)) != nil {
+            alarms[index].isBeyond = rules[rule].above ?? rules[rule].below != nil
+            set(index, true, .restart, "(since before the gateway's start)")
+        }
+        return index
+    }
+
+    static func metric(_ rule: AlarmRule, _ series: String) -> String {
+        var name = "\(rule.name): \(series)"
+        guard name.utf8.count > Limits.metricNameBytes else { return name }
+        let hash = "~" + String(name.stableHash, radix: 16)
+        while name.utf8.count + hash.utf8.count > Limits.metricNameBytes { name.removeLast() }
+        return name + hash
+    }
+
+    private static func compare(_ number: Double, _ reading: Observation, _ alarm: inout Alarm, _ rules: [AlarmRule]) {
+        let rule = rules[alarm.rule]
+        var value: Double? = number
+        if let length = rule.window {
+            value = alarm.window.add(number, at: reading.time, length: length, rule.aggregate)
+        }
+        guard let value else { return }
+        alarm.value = (value, reading.series.unit)
+        let margin = alarm.isBeyond ? rule.hysteresis : 0
+        if value > (rule.above ?? .infinity) - margin || value < (rule.below ?? -.infinity) + margin {
+            alarm.violatedSince = alarm.violatedSince ?? reading.time
+        } else {
+            (alarm.violatedSince, alarm.isBeyond) = (nil, false)
+        }
+    }
+
+    private static func detail(_ alarm: Alarm, _ rule: AlarmRule, isBeyond: Bool) -> String {
+        guard let (number, unit) = alarm.value else { return "sends again" }
+        func text(_ number: Double) -> String {
+            String(decoding: Value.number((number * 1e4).rounded() / 1e4).plainText, as: UTF8.self)
+        }
+        let amount = text(number) + (unit.map { " " + $0 } ?? "")
+        let state = rule.window.map { "has a \(rule.aggregate.rawValue) of \(amount) in \($0.text)" } ?? "is \(amount)"
+        guard isBeyond else { return state }
+        if let above = rule.above, number > above { return "\(state), above \(text(above))" }
+        return state + (rule.below.map { ", below \(text($0))" } ?? "")
+    }
+}
+
+/// A sliding window that moves in steps of a twentieth of its length.
+private struct Window: Sendable {
+    private struct Step: Sendable {
+        let start: Duration
+        let first: Double
+        var low = Double.infinity
+        var high = -Double.infinity
+        var sum = 0.0
+        var count = 0.0
+    }
+
+    private var steps: [Step] = []
+
+    /// `nil` for a change while the values cover less than half of the window.
+    mutating func add(_ value: Double, at time: Duration, length: Duration, _ aggregate: AlarmRule.Aggregate) -> Double?
+    {
+        if steps.last.map({ time - $0.start >= length / 20 }) ?? true { steps.append(Step(start: time, first: value)) }
+        // A change needs an earlier value, also of a sensor that is slower than the window.
+        while time - steps[0].start > length, aggregate != .change || time - steps[1].start >= length / 2 {
+            steps.removeFirst()
+        }
+        var last = steps.removeLast()
+        (last.low, last.high, last.sum, last.count) = (
+            min(last.low, value), max(last.high, value), last.sum + value, last.count + 1
+        )
+        steps.append(last)
+        switch aggregate {
+        case .mean: return steps.reduce(0) { $0 + $1.sum } / steps.reduce(0) { $0 + $1.count }
+        case .min: return steps.lazy.map(\.low).min()
+        case .max: return steps.lazy.map(\.high).max()
+        case .change:
+            let span = time - steps[0].start
+            return span >= length / 2 ? (value - steps[0].first) * (length / span) : nil
+        }
+    }
+}

@@ -1,0 +1,13 @@
+import FoundationEssentials
+import TestKit
+import Testing
+
+/// The scripts of `Tests/Web`, whose clients exist only for Python.
+@Suite struct WebTests {
+    @Test(arguments: ["page", "api", "alarms", "terminal", "dashboards"])
+    func `the script passes`(name: String) async throws {
+        let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test sets it")
+        let text = try await output(of: [python, "-Bu", "\(checkout)/Tests/Web/\(name).py", Site.program])
+        #expect(text.hasSuffix("passed"), "\(text)")
+    }
+}
