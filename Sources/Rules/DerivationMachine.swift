@@ -10,13 +10,13 @@ package struct DerivationMachine: Sendable {
     }
 
     private var states: [State]
-    private var users: [String: [Int]] = [:]
-    private var inputs: [String: Observation] = [:]
+    private var rulesByInput: [String: [Int]] = [:]
+    private var latest: [String: Observation] = [:]
 
     package init(_ rules: [DerivedSeries], now: Duration) {
         states = rules.map { State(rule: $0, due: now + $0.interval, integratedUntil: now) }
         for (index, rule) in rules.enumerated() {
-            for input in rule.inputs { users[input, default: []].append(index) }
+            for input in rule.inputs { rulesByInput[input, default: []].append(index) }
         }
     }
 
@@ -24,15 +24,15 @@ package struct DerivationMachine: Sendable {
         if reading.series.device == .derived, reading.origin != .own, let total = reading.value.asNumber {
             // A meter goes on from its last total, or from that of the gateway that has computed it so far.
             for index in states.indices where states[index].rule.name == reading.series.metric {
-                if reading.origin == .recalled || inputs[states[index].rule.inputs[0]]?.origin == .peer {
+                if reading.origin == .recalled || latest[states[index].rule.inputs[0]]?.origin == .peer {
                     states[index].energy = total
                 }
             }
         }
         let name = reading.series.description
-        guard let users = users[name], inputs[name].map({ $0.time <= reading.time }) ?? true else { return }
-        for index in users { integrate(index, until: reading.time) }
-        inputs[name] = reading
+        guard let rules = rulesByInput[name], latest[name].map({ $0.time <= reading.time }) ?? true else { return }
+        for index in rules { integrate(index, until: reading.time) }
+        latest[name] = reading
     }
 
     package mutating func tick(now: Duration) -> [(series: Series, value: Double)] {
@@ -59,7 +59,7 @@ package struct DerivationMachine: Sendable {
     }
 
     private func known(_ rule: DerivedSeries) -> [Observation]? {
-        let known = rule.inputs.compactMap { inputs[$0] }.filter { $0.value.asNumber != nil }
+        let known = rule.inputs.compactMap { latest[$0] }.filter { $0.value.asNumber != nil }
         return known.count == rule.inputs.count ? known : nil
     }
 

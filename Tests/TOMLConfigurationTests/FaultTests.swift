@@ -102,14 +102,14 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "2:1: unknown key `data-dir` in [gateway] (did you mean `data_dir`?)"),
         FaultCase(
             "an unknown key similar to none", "[api]\n  colour = 1\n",
-            "2:3: unknown key `colour` in [api] (known here: listen, socket)"),
+            "2:3: unknown key `colour` in [api] (known here: cert_file, control_token_file, key_file, listen, read_token_file, socket)"),
         FaultCase("an unknown section", "[gatway]\n", "1:2: unknown section `gatway` (did you mean [gateway]?)"),
         FaultCase(
             "an unknown repeated section", "[[devices]]\nid = \"x\"\n",
             "1:3: unknown section `devices` (did you mean [[device]]?)"),
         FaultCase(
             "an unknown section similar to none", "[weather]\n",
-            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [[broker]], [[device]], [[upload]], [[state]])"
+            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [traces], [[broker]], [[device]], [[upload]], [[state]], [[alarm]], [[derived]], [[notify]])"
         ),
         FaultCase(
             "a key before the first section", "name = \"x\"\n",

@@ -62,10 +62,10 @@ package struct DeviceCatalog: Equatable, Sendable {
     package var saved: [UInt8] {
         var json = JSONWriter()
         json.object { json in
-            for (topic, entities) in entities.sorted(by: { $0.key < $1.key }) {
+            for (topic, announced) in entities.sorted(by: { $0.key < $1.key }) {
                 json.key(topic)
                 json.array { json in
-                    for entity in entities {
+                    for entity in announced {
                         json.array { json in
                             for texts in entity.texts { json.array { for text in texts { $0.string(text) } } }
                         }

@@ -24,7 +24,7 @@ package struct SparkplugHost: Sendable {
     package init() {}
 
     package mutating func reconnected() {
-        for name in nodes.keys { nodes[name]?.mayHaveGap = true }
+        for name in nodes.keys.sorted() { nodes[name]?.mayHaveGap = true }
     }
 
     /// Returns the decoder for this message, and a request for a rebirth to publish if one is needed.
