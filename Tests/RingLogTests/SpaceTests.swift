@@ -41,6 +41,26 @@ struct SpaceTests {
     }
 
     @Test
+    func `a full ring whose first syncs failed confirms its readings without a commit`() throws {
+        var options = smallOptions()
+        options.retention = .rejectNew
+        let rig = try Rig(options: options)
+        #expect(throws: RingError.ringFull) { try fill(rig, rounds: 2000) }
+        // Starts and their records use up the reserve.
+        for index in 0..<200 where !rig.ring.hasUnplannedRecords {
+            rig.disk.refuse(.failed)
+            rig.assignMarks()
+            try rig.restart(on: rig.disk)
+            rig.disk.refuse(nil)
+            #expect(!rig.ring.isRecoveryDurable)
+            try rig.put(StateKey(1, "cursor"), [UInt8(index)])
+            rig.commitAll()
+            #expect(rig.ring.isRecoveryDurable)
+        }
+        #expect(rig.ring.hasUnplannedRecords, "the last start had no space for a commit")
+    }
+
+    @Test
     func `a ring that must not evict refuses new readings, keeps small records, and continues after a release`() throws
     {
         var options = smallOptions()

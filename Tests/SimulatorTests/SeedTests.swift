@@ -23,9 +23,6 @@ struct SeedTests {
     @Test("Sources that wait for two disks are answered although a holder is a clone of their gateway")
     func clonedHolder() { #expect(History.run(seed: 1810, options: RunOptions()).failures.isEmpty) }
 
-    @Test("Peers learn of the logs in a full ring whose first syncs failed")
-    func fullRingAfterFailedSync() { #expect(History.run(seed: 762_172_194, options: RunOptions()).failures.isEmpty) }
-
     /// These fail if the simulator's own checks are wrong: if they miscount copies or count them as durable too early,
     /// expect more copies than a cluster can know to need, or if the broker does not deliver its last message again.
     @Test(
