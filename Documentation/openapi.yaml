@@ -313,7 +313,7 @@ components:
         count: { type: integer }
     Status:
       type: object
-      required: [gateway, node, version, health, reasons, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings]
+      required: [gateway, node, version, health, reasons, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
       properties:
         gateway: { type: string }
         node: { type: string }
@@ -333,6 +333,13 @@ components:
         commands: { type: object, additionalProperties: { type: integer } }
         alarms: { type: array, items: { $ref: '#/components/schemas/Alarm' } }
         holdings: { type: object }
+        stale_devices:
+          description: Devices that are silent for longer than their expected_interval, and the names of the first five.
+          type: object
+          required: [count, first]
+          properties:
+            count: { type: integer }
+            first: { type: array, items: { type: string } }
     Alarm:
       type: object
       required: [name, gateway, since_t]

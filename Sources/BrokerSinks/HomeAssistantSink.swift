@@ -43,7 +43,9 @@ package actor HomeAssistantSink: SessionSink {
         }
     }
 
-    package func send(_ batch: NativeBatch) async -> SendOutcome { await publish(Set(batch.items.map(\.series))) }
+    package func send(_ batch: NativeBatch) async -> SendOutcome {
+        batch.gateway == context.gateway ? await publish(Set(batch.items.map(\.series))) : .omitted
+    }
 
     private func publish(_ changed: Set<Series>?) async -> SendOutcome {
         await turn.enter()

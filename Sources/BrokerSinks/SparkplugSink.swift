@@ -82,7 +82,10 @@ package actor SparkplugSink: SessionSink {
         }
     }
 
-    package func send(_ batch: NativeBatch) async -> SendOutcome { await publish(batch.items) }
+    /// A peer's readings are omitted: under this node's name, its `door` would pass for this gateway's.
+    package func send(_ batch: NativeBatch) async -> SendOutcome {
+        batch.gateway == context.gateway ? await publish(batch.items) : .omitted
+    }
 
     private func publish(_ items: [NativeBatch.Item]) async -> SendOutcome {
         await turn.enter()

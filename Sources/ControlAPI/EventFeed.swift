@@ -59,7 +59,9 @@ package actor EventFeed {
     }
 
     private func next(for client: Client, withLatest: Bool) async throws -> [UInt8] {
-        if client.position.withLock(\.self) == id || madeAt + interval * 2 < .now {
+        // While others wait out a long pause, the last update is the current one.
+        let isOutdated = madeAt + (isMaking ? .seconds(25) : interval * 2) < .now
+        if client.position.withLock(\.self) == id || isOutdated {
             let (updates, update) = AsyncStream.makeStream(of: Void.self)
             waiting[ObjectIdentifier(client)] = update
             defer { waiting[ObjectIdentifier(client)] = nil }

@@ -128,13 +128,14 @@ private struct Assembly {
                 events: { [log] in log.linkEvents($0, contact, instruments, sessionLost: $1) },
                 discoveryLinks: discoveryLinks))
         let publishers = Dictionary(uniqueKeysWithValues: publishLinks.map { ($0.name, $0.link) })
-        let makeSink = SinkFactory(
+        let live = LiveConfiguration(configuration, since: clock.stamp.wall)
+        let context = GatewayContext(
             configuration: configuration, transport: transport, publishers: publishers, gateway: gateway,
             directory: directory, clock: clock, events: { [log] in log.linkEvents($0) })
         let sinks = zip(configuration.uploads, queues).enumerated().map { index, pair in
             SinkRunner(
                 index: index, label: pair.0.name,
-                sink: sink(pair.0, makeSink), filter: pair.0.filter,
+                sink: sink(pair.0, context), filter: pair.0.filter,
                 orders: pair.1, gateway: gateway, node: storage.node, name: name, disk: storage.disk, threads: threads,
                 clock: clock, instruments: instruments, tracer: tracer)
         }
@@ -147,7 +148,7 @@ private struct Assembly {
         let control = ControlService(
             configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log)
         return Gateway.Parts(
-            name: name, live: LiveConfiguration(configuration, since: clock.stamp.wall), node: storage.node,
+            name: name, live: live, node: storage.node,
             clock: clock, startedAt: clock.now, disk: storage.disk, threads: threads,
             gateway: gateway, peerLink: peerLink, departure: departure, joined: joined,
             configurations: configurations, directory: directory, roster: roster,
@@ -156,11 +157,11 @@ private struct Assembly {
             queries: queries,
             log: log,
             instruments: instruments,
-            ingestLinks: ingestLinks, sharing: sharing, publishLinks: publishLinks, sinks: sinks, makeSink: makeSink,
+            ingestLinks: ingestLinks, sharing: sharing, publishLinks: publishLinks, sinks: sinks, context: context,
             intake: Intake(directory: directory, gateway: gateway, clock: clock, log: log), discovery: discovery,
             discoveryLinks: discoveryLinks,
             firstContact: contact, findings: storage.findings,
-            control: control, rules: RuleService(inbox: ruleInbox, makeSink, control: control, log: log),
+            control: control, rules: RuleService(inbox: ruleInbox, context, live: live, control: control, log: log),
             tracer: tracer,
             memberChanges: memberChanges)
     }
@@ -282,8 +283,8 @@ private struct Assembly {
         return subscriptions
     }
 
-    private func sink(_ upload: UploadConfiguration, _ make: SinkFactory) -> ReplaceableSink {
-        let sink = ReplaceableSink { () throws(GatewayError) in try make(upload) }
+    private func sink(_ upload: UploadConfiguration, _ context: GatewayContext) -> ReplaceableSink {
+        let sink = ReplaceableSink { () throws(GatewayError) in try context.makeSink(upload) }
         do {
             try sink.prepare()
         } catch {

@@ -75,6 +75,12 @@ extension Gateway {
     /// The child of one device: its driver, or a passive child if a broker's link provides its messages.
     func deviceChild(_ id: DeviceID) -> ChildSpec? {
         guard parts.directory[id] != nil else { return nil }
+        // A sensor that calls itself "{device}" must not start its driver a second time.
+        if let element = parts.live.current.device(configuredAs: id.rawValue), element.isPattern,
+            case .local = element.source
+        {
+            return nil
+        }
         guard let driver = drivers[id] ?? parts.control.drivers[id.rawValue] ?? parts.live.current.driver(of: id) else {
             return parts.live.current.device(configuredAs: id.rawValue).flatMap(localChild) ?? .passive(id.rawValue)
         }
@@ -223,7 +229,7 @@ extension Gateway {
         }
         if parts.rules.inbox != nil { children.append(child("rules") { try await parts.rules.run($0) }) }
         if let tracer = parts.tracer {
-            children.append(child("traces") { _ in try await tracer.run(parts.makeSink.transport, parts.log) })
+            children.append(child("traces") { _ in try await tracer.run(parts.context.transport, parts.log) })
         }
         return children
     }

@@ -52,7 +52,7 @@ package final class Gateway: Sendable {
         let sharing: SharedBrokers?
         let publishLinks: [(name: String, link: PublishLink)]
         let sinks: [SinkRunner]
-        let makeSink: SinkFactory
+        let context: GatewayContext
         let intake: Intake
         let discovery: Discovery
         let discoveryLinks: DiscoveryLinks

@@ -1,5 +1,6 @@
-import GatewayCore
-import Model
+package import GatewayCore
+import Membership
+package import Model
 import Replication
 import RingLog
 import Rules
@@ -23,12 +24,32 @@ extension LatestTable {
     }
 }
 
+extension GatewayCore {
+    /// The active alarms of other members. A dead one cannot end its own, so they end with a newer state of the same
+    /// alarm from the gateway that has taken over.
+    package var peerAlarms: [StoredReading] {
+        let active = copiedLatest.activeAlarms
+        guard !active.isEmpty, let cluster else { return [] }
+        func time(_ stored: StoredReading) -> Milliseconds { ring.clock.time(of: stored.reading.stamp).time }
+        let states = (latest.all + copiedLatest.all).filter { $0.reading.series.device == .alarms }
+        let newest = Dictionary(states.map { ($0.reading.series, time($0)) }, uniquingKeysWith: max)
+        let (owners, members) = (owners(node: cluster.setup.node, name: ""), cluster.membership.members)
+        return active.filter { alarm in
+            switch members.first(where: { $0.node == owners[alarm.log].node })?.state {
+            case .alive: true
+            case .suspect, .dead: newest[alarm.reading.series] == time(alarm)
+            case .left, .forgotten, nil: false
+            }
+        }
+    }
+}
+
 // What this gateway knows of all gateways, from its copies and their receipts.
 extension StatusDocument {
     func writeAlarms(to json: inout JSONWriter) {
         let owners = core.owners(node: node, name: gateway)
         json.array { json in
-            for alarm in core.latest.activeAlarms + core.copiedLatest.activeAlarms {
+            for alarm in core.latest.activeAlarms + core.peerAlarms {
                 json.object { json in
                     json.member("name", alarm.reading.series.metric)
                     json.member("gateway", owners[alarm.log].name)

@@ -31,6 +31,7 @@ package struct StatusDocument: Sendable {
     package let cluster: ClusterDocument?
     let control: ControlDocument
     package var monitoring = MonitoringDocument()
+    package var staleDevices: [DeviceID] = []
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
     let configuration: RunningConfiguration
@@ -148,6 +149,11 @@ package struct StatusDocument: Sendable {
             writeAlarms(to: &json)
             json.key("holdings")
             writeHoldings(to: &json)
+            json.key("stale_devices")
+            json.object {
+                $0.member("count", staleDevices.count)
+                $0.list("first", staleDevices.prefix(Self.devicesNamed).map(\.rawValue))
+            }
         }
     }
 }

@@ -62,18 +62,25 @@ package struct AlarmMachine: Sendable {
         }
     }
 
-    package mutating func observe(_ reading: Observation, now: Duration) {
+    /// - Parameter isActiveAtPeer: Gets an alarm's metric when this gateway takes its series over.
+    package mutating func observe(
+        _ reading: Observation, now: Duration, isActiveAtPeer: (String) -> Bool = { _ in false }
+    ) {
         guard reading.series.device != .alarms else { return }
         for index in indexes(of: reading.series, now: now) where reading.origin != .recalled {
             guard alarms[index].newest.map({ $0 <= reading.time }) ?? true else { continue }
             (alarms[index].newest, alarms[index].heardAt) = (reading.time, now)
-            alarms[index].isOwn = reading.origin == .own
+            let wasOwn = exchange(&alarms[index].isOwn, with: reading.origin == .own)
             guard reading.origin == .own else {
                 (alarms[index].violatedSince, alarms[index].isBeyond) = (nil, false)
                 set(index, false, .handover, "is read by another gateway")
                 continue
             }
+            let inherits = !wasOwn && isActiveAtPeer(Self.metric(rules[alarms[index].rule], alarms[index].series))
+            if inherits { alarms[index].isBeyond = rules[alarms[index].rule].hasThreshold }
             if let number = reading.value.asNumber { Self.compare(number, reading, &alarms[index], rules) }
+            // The peer may be dead, and what its command has switched on must still be switched off.
+            if inherits, !alarms[index].isBeyond { alarms[index].isActive = true }
             evaluate(index, at: reading.time, now: now)
         }
     }
@@ -124,7 +131,7 @@ package struct AlarmMachine: Sendable {
         alarms.append(Alarm(rule: rule, series: series, heardAt: now))
         let index = alarms.count - 1
         if unclaimed.remove(Self.metric(rules[rule], series)) != nil {
-            alarms[index].isBeyond = rules[rule].above ?? rules[rule].below != nil
+            alarms[index].isBeyond = rules[rule].hasThreshold
             set(index, true, .restart, "(since before the gateway's start)")
         }
         return index
@@ -165,6 +172,10 @@ package struct AlarmMachine: Sendable {
         if let above = rule.above, number > above { return "\(state), above \(text(above))" }
         return state + (rule.below.map { ", below \(text($0))" } ?? "")
     }
+}
+
+extension AlarmRule {
+    fileprivate var hasThreshold: Bool { above != nil || below != nil }
 }
 
 /// A sliding window that moves in steps of a twentieth of its length.

@@ -55,6 +55,28 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
         }
     }
 
+    @Test func `covey doctor finds a wrong password, and with the right one the readings arrive`() async throws {
+        let server = try await DatabaseServer(.postgres)
+        try await server.query("CREATE ROLE north SUPERUSER LOGIN PASSWORD 'it''s ä secret'")
+        try MosquittoBroker.write(
+            "host all north all scram-sha-256\nhost all covey all trust\n", to: server.directory + "/pg_hba.conf")
+        try await server.query("SELECT pg_reload_conf()")
+        let (url, file) = (server.url.replacing("covey@", with: "north@"), server.directory + "/password")
+        try MosquittoBroker.write("wrong\n", to: file)
+        try await Site.run(upload("postgres", "url = '\(url)'", "password_file = '\(file)'")) { site in
+            func finding() async throws -> String {
+                try await site.runCommand("doctor", "--config", site.configuration).lines.filter {
+                    $0.contains("upload postgres")
+                }.joined()
+            }
+            #expect(try await finding().contains("password authentication failed"))
+            try MosquittoBroker.write("it's ä secret\r\n", to: file)
+            #expect(try await finding().contains("accepts batches"))
+            try await site.publish(1...3)
+            try await site.expectUploaded(3)
+        }
+    }
+
     @Test func `a row keeps its first time, and a server that hangs or lacks the key gets nothing`() async throws {
         let server = try await DatabaseServer(.postgres)
         func sink(_ table: String, _ timeout: Duration = hangLimit) throws -> PostgresSink {
@@ -115,6 +137,23 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             #expect(
                 row.contains("last_a b=c,last_level,last_open,last_time_\n") && row.hasSuffix(#""say ""x""\",1,true,5"#)
             )
+        }
+    }
+
+    @Test func `readings wait until the password is right`() async throws {
+        let server = try await DatabaseServer(.influx)
+        try await server.query("CREATE USER north WITH PASSWORD 'a: secret' WITH ALL PRIVILEGES")
+        await server.kill()
+        try await server.start(settings: "auth-enabled = true")
+        let file = server.directory + "/password"
+        try MosquittoBroker.write("wrong\n", to: file)
+        let upload = upload("influx", "url = '\(server.url)'", "username = 'north'", "password_file = '\(file)'")
+        try await Site.run(upload) { site in
+            try await site.publish(1...3)
+            try await site.expectInStatus("authorization failed")
+            try MosquittoBroker.write("a: secret\n", to: file)
+            try await site.expectUploaded(3)
+            #expect(try await site.status().ledger.sinks.values.allSatisfy { $0.refused == 0 })
         }
     }
 

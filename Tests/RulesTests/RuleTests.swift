@@ -66,6 +66,15 @@ private func reading(_ value: Double, at second: Int, _ device: String = "a", or
         #expect(machine.unclaimed == ["gone: a/t"])
     }
 
+    @Test(arguments: [(true, [0.0, 0], ["off"]), (true, [4.5, 0], ["on", "off"]), (false, [4.5, 0], [])])
+    func `who takes a series over ends the peer's alarm`(wasActive: Bool, values: [Double], verbs: [String]) {
+        let rule = rule { ($0.above, $0.hysteresis, $0.command, $0.clearCommand) = (5, 1, ["p", "on"], ["p", "off"]) }
+        var machine = AlarmMachine([rule], now: .zero)
+        machine.observe(reading(6, at: 0, origin: .peer), now: .zero)
+        for value in values { machine.observe(reading(value, at: 1), now: .seconds(1)) { wasActive && $0 == "r: a/t" } }
+        #expect(machine.changes.compactMap(\.command.last) == verbs)
+    }
+
     @Test func `alarms and their names are limited`() {
         var machine = AlarmMachine([rule { $0.above = 0 }], now: .zero)
         for index in 0...AlarmMachine.limit {

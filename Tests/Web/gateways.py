@@ -59,13 +59,14 @@ class Broker:
     def __init__(self):
         import paho.mqtt.client
 
-        port, self.messages = free_port(), []
+        self.port = port = free_port()
+        self.messages = []
         (folder / "mosquitto.conf").write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\nlog_dest none\nuser root\n")
         start("/usr/sbin/mosquitto", "-c", "mosquitto.conf")
-        client = paho.mqtt.client.Client()
+        self.client = client = paho.mqtt.client.Client()
         client.on_message = self.receive
         until("the broker runs", lambda: client.connect("127.0.0.1", port) == 0)
-        client.subscribe([("cmnd/#", 1), ("site/#", 1)])
+        client.subscribe([("cmnd/#", 1), ("site/#", 1), ("spBv1.0/#", 1)])
         client.loop_start()
         self.toml = f"""
             [[broker]]
@@ -83,7 +84,7 @@ class Broker:
             """
 
     def receive(self, client, _, message):
-        self.messages.append((message.topic, message.payload.decode()))
+        self.messages.append((message.topic, message.payload.decode(errors="replace")))
         if message.topic == "cmnd/heater/POWER":
             client.publish("stat/heater/POWER", message.payload)
 

@@ -3,7 +3,7 @@
 import atexit
 import urllib.parse
 
-from gateways import CONTROL, SECURE, Broker, Gateway, checkout, free_port, until
+from gateways import CONTROL, SECURE, Broker, Gateway, checkout, folder, free_port, until
 from selenium import webdriver
 from selenium.webdriver import Keys
 from selenium.webdriver.chrome.service import Service
@@ -120,8 +120,10 @@ see("dead")
 photograph("gateways")
 north.kill()
 see("No connection")
+with open(folder / "north.toml", "a") as configuration:
+    configuration.write('expected_interval = "1 s"\n')
 north.start()
-see("attention")
+see("No recent readings from heater")
 errors = [entry for entry in browser.get_log("browser") if entry["source"] != "network"]
 assert not errors, errors
 print("passed")

@@ -12,7 +12,7 @@ package struct DeviceState: Sendable {
     private var bucket: TokenBucket?
     private var limiter = RejectionLimiter()
     private var counts = DeviceCounts()
-    private var staleSince: MonotonicInstant?
+    private(set) var staleSince: MonotonicInstant?
     private var lastReadingAt: MonotonicInstant?
     /// The last time that another gateway of the cluster received a reading of this device.
     private var activeOnPeerAt: MonotonicInstant?

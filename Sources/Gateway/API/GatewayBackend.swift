@@ -156,16 +156,6 @@ struct GatewayBackend: ControlBackend {
         return nodes
     }
 
-    private var unreadable: [(device: DeviceID, fault: Rejection)] {
-        get async {
-            var found: [(device: DeviceID, fault: Rejection)] = []
-            for (id, entry) in parts.directory.all {
-                if let fault = await entry.device.unreadable { found.append((id, fault)) }
-            }
-            return found
-        }
-    }
-
     /// The present state of all parts.
     func document() async -> StatusDocument {
         let links = parts.ingestLinks.all.map { (name: $0.name, status: $0.link.status) }
@@ -176,6 +166,12 @@ struct GatewayBackend: ControlBackend {
         for (name, reader) in parts.ingestLinks.readers {
             shared[name] = SharedBrokerDocument(await reader.status, core: core)
         }
+        var (unreadable, stale) = ([(device: DeviceID, fault: Rejection)](), [DeviceID]())
+        for (id, entry) in parts.directory.all {
+            let health = await entry.device.health
+            if let fault = health.unreadable { unreadable.append((id, fault)) }
+            if health.isStale { stale.append(id) }
+        }
         var document = StatusDocument(
             gateway: parts.name, node: parts.node, version: Gateway.version,
             uptime: parts.startedAt.duration(to: parts.clock.now), core: core, commitAge: age, tree: tree,
@@ -183,7 +179,7 @@ struct GatewayBackend: ControlBackend {
                 BrokerDocument(
                     name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared[name])
             },
-            unreadable: await unreadable + parts.directory.failures,
+            unreadable: unreadable + parts.directory.failures,
             cluster: parts.peerLink.map { link in
                 ClusterDocument(
                     core: core, address: link.address, link: link.counts,
@@ -192,6 +188,7 @@ struct GatewayBackend: ControlBackend {
             },
             control: parts.control.document, recovery: parts.findings, configuration: parts.live.snapshot,
             now: parts.clock.now)
+        document.staleDevices = stale
         document.monitoring = await parts.rules.document
         return document
     }

@@ -67,12 +67,18 @@ struct LocalFeed: LocalPort {
         let submission = Submission(
             entries: outcome.readings.isEmpty ? [] : [Entry(outcome.readings)],
             counts: lost.received > 0 ? [(entry.device.id, lost)] : [], window: entry.window)
+        async let _ = sendHeartbeats()
         if waitsForDisk, !outcome.readings.isEmpty {
             await parts.gateway.commit(submission)
         } else {
             await parts.gateway.submit(submission)
         }
         return outcome.counts.rejected.total == outcome.counts.received ? outcome.rejection : nil
+    }
+
+    /// A driver that waits for a full ring or a slow disk does not hang, and a restart would not help it.
+    private func sendHeartbeats() async {
+        while (try? await clock.sleep(for: .seconds(1))) != nil { heartbeat() }
     }
 }
 

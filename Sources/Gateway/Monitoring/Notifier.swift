@@ -17,13 +17,13 @@ final class Notifier: Sendable {
     let configuration: NotifierConfiguration
     /// Each has the member `text`.
     let queue = Mailbox<[String: String]>(capacity: 256, overflow: .dropOldest)
-    private let sinks: SinkFactory
+    private let context: GatewayContext
     private let lastFailure = Mutex<String?>(nil)
     private let givenUp = Atomic<UInt64>(0)
 
-    init(_ configuration: NotifierConfiguration, _ sinks: SinkFactory) {
+    init(_ configuration: NotifierConfiguration, _ context: GatewayContext) {
         self.configuration = configuration
-        self.sinks = sinks
+        self.context = context
     }
 
     var problem: String? { lastFailure.withLock(\.self).map { "notifications to \(configuration.name) fail: \($0)" } }
@@ -36,7 +36,7 @@ final class Notifier: Sendable {
             var outcome = await send(notification)
             for attempt in 1..<Self.attempts {
                 guard case .unavailable = outcome else { break }
-                try await sinks.clock.sleep(for: .seconds(min(300, 1 << min(attempt - 1, 9))))
+                try await context.clock.sleep(for: .seconds(min(300, 1 << min(attempt - 1, 9))))
                 outcome = await send(notification)
             }
             if outcome != .accepted { givenUp.add(1, ordering: .relaxed) }
@@ -46,7 +46,7 @@ final class Notifier: Sendable {
     private func sendHeartbeats(_ content: () async -> [String: String]) async throws {
         while let interval = configuration.heartbeat {
             let isSent = await send(content()) == .accepted
-            try await sinks.clock.sleep(for: isSent ? interval : min(interval, .seconds(30)))
+            try await context.clock.sleep(for: isSent ? interval : min(interval, .seconds(5)))
         }
     }
 
@@ -56,16 +56,16 @@ final class Notifier: Sendable {
         json.object { for (key, text) in sorted { $0.member(key, text) } }
         let outcome: SendOutcome
         switch configuration.target {
-        case .webhook(let target): outcome = await HTTPSink.post(json.bytes, to: target.settings, by: sinks.transport)
+        case .webhook(let target): outcome = await HTTPSink.post(json.bytes, to: target.settings, by: context.transport)
         case .mqtt(let broker, let topic):
-            let published = await sinks.publishers[broker]?.publish(topic: topic, payload: json.bytes) ?? .cancelled
+            let published = await context.publishers[broker]?.publish(topic: topic, payload: json.bytes) ?? .cancelled
             outcome = published.outcome(of: topic, needsSubscriber: false)
         case .mail(let mail):
             let account = MailAccount(
                 url: mail.url, from: mail.from, to: mail.to, username: mail.username, passwordFile: mail.passwordFile,
                 caFile: mail.caFile)
             outcome = await account.send(
-                subject: members["text"] ?? "", text: sorted.map { "\($0): \($1)\r\n" }.joined(), by: sinks.transport)
+                subject: members["text"] ?? "", text: sorted.map { "\($0): \($1)\r\n" }.joined(), by: context.transport)
         }
         switch outcome {
         case .accepted, .omitted: lastFailure.withLock { $0 = nil }

@@ -1,6 +1,7 @@
 import Environment
 import GatewayControl
 import GatewayCore
+import GatewaySetup
 import GatewayStatus
 import LogFormat
 import Logging
@@ -30,19 +31,25 @@ actor RuleService {
     nonisolated let inbox: Mailbox<Reading>?
     private let toStore = Mailbox<Record>(capacity: 256, overflow: .dropOldest)
     private let toAnnounce = Mailbox<Record>(capacity: 256, overflow: .dropOldest)
-    private let parts: SinkFactory
+    private let context: GatewayContext
+    private let live: LiveConfiguration
     private let control: ControlService
     private let log: LimitedLog
     private var alarms = AlarmMachine([], now: .zero)
     private var derivation = DerivationMachine([], now: .zero)
     private var seenCopies: Set<ReadingPosition> = []
+    private var peerAlarms: Set<String> = []
 
-    init(inbox: Mailbox<Reading>?, _ parts: SinkFactory, control: ControlService, log: LimitedLog) {
+    init(
+        inbox: Mailbox<Reading>?, _ context: GatewayContext, live: LiveConfiguration, control: ControlService,
+        log: LimitedLog
+    ) {
         self.inbox = inbox
-        self.parts = parts
+        self.context = context
+        self.live = live
         self.control = control
         self.log = log
-        notifiers = parts.configuration.monitoring.notifiers.map { Notifier($0, parts) }
+        notifiers = context.configuration.monitoring.notifiers.map { Notifier($0, context) }
     }
 
     var document: MonitoringDocument {
@@ -55,44 +62,44 @@ actor RuleService {
 
     /// Continues from the last readings, and ends alarms whose rules are gone. Call it before ``run(_:)``.
     func restore() async {
-        let (latest, clock) = await parts.gateway.read { ($0.latest.all.map(\.reading), $0.ring.clock) }
+        let (latest, clock) = await context.gateway.read { ($0.latest.all.map(\.reading), $0.ring.clock) }
         let active = latest.filter { $0.series.device == .alarms && $0.value == .flag(true) }.map(\.series.metric)
-        let (rules, now) = (parts.configuration.monitoring, parts.clock.stamp)
+        let (rules, now) = (context.configuration.monitoring, context.clock.stamp)
         alarms = AlarmMachine(rules.alarms, active: Set(active), now: now.sinceBoot)
         derivation = DerivationMachine(rules.derived, now: now.sinceBoot)
         for reading in latest
-        where inbox != nil && (reading.series.device == .derived || parts.directory[reading.series.device] != nil) {
+        where inbox != nil && (reading.series.device == .derived || context.directory[reading.series.device] != nil) {
             observe(reading, .recalled, at: now.sinceBoot(at: clock.time(of: reading.stamp).time), now)
         }
         let ended = alarms.unclaimed.map {
             Entry([Reading(series: Series(device: .alarms, metric: $0), stamp: now, value: .flag(false))])
         }
         guard !ended.isEmpty else { return }
-        Task { await parts.gateway.submit(Submission(entries: ended, counts: [], window: .zero)) }
+        Task { await context.gateway.submit(Submission(entries: ended, counts: [], window: .zero)) }
     }
 
-    func run(_ context: ChildContext) async throws {
+    func run(_ child: ChildContext) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.evaluate() }
             group.addTask { try await self.store() }
             group.addTask { try await self.announce() }
             while true {
-                context.heartbeat()
+                child.heartbeat()
                 await observePeers()
-                let now = parts.clock.stamp
+                let now = context.clock.stamp
                 alarms.tick(now: now.sinceBoot)
                 record(
                     derivation.tick(now: now.sinceBoot).map {
                         Reading(series: $0.series, stamp: now, value: .number($0.value))
                     })
-                try await parts.clock.sleep(for: .seconds(1))
+                try await context.clock.sleep(for: .seconds(1))
             }
         }
     }
 
     private func evaluate() async throws {
         while let readings = try await inbox?.next(upTo: 256) {
-            let now = parts.clock.stamp
+            let now = context.clock.stamp
             for reading in readings where reading.quality != .bad && !reading.series.isDownsampled {
                 observe(reading, .own, at: reading.stamp.sinceBoot, now)
             }
@@ -104,18 +111,32 @@ actor RuleService {
     private func observe(_ reading: Reading, _ origin: Observation.Origin, at time: Duration, _ now: Stamp) {
         let observation = Observation(reading.series, reading.value, at: time, origin: origin)
         // Each gateway may have its own derived series of one name.
-        if origin != .peer || reading.series.device != .derived { alarms.observe(observation, now: now.sinceBoot) }
+        if origin != .peer || reading.series.device != .derived {
+            alarms.observe(observation, now: now.sinceBoot) { [peerAlarms] in
+                peerAlarms.contains($0) && isShared(reading.series.device)
+            }
+        }
         derivation.observe(observation)
     }
 
-    /// Series of a peer's `door` are ignored if this gateway has its own.
+    /// `false` if this gateway has a `door` of its own, which is not a peer's `door`.
+    private nonisolated func isShared(_ device: DeviceID) -> Bool {
+        guard let entry = context.directory[device] else { return true }
+        let configuration = live.current
+        guard case .mqtt(let source) = configuration.device(configuredAs: entry.pattern)?.source else { return false }
+        return configuration.brokers.contains { $0.name == source.broker && $0.shared }
+    }
+
     private func observePeers() async {
-        let (own, copies, clock) = await parts.gateway.read { ($0.latest, $0.copiedLatest, $0.ring.clock) }
-        let (all, now) = (copies.all, parts.clock.stamp)
+        let (own, copies, clock, active) = await context.gateway.read {
+            ($0.latest, $0.copiedLatest, $0.ring.clock, $0.peerAlarms)
+        }
+        peerAlarms = Set(active.map(\.reading.series.metric))
+        let (all, now) = (copies.all, context.clock.stamp)
         let seen = exchange(&seenCopies, with: Set(all.map(ReadingPosition.init)))
         for stored in all where !seen.contains(ReadingPosition(stored)) {
             let (series, time) = (stored.reading.series, clock.time(of: stored.reading.stamp).time)
-            guard parts.directory[series.device].map({ $0.driver == "mqtt" }) ?? true,
+            guard isShared(series.device),
                 own.reading(of: series).map({ clock.time(of: $0.reading.stamp).time < time }) ?? true
             else { continue }
             observe(stored.reading, .peer, at: now.sinceBoot(at: time), now)
@@ -123,13 +144,13 @@ actor RuleService {
     }
 
     private func record(_ derived: [Reading]) {
-        let (changes, stamp) = (exchange(&alarms.changes, with: []), parts.clock.stamp)
+        let (changes, stamp) = (exchange(&alarms.changes, with: []), context.clock.stamp)
         guard !changes.isEmpty || !derived.isEmpty else { return }
         let states = changes.filter { $0.cause != .restart }.map {
             Reading(series: Series(device: .alarms, metric: $0.metric), stamp: stamp, value: .flag($0.isActive))
         }
         let record = Record(
-            readings: states + derived, changes: changes, deadline: parts.clock.now.advanced(by: Self.diskWait))
+            readings: states + derived, changes: changes, deadline: context.clock.now.advanced(by: Self.diskWait))
         toStore.offer(record)
         if !changes.isEmpty { toAnnounce.offer(record) }
     }
@@ -138,10 +159,10 @@ actor RuleService {
         while let records = try await toStore.next(upTo: 16) {
             let entries = records.flatMap(\.readings).map { Entry([$0]) }
             if records.allSatisfy(\.changes.isEmpty) {
-                await parts.gateway.submit(
-                    Submission(entries: entries, counts: [], window: parts.configuration.storage.commitWindow))
+                await context.gateway.submit(
+                    Submission(entries: entries, counts: [], window: context.configuration.storage.commitWindow))
             } else {
-                await parts.gateway.commit { _ in Submission(entries: entries, counts: [], window: .zero) }
+                await context.gateway.commit { _ in Submission(entries: entries, counts: [], window: .zero) }
             }
             for record in records { record.stored.close() }
         }
@@ -149,7 +170,7 @@ actor RuleService {
 
     private func announce() async throws {
         while let record = try await toAnnounce.next(upTo: 1)?.first {
-            await withTaskGroup(of: Void.self) { [clock = parts.clock] group in
+            await withTaskGroup(of: Void.self) { [clock = context.clock] group in
                 group.addTask { _ = try? await record.stored.next(upTo: 1) }
                 group.addTask { try? await clock.sleep(until: record.deadline) }
                 await group.next()
@@ -160,13 +181,13 @@ actor RuleService {
     }
 
     private func act(on change: AlarmChange) {
-        let gateway = parts.configuration.gateway.name
+        let gateway = context.configuration.gateway.name
         log.line(change.isActive ? .warning : .notice, source: "alarm \(change.rule.name)", burst: 20, change.text)
         for notifier in notifiers where change.rule.notify.contains(notifier.configuration.name) {
             notifier.queue.offer([
                 "gateway": gateway, "alarm": change.rule.name, "series": change.series,
                 "state": change.isActive ? "active" : "cleared",
-                "time": parts.clock.stamp.wall.iso8601, "text": "\(gateway): \(change.text)",
+                "time": context.clock.stamp.wall.iso8601, "text": "\(gateway): \(change.text)",
             ])
         }
         guard !change.command.isEmpty else { return }

@@ -259,7 +259,7 @@ extension Gateway {
     }
 
     private func exchangeSinks(_ steps: ReloadSteps, _ report: inout ReloadReport) {
-        let make = parts.makeSink
+        let make = parts.context.makeSink
         for (index, upload, isChanged) in steps.uploads {
             let sink = parts.sinks[index].sink
             sink.replace { () throws(GatewayError) in try make(upload) }

@@ -32,8 +32,8 @@ struct UploadReader {
         let kind = reader.required("sink", example: "sink = \"http\"") { (item) throws(InvalidValue) in
             try Read.choice(item, UploadConfiguration.SinkKind.self, later: Self.later)
         }
-        // Home Assistant gets only current values, so nothing has to be kept for it.
-        let required = reader.flag("required", default: kind?.value != .homeAssistant)
+        // No peer can deliver to these two, so none should keep its copies for them.
+        let required = reader.flag("required", default: kind?.value != .homeAssistant && kind?.value != .sparkplug)
         let filter = SeriesFilter(
             only: reader.list("only").map(Glob.init), except: reader.list("except").map(Glob.init))
         let linger = reader.duration("linger", in: Bounds.linger)

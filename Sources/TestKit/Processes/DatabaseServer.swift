@@ -44,7 +44,7 @@ package final class DatabaseServer: Sendable {
 
     package var address: String { "127.0.0.1:\(port)" }
 
-    /// Returns when it answers. `settings`: the content of `prometheus.yml`.
+    /// Returns when it answers. `settings`: the content of `prometheus.yml`, or keys of InfluxDB's `[http]`.
     package func start(settings: String = "") async throws {
         let (command, probe): ([String], [String])
         switch kind {
@@ -61,7 +61,10 @@ package final class DatabaseServer: Sendable {
                 meta = { dir = "\(directory)/meta" }
                 data = { dir = "\(directory)/data", wal-dir = "\(directory)/wal" }
                 monitor = { store-enabled = false }
-                http = { bind-address = "\(address)", log-enabled = false }
+                [http]
+                bind-address = "\(address)"
+                log-enabled = false
+                \(settings)
                 """
             try MosquittoBroker.write(text, to: directory + "/settings")
             (command, probe) = (["influxd", "-config", directory + "/settings"], curl(address + "/ping"))

@@ -1,10 +1,12 @@
 // Each view has `show`, which makes its elements from the model, and may have `load` for what the stream lacks.
 
+const CARD = "Check the card: it may be full, read-only or worn out.";
 const REMEDIES = [
-  [/^(readings stay in memory|the disk|segment)/, "Check the card: it may be full, read-only or worn out."],
+  [/^(readings stay in memory|the disk|segment)/, CARD],
   [/^broker/, "Check the broker and the network. Its sensors are not read meanwhile."],
   [/^sink/, "Check the receiver and the uplink. Readings are kept, and sent when it is back."],
-  [/^gateway/, "Check its power and network. The others upload its readings. If it is gone for good: covey forget"],
+  [/^gateway/, "Check its power and network. The others upload its readings."],
+  [/^\d+ readings are on fewer/, "They are copied as soon as another gateway runs."],
   [/^no message/, "Check the sensor, and its [[device]] in the configuration."],
   [/^the new configuration/, "Run covey check, then sudo systemctl restart covey."],
   [/^/, "Run sudo covey doctor on this gateway."],
@@ -15,11 +17,15 @@ function problems({ status, failure }) {
   if (failure) {
     return [["bad", `This gateway does not answer: ${failure}`, "What you see is its last known state. Try the page of another gateway."]];
   }
+  const { count, first } = status.stale_devices, others = count > first.length ? ` and ${count - first.length} more` : "";
   return [
     ...status.alarms.map(alarm => ["bad", `Alarm ${alarm.name}`, `Since ${moment(alarm.since_t)}, on ${alarm.gateway}.`]),
+    ...status.peers.filter(peer => peer.state === "alive" && peer.durable === false).map(peer =>
+      ["bad", `Gateway ${peer.name} keeps its readings only in memory`, CARD]),
     ...status.reasons.map(reason => [
       status.health === "failed" ? "bad" : "warn", reason[0].toUpperCase() + reason.slice(1), REMEDIES.find(([mark]) => mark.test(reason))[1],
     ]),
+    ...count ? [["warn", `No recent readings from ${first.join(", ")}${others}`, "Check the power and the connection of the sensor."]] : [],
   ];
 }
 
@@ -63,14 +69,14 @@ const views = {
       const own = { name: status.gateway, node: status.node, address: "this gateway", state: "alive", since_s: status.uptime_s };
       return [
         heading("Gateways", 1),
-        table("Gateways", ["Gateway", "State", "For", "Readings on this disk", "Not yet uploaded"], [own, ...status.peers], gateway => [
+        table("Gateways", ["Gateway", "State", "For", "Readings on this disk", "Awaited by an upload"], [own, ...status.peers], gateway => [
           detailed(gateway.name, gateway.address), badge(gateway.state), duration(gateway.since_s),
           number(status.holdings[gateway.node]?.readings), number(status.holdings[gateway.node]?.pending),
         ]),
         heading("Replication"),
         status.covey ? figures({
-          "Copies wanted": status.covey.copies_wanted, "Being copied": number(status.covey.under_replicated.readings),
-          "Short of gateways": number(status.covey.lacking_gateways),
+          "Copies wanted": status.covey.copies_wanted, "Readings being copied": number(status.covey.under_replicated.readings),
+          "Readings with too few copies": number(status.covey.lacking_gateways),
         }) : note("This gateway is alone. With a [cluster], others keep copies of its readings."),
       ];
     },

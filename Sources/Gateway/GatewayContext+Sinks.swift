@@ -11,17 +11,8 @@ import Rules
 package import Sinks
 package import TOMLConfiguration
 
-/// Makes the sinks of one gateway.
-struct SinkFactory: Sendable {
-    let configuration: GatewayConfiguration
-    let transport: HTTPTransport
-    let publishers: [String: PublishLink]
-    let gateway: GatewayActor
-    let directory: DeviceDirectory
-    let clock: any Environment.Clock
-    let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
-
-    func callAsFunction(_ upload: UploadConfiguration) throws(GatewayError) -> any Sink {
+extension GatewayContext {
+    func makeSink(_ upload: UploadConfiguration) throws(GatewayError) -> any Sink {
         do {
             if let sink = try upload.target.makeSink(transport: transport) ?? brokerSink(upload) { return sink }
         } catch {
@@ -39,11 +30,11 @@ struct SinkFactory: Sendable {
                     of: topic, needsSubscriber: target.needsSubscriber)
             }
         case .homeAssistant(_, let prefix):
-            return context(upload, skipsOutdated: true).map {
+            return session(upload, skipsOutdated: true).map {
                 HomeAssistantSink($0, prefix: prefix, isShared: isShared)
             }
         case .sparkplug(let target):
-            return context(upload, skipsOutdated: false).map {
+            return session(upload, skipsOutdated: false).map {
                 SparkplugSink(
                     $0, group: target.group, host: target.primaryHost, needsSubscriber: target.needsSubscriber)
             }
@@ -54,7 +45,7 @@ struct SinkFactory: Sendable {
     private func isShared(_ device: DeviceID) -> Bool { directory[device]?.driver == "mqtt" }
 
     /// - Parameter skipsOutdated: `true` leaves out series of shared devices of which a peer has a newer reading.
-    private func context(_ upload: UploadConfiguration, skipsOutdated: Bool) -> SessionContext? {
+    private func session(_ upload: UploadConfiguration, skipsOutdated: Bool) -> SessionContext? {
         guard let broker = configuration.brokers.first(where: { $0.name == upload.target.sessionBroker }) else {
             return nil
         }
