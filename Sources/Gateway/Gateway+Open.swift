@@ -161,7 +161,8 @@ private struct Assembly {
             intake: Intake(directory: directory, gateway: gateway, clock: clock, log: log), discovery: discovery,
             discoveryLinks: discoveryLinks,
             firstContact: contact, findings: storage.findings,
-            control: control, rules: RuleService(inbox: ruleInbox, context, live: live, control: control, log: log),
+            control: control,
+            rules: RuleService(inbox: ruleInbox, context, live: live, links: ingestLinks, control: control, log: log),
             tracer: tracer,
             memberChanges: memberChanges)
     }

@@ -65,9 +65,10 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
         try MosquittoBroker.write("wrong\n", to: file)
         try await Site.run(upload("postgres", "url = '\(url)'", "password_file = '\(file)'")) { site in
             func finding() async throws -> String {
-                try await site.runCommand("doctor", "--config", site.configuration).lines.filter {
-                    $0.contains("upload postgres")
-                }.joined()
+                let doctor = try ChildProcess(Site.program, ["doctor", "--json", site.configuration])
+                _ = await doctor.waitForExit()
+                let findings = JSONValue(Array(doctor.log.filter { !$0.hasPrefix("covey: ") }.joined().utf8))
+                return try #require(findings?.elements.first { $0.text("check") == "upload postgres" }).plain
             }
             #expect(try await finding().contains("password authentication failed"))
             try MosquittoBroker.write("it's ä secret\r\n", to: file)

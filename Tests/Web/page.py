@@ -123,6 +123,7 @@ see("No connection")
 with open(folder / "north.toml", "a") as configuration:
     configuration.write('expected_interval = "1 s"\n')
 north.start()
+use("Overview")
 see("No recent readings from heater")
 errors = [entry for entry in browser.get_log("browser") if entry["source"] != "network"]
 assert not errors, errors

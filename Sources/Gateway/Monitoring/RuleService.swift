@@ -8,6 +8,7 @@ import Logging
 import Model
 import RingLog
 import Rules
+import SharedFeeds
 import Supervision
 import TOMLConfiguration
 
@@ -33,20 +34,25 @@ actor RuleService {
     private let toAnnounce = Mailbox<Record>(capacity: 256, overflow: .dropOldest)
     private let context: GatewayContext
     private let live: LiveConfiguration
+    private let links: IngestLinks
     private let control: ControlService
     private let log: LimitedLog
     private var alarms = AlarmMachine([], now: .zero)
     private var derivation = DerivationMachine([], now: .zero)
     private var seenCopies: Set<ReadingPosition> = []
     private var peerAlarms: Set<String> = []
+    /// Brokers that a peer has read too since the start.
+    private var sharedBrokers: Set<String> = []
 
     init(
-        inbox: Mailbox<Reading>?, _ context: GatewayContext, live: LiveConfiguration, control: ControlService,
+        inbox: Mailbox<Reading>?, _ context: GatewayContext, live: LiveConfiguration, links: IngestLinks,
+        control: ControlService,
         log: LimitedLog
     ) {
         self.inbox = inbox
         self.context = context
         self.live = live
+        self.links = links
         self.control = control
         self.log = log
         notifiers = context.configuration.monitoring.notifiers.map { Notifier($0, context) }
@@ -120,14 +126,16 @@ actor RuleService {
     }
 
     /// `false` if this gateway has a `door` of its own, which is not a peer's `door`.
-    private nonisolated func isShared(_ device: DeviceID) -> Bool {
+    private func isShared(_ device: DeviceID) -> Bool {
         guard let entry = context.directory[device] else { return true }
-        let configuration = live.current
-        guard case .mqtt(let source) = configuration.device(configuredAs: entry.pattern)?.source else { return false }
-        return configuration.brokers.contains { $0.name == source.broker && $0.shared }
+        guard case .mqtt(let source) = live.current.device(configuredAs: entry.pattern)?.source else { return false }
+        return sharedBrokers.contains(source.broker)
     }
 
     private func observePeers() async {
+        for (name, reader) in links.readers where await !reader.status.readingPeers.isEmpty {
+            sharedBrokers.insert(name)
+        }
         let (own, copies, clock, active) = await context.gateway.read {
             ($0.latest, $0.copiedLatest, $0.ring.clock, $0.peerAlarms)
         }
