@@ -144,4 +144,13 @@ struct HoldTests {
         let nothing = ReplicationFrame.holdRequest(HoldID(8), log(of: 0), set(0..<100)).encoded
         #expect(rig.send(.frame(nothing, from: gateway(2))).isEmpty)
     }
+
+    /// Others do not copy what is completed, so a gateway that has missed the receipts would wait for ever to leave.
+    @Test func oneHolderIsEnoughForReadingsThatItHasCompleted() {
+        var rig = Rig(peers: 2)
+        rig.send(.held(log(of: 1), offsets(0..<100)))
+        rig.send(.claim(of: gateway(1), log(of: 1), claim(30..<100)))
+        #expect(rig.replicator.heldOnlyHere(besides: { _ in set() }, claimed: { _, _ in set() }) == 100)
+        #expect(rig.replicator.heldOnlyHere(besides: { _ in set() }, claimed: { _, _ in set(0..<95) }) == 35)
+    }
 }

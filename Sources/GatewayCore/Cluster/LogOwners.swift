@@ -76,6 +76,8 @@ extension GatewayCore {
     /// Readings that the cluster would lose with this disk: a required sink lacks them, and too few other gateways hold them.
     package var heldHereAlone: UInt64 {
         guard let cluster else { return 0 }
-        return cluster.replicator.heldOnlyHere { cluster.coordinator.completedRanges($0) ?? OffsetRanges() }
+        return cluster.replicator.heldOnlyHere(
+            besides: { cluster.coordinator.completedRanges($0) ?? OffsetRanges() },
+            claimed: { cluster.coordinator.completedRanges($0, claimedBy: $1) })
     }
 }

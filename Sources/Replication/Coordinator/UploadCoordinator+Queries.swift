@@ -4,10 +4,17 @@ package import Model
 extension UploadCoordinator {
     /// Ranges of a log that every required sink has, or will never get from this gateway; `nil` if no gateway requires
     /// a sink.
-    package func completedRanges(_ log: LogName) -> OffsetRanges? {
+    package func completedRanges(_ log: LogName) -> OffsetRanges? { atRequiredSinks(log) { $0.completed } }
+
+    /// The ranges that a peer claims to have completed at every required sink. This is no proof.
+    package func completedRanges(_ log: LogName, claimedBy peer: NodeID) -> OffsetRanges {
+        atRequiredSinks(log) { $0.claimed(by: peer) } ?? OffsetRanges()
+    }
+
+    private func atRequiredSinks(_ log: LogName, _ ranges: (LogAssignment) -> OffsetRanges?) -> OffsetRanges? {
         var common: OffsetRanges?
         for sink in required {
-            let completed = slots[UploadKey(sink: sink, log: log)].map { assignments[$0].completed } ?? OffsetRanges()
+            let completed = slots[UploadKey(sink: sink, log: log)].flatMap { ranges(assignments[$0]) } ?? OffsetRanges()
             common = common.map { $0.intersection(completed) } ?? completed
         }
         return common

@@ -87,15 +87,21 @@ extension Replicator {
     /// Number of readings that are here, are not uploaded, and have too few other live holders: fewer than there should
     /// be besides this gateway, or none.
     ///
-    /// - Parameter completed: The ranges of a log that need no copy, in addition to those that the replicator has as
-    ///   uploaded.
-    package func heldOnlyHere(besides completed: (LogName) -> OffsetRanges) -> UInt64 {
+    /// - Parameters:
+    ///   - completed: The ranges of a log that need no copy, in addition to those that the replicator has as uploaded.
+    ///   - claimed: Those that need none according to a peer. Others will not copy them, so it is enough that this peer holds them.
+    package func heldOnlyHere(besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges)
+        -> UInt64
+    {
         let needed = max(min(targetCopies, alive.count) - 1, 1)
         var readings: UInt64 = 0
         for log in sortedLogs {
             guard let state = logs[log] else { continue }
-            let here = state.held.subtracting(completed(log)).subtracting(state.uploaded)
+            var here = state.held.subtracting(completed(log)).subtracting(state.uploaded)
             if here.isEmpty { continue }
+            for peer in state.claims where isAlive(peer.node) {
+                here.subtract(peer.ranges.intersection(claimed(log, peer.node)))
+            }
             let others = state.claims.filter { isAlive($0.node) }.map(\.ranges)
             for piece in coverage(of: here, by: others) where piece.holders < needed { readings += piece.range.length }
         }
