@@ -143,7 +143,7 @@ package struct GatewayCore: Sendable {
         case .leave: stepMembership(.leave, now: now)
         case .forget(let node): stepMembership(.forget(node), now: now)
         case .keysLoaded(let keys): load(keys, now: now)
-        case .keys(let order): stepKeys(.order(order), now: now)
+        case .keys(let order): self.order(order, now: now)
         case .keysStored(let version, let failure): stepKeys(.kept(version: version, failure: failure), now: now)
         case .served(let broker, let pages): serve(broker, pages, now: now)
         case .configurations(let copies): publishConfigurations(copies, now: now)

@@ -123,6 +123,9 @@ extension Membership {
         forgetAt = next
     }
 
+    /// `true` if the gateway is a member in any state, or is known to be forgotten.
+    package func hasHeard(of node: NodeID) -> Bool { index(of: node) != nil || tombstones.contains { $0.node == node } }
+
     mutating func forget(_ node: NodeID, _ now: MonotonicInstant) {
         guard let index = index(of: node), !members[index].state.isPresent else { return }
         forgetMember(at: index, since: now, now)

@@ -64,14 +64,14 @@ extension GatewayBackend {
     }
 
     private func forget(_ wanted: String) async throws -> [UInt8] {
-        let (members, awaited) = await parts.gateway.read { core in
-            (core.cluster?.membership.members ?? [], core.cluster?.keyRotation?.state.rotation?.awaited ?? [])
-        }
-        let strangers = awaited.filter { node in !members.contains { $0.node == node } }
+        let core = await parts.gateway.read { $0 }
+        let members = core.cluster?.membership.members ?? []
         // A change of the key may wait for a gateway that is no member any more.
-        if let node = strangers.first(where: { $0.description == wanted.lowercased() }) {
+        let awaited = (core.cluster?.keyRotation?.state.rotation?.awaited ?? []).map { (node: $0, name: "") }
+        let strangers = core.missingMembers + awaited.filter { other in !members.contains { $0.node == other.node } }
+        if let (node, name) = strangers.first(where: { $0.node.description == wanted.lowercased() }) {
             await parts.gateway.handle(.keys(.drop(node)))
-            return Self.forgotten("", node)
+            return Self.forgotten(name, node)
         }
         let member = try Self.member(wanted, among: members)
         guard !member.state.isPresent else {

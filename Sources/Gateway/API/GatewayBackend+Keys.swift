@@ -25,6 +25,12 @@ extension GatewayBackend {
             if !skipped.isEmpty { await parts.gateway.handle(.keys(.skip(skipped))) }
             return await keyProgress()
         }
+        if let missing = core.missingMembers.first {
+            throw ControlError(
+                .conflict,
+                "gateway \(missing.name) has been away since before this one started, and a new key would lock it out",
+                hint: "wait until it is back, or run covey forget \(missing.node) if it is gone for good")
+        }
         if let refusal = rotation.refusal { throw ControlError(.conflict, refusal) }
         if let old = core.cluster?.membersWithoutKeyRotation.first {
             throw ControlError(

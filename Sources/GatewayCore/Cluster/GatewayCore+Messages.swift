@@ -54,6 +54,7 @@ extension GatewayCore {
             case .wake(let moment): cluster?.wakes.membership = moment
             case .changed(let member):
                 hasChanged = true
+                storeMember(member, now: now)
                 if let report = cluster?.announcedMembers.report(on: member) { directives.append(.report(report)) }
             case .piggyback(let root, let node): stepGossip(.piggyback(root, from: node), now: now)
             case .storeIncarnation(let incarnation): storeIncarnation(incarnation, now: now)

@@ -28,4 +28,6 @@ enum StateKind {
     static let copyProgress: UInt8 = 13
     /// Name: empty. ``Wear``.
     static let wear: UInt8 = 14
+    /// Name: node id. Another member of a cluster with a key: its node id and name.
+    static let member: UInt8 = 15
 }

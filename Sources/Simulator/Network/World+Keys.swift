@@ -34,8 +34,8 @@ extension World {
         let bytes = (0..<KeySecret.byteCount).map { _ in UInt8(streams.faults[kind].draw(0, 255)) }
         let key = KeySecret(id: Self.identifyKey(bytes), bytes: bytes)
         traceLine("gateway \(gateway.index) starts a rotation to the key \(key.id)")
-        countFault(.keyRotation)
         step(gateway, .keys(.begin(key, skipping: [])))
+        if gateway.core?.cluster?.keyRotation?.wanted.isChanging ?? false { countFault(.keyRotation) }
     }
 
     // MARK: On the disk

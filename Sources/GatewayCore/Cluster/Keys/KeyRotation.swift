@@ -19,7 +19,7 @@ enum KeyEvent {
 
 /// The orders of a person.
 package enum KeyOrder: Hashable, Sendable {
-    /// Change to this key. Ignored if there is a ``KeyRotation/refusal``, which the caller checks first.
+    /// Change to this key. Ignored if there is a ``KeyRotation/refusal`` or ``GatewayCore/missingMembers``, which the caller checks first.
     case begin(KeySecret, skipping: [NodeID])
     /// Use the new key without waiting for these gateways.
     case skip([NodeID])

@@ -1,0 +1,50 @@
+import Environment
+import LogFormat
+import Membership
+package import Model
+import RingLog
+
+// The member list is in memory: after a power cut of the whole site, no gateway knows of those that are still away. A key rotation would lock
+// them out, so the ring has a record of each member.
+extension GatewayCore {
+    /// Records of members share their room with those of streams and uploads.
+    private static let maxStoredMembers = 256
+
+    /// Members of earlier processes that this one has not heard of. No key rotation begins here until they are back or forgotten.
+    package var missingMembers: [(node: NodeID, name: String)] {
+        guard let cluster else { return [] }
+        return storedMembers.filter { $0.node != cluster.node && !cluster.membership.hasHeard(of: $0.node) }
+    }
+
+    private var storedMembers: [(node: NodeID, name: String)] {
+        ring.states.compactMap { key, record in
+            guard key.kind == StateKind.member, let node = NodeID(record: record) else { return nil }
+            return (node, String(decoding: record.dropFirst(node.record.count), as: UTF8.self))
+        }
+    }
+
+    mutating func storeMember(_ member: Member, now: MonotonicInstant) {
+        guard cluster?.setup.identifyKey != nil else { return }
+        guard member.state != .left, member.state != .forgotten else {
+            return removeStoredMember(member.node, now: now)
+        }
+        let key = StateKey(StateKind.member, member.node.description)
+        let record = member.node.record + member.identity.name.utf8
+        guard ring.state(key) != record, storedMembers.count < Self.maxStoredMembers else { return }
+        putState(key, record)
+        commits.schedule(by: now)
+    }
+
+    mutating func removeStoredMember(_ node: NodeID, now: MonotonicInstant) {
+        let key = StateKey(StateKind.member, node.description)
+        guard ring.state(key) != nil else { return }
+        putState(key, [])
+        commits.scheduleState(now: now)
+    }
+
+    mutating func order(_ order: KeyOrder, now: MonotonicInstant) {
+        if case .begin = order, !missingMembers.isEmpty { return }
+        if case .drop(let node) = order { removeStoredMember(node, now: now) }
+        stepKeys(.order(order), now: now)
+    }
+}
