@@ -230,8 +230,8 @@ let package = Package(
         tests(
             "GatewayCoreTests",
             [
-                "Environment", "GatewayCore", "GossipState", "LogFormat", "Membership", "Model", "Replication",
-                "RingLog", "Simulator", "Sinks",
+                "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership", "Model",
+                "Replication", "RingLog", "Simulator", "Sinks",
             ]),
         tests("SimulatorTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "covey-sim"]),
         tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit", metrics]),

@@ -16,6 +16,8 @@ package struct InboundMessage: Sendable {
     package let isFurtherCopy: Bool
     /// The broker queued it while the gateway was offline, or sends it again with another id.
     package let isQueued: Bool
+    /// Message ids began again on this connection, so an equal id says little.
+    package let hasRestartedID: Bool
     /// Size of a payload over ``Limits/payloadBytes``, else 0. Reject and count such a message. It is acknowledged like
     /// the others, or the broker would send it again and again.
     package let oversize: Int

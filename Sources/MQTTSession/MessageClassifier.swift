@@ -32,6 +32,8 @@ package struct MessageClassifier: Sendable {
         package let isFurtherCopy: Bool
         /// The broker queued it while the gateway was offline, or sends it again with another message id.
         package let isQueued: Bool
+        /// Message ids began again at 1 on this connection, within the same session.
+        package let hasRestartedID: Bool
     }
 
     private var watch: RedeliveryWatch
@@ -128,7 +130,8 @@ package struct MessageClassifier: Sendable {
         return Kind(
             isResent: isRedelivery || (isResent && hasRestartedIDs), isRedelivery: isRedelivery,
             isFurtherCopy: isFurtherCopy,
-            isQueued: backlog.isQueued(now: now, roundTrip: roundTrip) || (isResent && hasRestartedIDs))
+            isQueued: backlog.isQueued(now: now, roundTrip: roundTrip) || (isResent && hasRestartedIDs),
+            hasRestartedID: hasRestartedIDs)
     }
 
     /// A message with QoS 1 was passed on for storage, and may be durable from now on.

@@ -13,18 +13,24 @@ package struct StoredMessages: Sendable {
 
     private var resent: [Suspect] = []
     private var queued: [Suspect] = []
+    /// A run of queued messages is a replay if this many of them match marks with a unique content. Where ids have restarted, equal ids
+    /// are to be expected, and a short run such as `OPEN`, `CLOSED` recurs by chance.
+    private var evidence: Int { hasRestartedIDs ? 8 : 2 }
+    private var hasRestartedIDs = false
 
     package init() {}
 
     /// `place`: index of the message in its batch. `hash`: hash of topic and payload, called only if the message may be
     /// stored.
     package mutating func add(
-        at place: Int, messageID: UInt16, qos: UInt8, isRedelivery: Bool, isQueued: Bool, hash: () -> UInt64
+        at place: Int, messageID: UInt16, qos: UInt8, isRedelivery: Bool, isQueued: Bool, hasRestartedID: Bool,
+        hash: () -> UInt64
     ) {
         if isRedelivery {
             resent.append(Suspect(place: place, name: (messageID, hash())))
         } else if isQueued, qos > 0 {
             queued.append(Suspect(place: place, name: (messageID, hash())))
+            if hasRestartedID { hasRestartedIDs = true }
         }
     }
 
@@ -39,13 +45,14 @@ package struct StoredMessages: Sendable {
     }
 
     /// - Parameters:
-    ///   - holds: `true` if a message that may be a redelivery is stored or being written.
-    ///   - replays: The same for unmarked messages, in the order of their arrival; `nil` if this is unknown.
-    package func find(holds: (MessageIdentity) -> Bool, replays: ([MessageIdentity]) -> [Bool?]) -> Answer {
+    ///   - redeliveries: For each redelivered message, whether it is stored or being written; `nil` if this is unknown.
+    ///   - replays: The same for unmarked messages, in the order of their arrival.
+    package func find(
+        redeliveries: ([MessageIdentity]) -> [Bool?], replays: ([MessageIdentity], _ evidence: Int) -> [Bool?]
+    ) -> Answer {
         var answer = Answer()
-        for suspect in resent where holds(suspect.name) { answer.stored.append(suspect.place) }
-        guard !queued.isEmpty else { return answer }
-        for (suspect, isStored) in zip(queued, replays(queued.map(\.name))) {
+        let results = redeliveries(resent.map(\.name)) + replays(queued.map(\.name), evidence)
+        for (suspect, isStored) in zip(resent + queued, results) {
             switch isStored {
             case true?: answer.stored.append(suspect.place)
             case false?: break

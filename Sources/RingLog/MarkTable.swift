@@ -43,6 +43,13 @@ struct MarkTable: Sendable {
         }
     }
 
+    /// `true` if one of `marks`, which all belong to one session, is unknown although its message id is known.
+    func conflicts(with marks: [DeliveryMark]) -> Bool {
+        guard let slot = marks.first.flatMap({ sessions.firstIndex(of: $0.session) }) else { return false }
+        let ids = Set(marks.filter { !contains($0) }.map { Self.packed($0, slot) >> 32 })
+        return !ids.isEmpty && order.contains { ids.contains($0 >> 32) }
+    }
+
     /// Returns `true` if the mark is new.
     mutating func append(_ mark: DeliveryMark) -> Bool {
         let packed = Self.packed(mark, slot(of: mark.session))

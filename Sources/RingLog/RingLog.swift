@@ -107,6 +107,9 @@ extension RingLog {
     /// Looks up messages of one session among those on the disk.
     package func matches(_ marks: [DeliveryMark]) -> [MarkMatch] { records.marks.matches(marks) }
 
+    /// `true` if a durable message of the same session had the id of one of these, and another content.
+    package func conflicts(with marks: [DeliveryMark]) -> Bool { records.marks.conflicts(with: marks) }
+
     /// `true` if the readings of the message are on the disk.
     package func isDurable(_ mark: DeliveryMark) -> Bool { records.marks.contains(mark) }
 

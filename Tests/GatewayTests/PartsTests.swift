@@ -80,7 +80,7 @@ struct PartsTests {
             let message = Message(topic: "plant/boiler", payload: Array("194".utf8))
             let inbound = InboundMessage(
                 message: message, messageID: 7, qos: 1, isRedelivery: false, isFurtherCopy: false,
-                isQueued: false, oversize: 0, arrival: parts.clock.now)
+                isQueued: false, hasRestartedID: false, oversize: 0, arrival: parts.clock.now)
             let shared = SharedReader.Shared(
                 route: old[0].shared, topic: 1, key: MessageKey(hash: 1, route: old[0].shared, isQueuedOffline: true),
                 bytes: 15,

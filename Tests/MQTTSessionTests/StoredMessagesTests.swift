@@ -11,11 +11,11 @@ struct StoredMessagesTests {
         for (place, kind) in kinds.enumerated() {
             messages.add(
                 at: place, messageID: UInt16(place), qos: kind.qos, isRedelivery: kind.isRedelivery,
-                isQueued: kind.isQueued, hash: { 7 })
+                isQueued: kind.isQueued, hasRestartedID: false, hash: { 7 })
         }
         return messages.find(
-            holds: { _ in holds },
-            replays: { names in
+            redeliveries: { $0.map { _ in holds } },
+            replays: { names, _ in
                 #expect(names.count == replays.count)
                 return replays
             })
@@ -38,7 +38,8 @@ struct StoredMessagesTests {
     @Test("do not exist in a batch of live messages")
     func nothing() {
         var messages = StoredMessages()
-        messages.add(at: 0, messageID: 1, qos: 1, isRedelivery: false, isQueued: false, hash: { 7 })
+        messages.add(
+            at: 0, messageID: 1, qos: 1, isRedelivery: false, isQueued: false, hasRestartedID: false, hash: { 7 })
         #expect(messages.isEmpty)
     }
 }

@@ -24,7 +24,7 @@ actor BrokerFeed {
     private let ownTopics: String
     private let discovered: @Sendable (Discovery.Find) -> Void
     private let log: LimitedLog
-    private let sessionWasLost = Atomic(false)
+    private let sessionLoss = Mutex<Task<Void, Never>?>(nil)
     private let hasReconnected = Atomic(false)
     private var sparkplug = SparkplugHost()
     private let discoveryLinks: DiscoveryLinks?
@@ -97,8 +97,11 @@ actor BrokerFeed {
         self.discovered = discovered
     }
 
-    /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch.
-    nonisolated func sessionLost() { sessionWasLost.store(true, ordering: .releasing) }
+    /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch, and is stored even if none
+    /// follows, as the next process will find the new session present.
+    nonisolated func sessionLost() {
+        sessionLoss.withLock { $0 = Task { [gateway, broker] in await gateway.handle(.sessionLost(broker)) } }
+    }
 
     /// Messages may have been missed. Takes effect before the next batch.
     nonisolated func reconnected() { hasReconnected.store(true, ordering: .releasing) }
@@ -116,7 +119,7 @@ actor BrokerFeed {
     func deliver(_ batch: LinkBatch) async -> Bool {
         begin()
         defer { end() }
-        if sessionWasLost.exchange(false, ordering: .acquiring) { await gateway.handle(.sessionLost(broker)) }
+        await sessionLoss.withLock { $0.take() }?.value
         if hasReconnected.exchange(false, ordering: .acquiring) { sparkplug.reconnected() }
         let stored = await findStored(batch)
         var work = BatchWork(messages: batch.messages.count)
@@ -252,16 +255,15 @@ actor BrokerFeed {
         for (place, inbound) in batch.messages.enumerated() {
             suspects.add(
                 at: place, messageID: inbound.messageID, qos: inbound.qos, isRedelivery: inbound.isRedelivery,
-                isQueued: inbound.isQueued, hash: { inbound.message.deliveryHash })
+                isQueued: inbound.isQueued, hasRestartedID: inbound.hasRestartedID,
+                hash: { inbound.message.deliveryHash })
         }
         guard !suspects.isEmpty else { return [] }
         let (broker, found) = (broker, suspects)
         let answer = await gateway.read { core in
             found.find(
-                holds: { core.holds(broker: broker, message: $0.message, hash: $0.hash) },
-                replays: { names in
-                    core.replays(broker: broker, names).map { $0 == .perhaps ? nil : $0 == .known }
-                })
+                redeliveries: { core.redeliveries(broker: broker, $0) },
+                replays: { core.replays(broker: broker, $0, evidence: $1) })
         }
         if !answer.doubtful.isEmpty { possibleDuplicates.add(answer.doubtful.count, ordering: .relaxed) }
         return Set(answer.stored)

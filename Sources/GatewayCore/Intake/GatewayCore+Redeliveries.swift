@@ -5,25 +5,29 @@ import RingLog
 
 // Brokers send messages again that were not acknowledged. Each stored message left a mark in the ring, by which it is found.
 extension GatewayCore {
-    package enum Replay: Hashable, Sendable {
-        case new, known
-        /// Store it: a duplicate is better than a loss.
-        case perhaps
-    }
-
     /// Returns `true` if a message that may be a redelivery is durable or on its way to the disk.
     package func holds(broker: String, message: UInt16, hash: UInt64) -> Bool {
         ring.hasSeen(mark(broker: broker, message: message, hash: hash))
     }
 
-    /// As ``holds(broker:message:hash:)`` for messages without the flag of a redelivery, in the order in which they came. A broker may have
+    /// As ``holds(broker:message:hash:)`` for the redeliveries of one batch; `nil` for a message that may or may not be stored.
+    ///
+    /// If one of them has the id of a different stored message, the broker has reused ids, or the disk has missed the loss of a session. A
+    /// common content such as `ON` may then match a mark by chance.
+    package func redeliveries(broker: String, _ messages: [(message: UInt16, hash: UInt64)]) -> [Bool?] {
+        let marks = messages.map { mark(broker: broker, message: $0.message, hash: $0.hash) }
+        guard ring.conflicts(with: marks) else { return marks.map { ring.hasSeen($0) } }
+        return zip(marks, ring.matches(marks)).map { $1 == .repeated ? nil : ring.hasSeen($0) }
+    }
+
+    /// As ``redeliveries(broker:_:)`` for messages without the flag of a redelivery, in the order in which they came. A broker may have
     /// used their ids anew, so an equal mark alone proves nothing.
     ///
-    /// A broker that lost its newest state in a crash sends whole runs of messages again. A message is ``Replay/known`` if it is in a run of
-    /// messages whose ids and contents are all known, and at least two of them have a content that no other message had.
-    package func replays(broker: String, _ messages: [(message: UInt16, hash: UInt64)]) -> [Replay] {
+    /// A broker that lost its newest state in a crash sends whole runs of messages again. A message is stored if it is in a run of
+    /// messages whose ids and contents are all known, and at least `evidence` of them have a content that no other message had.
+    package func replays(broker: String, _ messages: [(message: UInt16, hash: UInt64)], evidence: Int) -> [Bool?] {
         let matches = ring.matches(messages.map { mark(broker: broker, message: $0.message, hash: $0.hash) })
-        var replays: [Replay] = matches.map { _ in .new }
+        var replays: [Bool?] = matches.map { _ in false }
         var start = 0
         while start < matches.count {
             guard matches[start] != .unknown else {
@@ -31,8 +35,8 @@ extension GatewayCore {
                 continue
             }
             let end = matches[start...].firstIndex(of: .unknown) ?? matches.count
-            let isCertain = matches[start..<end].count { $0 == .once } >= 2
-            for index in start..<end { replays[index] = isCertain ? .known : .perhaps }
+            let isCertain = matches[start..<end].count { $0 == .once } >= evidence
+            for index in start..<end { replays[index] = isCertain ? true : nil }
             start = end
         }
         return replays
@@ -50,7 +54,8 @@ extension GatewayCore {
         let record = intake.sessions.startNew(broker)
         forgetOldMarks()
         putState(StateKey(StateKind.session, broker), record)
-        commits.scheduleState(now: now)
+        // Until this is durable, a crash brings the old marks back.
+        commits.schedule(by: now)
     }
 
     /// Removes the marks of lost sessions, which would displace others.

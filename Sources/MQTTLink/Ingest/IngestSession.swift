@@ -131,7 +131,7 @@ final class IngestSession: ConnectionOwner {
             InboundMessage(
                 message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
                 qos: UInt8(message.qos), isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
-                isQueued: kind.isQueued,
+                isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
                 oversize: isOversize ? length : 0, arrival: arrival))
         messageBytes += payload.count + topic.utf8.count
         if message.qos > 0 { acknowledgeable += 1 }

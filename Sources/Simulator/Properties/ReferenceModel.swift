@@ -105,6 +105,8 @@ final class ReferenceModel {
     var createdAt: [Int64] = []
     /// Numbers of redelivered messages that no gateway can distinguish from new ones. They may have two keys.
     var doubtful: Set<Int> = []
+    /// The first values of messages that equal one of a lost session: see ``LostSessions``.
+    var mistaken: Set<Int> = []
     /// A number for each time that it got a further key.
     var storedAgain: [Int] = []
     /// Readings that gateways had evicted, and counted as lost, before they left the cluster.

@@ -34,7 +34,7 @@ struct ModelBroker {
     }
 
     /// One message, or one copy of it, on its way to the gateway.
-    struct Delivery {
+    struct Delivery: CustomStringConvertible {
         let message: PublishedMessage
         /// The filter that the message matched.
         let filter: String
@@ -45,6 +45,10 @@ struct ModelBroker {
         var packetID: UInt16 = 0
         /// The DUP flag: it was sent on an earlier connection.
         var isDuplicate = false
+
+        var description: String {
+            "id \(packetID)\(isDuplicate ? " DUP" : "") hash \(message.hash) \(message.values.map(\.value))"
+        }
     }
 
     /// The state of a session, which the broker also saves to disk.

@@ -84,7 +84,9 @@ extension World {
         gateway.sources[index].broker = broker
         gateway.sources[index].session = session
         traceLine("gateway \(gateway.index) connects to \(source.name), session \(isPresent)")
-        if !isPresent, !has(.staleMarks) { step(gateway, .sessionLost(source.name)) }
+        guard !isPresent, !has(.staleMarks) else { return }
+        gateway.sources[index].lostSessions.lose()
+        step(gateway, .sessionLost(source.name))
     }
 
     private func read(_ gateway: SimulatedGateway, _ index: Int) {
@@ -107,12 +109,14 @@ extension World {
     func handOver(_ gateway: SimulatedGateway, _ index: Int) {
         let name = gateway.sources[index].name
         let batch = gateway.sources[index].session.batch
-        let stored = findStored(batch, of: name, gateway)
+        let stored = findStored(batch, of: gateway.sources[index], gateway)
+        traceLine("gateway \(gateway.index) reads \(batch.map(\.delivery)) from \(name), stored are \(stored.sorted())")
         var entries: [Entry] = []
         var counts: [(device: DeviceID, counts: StreamCounts)] = []
         for (place, inbound) in batch.enumerated() {
             let (delivery, message) = (inbound.delivery, inbound.delivery.message)
             gateway.sources[index].session.classifier.handedOver(messageID: delivery.packetID)
+            gateway.sources[index].lostSessions.note(delivery)
             var readings: [Reading] = []
             if inbound.kind.isFurtherCopy, !has(.countedCopies) {
                 // Only acknowledged: the first copy is stored.
@@ -143,25 +147,34 @@ extension World {
 
     /// Returns the indices of messages that are stored already.
     private func findStored(
-        _ batch: [BrokerSession.Inbound], of name: String, _ gateway: SimulatedGateway
+        _ batch: [BrokerSession.Inbound], of source: Source, _ gateway: SimulatedGateway
     ) -> Set<Int> {
+        let name = source.name
         var suspects = StoredMessages()
         for (place, inbound) in batch.enumerated() {
             suspects.add(
                 at: place, messageID: inbound.delivery.packetID, qos: 1, isRedelivery: inbound.kind.isRedelivery,
-                isQueued: inbound.kind.isQueued, hash: { inbound.delivery.message.hash })
+                isQueued: inbound.kind.isQueued, hasRestartedID: inbound.kind.hasRestartedID,
+                hash: { inbound.delivery.message.hash })
         }
         guard !suspects.isEmpty else { return [] }
         let answer = gateway.withCore { core in
             suspects.find(
-                holds: { core.holds(broker: name, message: $0.message, hash: $0.hash) },
-                replays: { core.replays(broker: name, $0).map { $0 == .perhaps ? nil : $0 == .known } })
+                redeliveries: { core.redeliveries(broker: name, $0) },
+                replays: { core.replays(broker: name, $0, evidence: $1) })
         }
         // With a new packet id, a stored message cannot be distinguished from a later one with the same content.
-        let isNumberedAnew = gateway.sources.first { $0.name == name }?.broker?.traits.restartsPacketIDs ?? false
+        let isNumberedAnew = source.broker?.traits.restartsPacketIDs ?? false
         let renumbered = batch.indices.filter { isNumberedAnew && batch[$0].delivery.isDuplicate }
-        for place in (answer?.doubtful ?? []) + renumbered {
+        // A redelivery may be in doubt only if its id may have been that of another message.
+        let hasOldMarks = source.lostSessions.mayBeMissed(by: gateway.history)
+        let reusesIDs = hasOldMarks || scenario.faults.contains(.brokerSetBack)
+        let doubtful = (answer?.doubtful ?? []).filter { reusesIDs || !batch[$0].kind.isRedelivery }
+        for place in doubtful + renumbered {
             for (_, value) in batch[place].delivery.message.values { reference.doubtful.insert(value) }
+        }
+        for place in answer?.stored ?? [] where hasOldMarks && source.lostSessions.had(batch[place].delivery) {
+            reference.mistaken.insert(batch[place].delivery.message.values[0].value)
         }
         return tamper(stored: Set(answer?.stored ?? []), of: batch, from: name, gateway)
     }
@@ -171,6 +184,7 @@ extension World {
         let batch = gateway.sources[index].session.batch
         gateway.sources[index].ticket = nil
         gateway.sources[index].session.batch = []
+        if gateway.core?.isMemoryOnly == false { gateway.sources[index].lostSessions.committed() }
         guard gateway.sources[index].session.isConnected else { return planTurn(gateway, index, within: 5000) }
         checkAcknowledged(batch, of: gateway)
         recordAnswer(gateway, to: gateway.sources[index].name, batch.map(\.delivery))
@@ -253,6 +267,7 @@ extension World {
             _ = gateway.sources[index].broker?.send()
             gateway.sources[index].broker?.disconnect(at: time)
             gateway.sources[index].session = BrokerSession()
+            gateway.sources[index].lostSessions.processEnded()
             gateway.sources[index].ticket = nil
         }
     }

@@ -1,0 +1,43 @@
+import Environment
+import GatewayCore
+import LogFormat
+import MQTTSession
+import Testing
+
+@Suite("Messages that match a mark")
+struct RedeliveryTests {
+    /// A gateway that has stored messages with these contents, with ids from 1.
+    private func bench(_ hashes: [UInt64]) throws -> Bench {
+        let bench = try Bench()
+        for (id, hash) in zip(UInt16(1)..., hashes) {
+            bench.submit(
+                bench.readings(1), ticket: UInt64(id), mark: bench.core.mark(broker: "b", message: id, hash: hash))
+        }
+        bench.advance(by: .seconds(3))
+        return bench
+    }
+
+    @Test("A common content is in doubt if another redelivery has the id of a different message")
+    func reusedIDs() throws {
+        let core = try bench([7, 7, 8, 9]).core
+        #expect(core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 9), (5, 7)]) == [true, true, true, false])
+        #expect(core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 7)]) == [nil, true, false])
+    }
+
+    @Test(
+        "A short run of queued messages is in doubt if the broker has restarted its ids",
+        arguments: [(2, false, true), (2, true, false), (8, true, true)])
+    func restartedIDs(count: Int, hasRestarted: Bool, isStored: Bool) throws {
+        let core = try bench((0..<count).map { UInt64($0) }).core
+        var messages = StoredMessages()
+        for place in 0..<count {
+            messages.add(
+                at: place, messageID: UInt16(place + 1), qos: 1, isRedelivery: false, isQueued: true,
+                hasRestartedID: hasRestarted, hash: { UInt64(place) })
+        }
+        let answer = messages.find(
+            redeliveries: { core.redeliveries(broker: "b", $0) },
+            replays: { core.replays(broker: "b", $0, evidence: $1) })
+        #expect((isStored ? answer.stored : answer.doubtful) == Array(0..<count))
+    }
+}
