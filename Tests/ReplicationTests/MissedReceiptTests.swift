@@ -42,4 +42,17 @@ import Testing
         #expect(peer.coordinator.isComplete(fixture.log))
         #expect(!peer.newDirectives().contains(.start(sinkS, fixture.log)))
     }
+
+    /// The log's own gateway also claims what it has evicted.
+    @Test(arguments: [false, true]) func onlyTheClaimOfACopyConfirmsARefusal(isByOrigin: Bool) {
+        var driver = CoordinatorDriver(fixture.first)
+        driver.members([fixture.origin, fixture.second])
+        driver.sinks([fixture.origin, fixture.first, fixture.second])
+        driver.step(.holds(fixture.log, holding(0, 20)))
+        var claim = UploadClaim()
+        claim.watermark = Offset(10)
+        driver.step(.uploads(of: isByOrigin ? fixture.origin : fixture.second, fixture.key, claim))
+        for offset in [Offset(5), Offset(15)] { driver.step(.refusedOnce(sinkS, fixture.log, offset)) }
+        #expect(driver.coordinator.completedRanges(fixture.log) == (isByOrigin ? OffsetRanges() : holding(5, 6)))
+    }
 }

@@ -22,6 +22,9 @@ extension GatewayCore {
         if let devices, outcome == .accepted || outcome == .omitted {
             reportReceipt(sink, devices.log, devices.range, digest: devices.digest, now: now)
         }
+        if let devices, case .refused = outcome, devices.range.length == 1 {
+            reportRefusal(sink, devices.log, devices.range.lowerBound, now: now)
+        }
         let machine = sinks[sink].machine
         sinks[sink].account.forget { !machine.isUnderWay($0, $1) }
     }

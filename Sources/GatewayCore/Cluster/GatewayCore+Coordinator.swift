@@ -61,6 +61,12 @@ extension GatewayCore {
         stepCoordinator(.uploaded(sink, log, range, digest: digest), now: now)
     }
 
+    /// Passes on that a sink has refused a send of one reading.
+    mutating func reportRefusal(_ index: Int, _ log: LogID, _ offset: Offset, now: MonotonicInstant) {
+        guard let sink = cluster?.setup.sinks[index], let log = name(of: log) else { return }
+        stepCoordinator(.refusedOnce(sink, log, offset), now: now)
+    }
+
     /// Checks a peer's receipt against the readings here. If it proves right, the sinks' accounts need to have the devices of these readings.
     mutating func digestCompleted(
         _ log: LogName, _ range: Range<Offset>, _ devices: SendDevices?, now: MonotonicInstant

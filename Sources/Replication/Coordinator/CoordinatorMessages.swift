@@ -29,6 +29,8 @@ package enum CoordinatorEvent: Sendable {
     /// The sink refused each reading of the range for its content when this gateway sent it. The coordinator requests
     /// the digest. At most ``UploadClaim/receiptReadings`` readings.
     case refused(SinkID, LogName, Range<Offset>)
+    /// The sink refused a send of this reading alone, perhaps for a fault of its own.
+    case refusedOnce(SinkID, LogName, Offset)
     /// Answers each ``CoordinatorDirective/digest(_:_:)``; `nil` if a part of the range cannot be read.
     case digested(LogName, Range<Offset>, UInt64?)
     /// Answers each ``CoordinatorDirective/publish(_:_:)``, in the same order. `version` is the version of this

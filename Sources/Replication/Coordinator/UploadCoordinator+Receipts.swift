@@ -14,7 +14,7 @@ import Model
 /// | this gateway lacks a part of the range | checked when it holds all of it |
 ///
 /// Claimed ranges without a matching receipt prove nothing. So no claim, however old, repeated or invented, can
-/// complete readings that its writer does not have.
+/// complete readings that its writer does not have. A claim can only confirm a refusal that this gateway got itself.
 extension UploadCoordinator {
     mutating func receiveClaim(
         _ claim: UploadClaim?, of key: UploadKey, from peer: NodeID, now: MonotonicInstant,
@@ -102,6 +102,21 @@ extension UploadCoordinator {
         guard settings.isClustered else { return }
         assignments[slot].own.addRefused(range)
         digestQueue.insertSorted(key)
+    }
+
+    /// Usually an accepted reading confirms that a refused one is bad. If peers have uploaded all good ones and the ring is full, none
+    /// will come. The claim of a gateway with a copy serves as well: unlike the log's own gateway, it never completes lost readings.
+    mutating func confirmRefusal(
+        _ key: UploadKey, _ offset: Offset, now: MonotonicInstant, _ out: inout [CoordinatorDirective]
+    ) {
+        let range = offset..<offset.advanced(by: 1)
+        guard let slot = slots[key], !assignments[slot].completed.contains(range) else { return }
+        let isClaimed = assignments[slot].peers.contains { peer in
+            peer.node != key.log.node && peer.wrongReceipts.isEmpty && peer.ranges.contains(range)
+        }
+        guard isClaimed else { return }
+        refuse(key, range, now: now)
+        out.append(.complete(key.sink, key.log, range, isRefused: true))
     }
 
     /// Requests digests up to the limit of concurrent reads, one key after the other.

@@ -97,6 +97,8 @@ package struct UploadCoordinator: Sendable {
         case .uploaded(let sink, let log, let range, let digest):
             accept(UploadKey(sink: sink, log: log), range, digest, now: now)
         case .refused(let sink, let log, let range): refuse(UploadKey(sink: sink, log: log), range, now: now)
+        case .refusedOnce(let sink, let log, let offset):
+            confirmRefusal(UploadKey(sink: sink, log: log), offset, now: now, &out)
         case .digested(let log, let range, let digest): compare(log, range, digest, now: now, &out)
         case .published(let key, let version):
             guard let slot = slots[key] else { return }
