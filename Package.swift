@@ -13,7 +13,11 @@ let strict: [SwiftSetting] = [
 // SwiftPM 6.2 and later accepts these flags in dependencies, too.
 
 /// For the codecs and the state machines: optimized in debug builds too, or the tests of whole histories take several times as long.
-let fast: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
+/// In release builds, other modules may inline their small functions.
+let fast: [SwiftSetting] = [
+    .unsafeFlags(["-O"], .when(configuration: .debug)),
+    .unsafeFlags(["-enable-default-cmo"], .when(configuration: .release)),
+]
 
 /// For what handles no readings: less code in a small board's memory.
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]

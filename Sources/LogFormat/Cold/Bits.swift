@@ -45,6 +45,7 @@ struct BitWriter: BitSink {
     }
 }
 
+/// Reads zeros beyond the end, and reports that afterwards, so that the loops of a column need no checks.
 struct BitReader {
     private let bytes: [UInt8]
     private var position: Int
@@ -60,39 +61,44 @@ struct BitReader {
     }
 
     /// The first byte of which nothing has been read.
-    var nextByte: Int { position - count / 8 }
+    var nextByte: Int {
+        get throws(FormatError) {
+            guard count >= 0 else { throw .truncated }
+            return position - count / 8
+        }
+    }
 
-    @inline(__always)
+    @inline(never)
     private mutating func refill() {
         while count <= 56, position < end {
-            window |= UInt64(bytes[position]) << UInt64(56 - count)
+            window |= UInt64(bytes[position]) &<< (56 - count)
             position += 1
             count += 8
         }
     }
 
+    /// At most 32 bits.
     @inline(__always)
     private mutating func drop(_ bits: Int) {
-        window = bits < 64 ? window << UInt64(bits) : 0
+        window &<<= bits
         count -= bits
     }
 
     /// Reads 0 to 64 bits.
     @inline(__always)
-    mutating func read(_ bits: Int) throws(FormatError) -> UInt64 {
+    mutating func read(_ bits: Int) -> UInt64 {
         if bits > 32 {
-            let high = try readBits(bits - 32)
-            return high << 32 | (try readBits(32))
+            let high = readBits(bits - 32)
+            return high << 32 | readBits(32)
         }
-        return try readBits(bits)
+        return readBits(bits)
     }
 
     @inline(__always)
-    private mutating func readBits(_ bits: Int) throws(FormatError) -> UInt64 {
+    private mutating func readBits(_ bits: Int) -> UInt64 {
         guard bits > 0 else { return 0 }
         if count < bits { refill() }
-        guard count >= bits else { throw .truncated }
-        let value = window >> UInt64(64 - bits)
+        let value = window &>> (64 - bits)
         drop(bits)
         return value
     }
@@ -100,11 +106,10 @@ struct BitReader {
     /// Reads zeros up to and including the next one bit, and returns their number. After `limit` zeros, at most 32, it
     /// stops without reading a one bit.
     @inline(__always)
-    mutating func zeros(limit: Int) throws(FormatError) -> Int {
+    mutating func zeros(limit: Int) -> Int {
         if count <= limit { refill() }
         let zeros = min(window.leadingZeroBitCount, limit)
         let taken = zeros < limit ? zeros + 1 : zeros
-        guard count >= taken else { throw .truncated }
         drop(taken)
         return zeros
     }

@@ -201,14 +201,14 @@ enum IntegerColumn {
         numbers.reserveCapacity(count)
         numbers.append(first)
         var bits = BitReader(reader)
-        plan.start = Int(try bits.read(Rice.startBits))
+        plan.start = Int(bits.read(Rice.startBits))
         if plan.isSparse {
             try readSparse(count, plan, divisor, &bits, &numbers)
         } else {
             var predictor = Predictor(Predictor.kinds[kind], slope: plan.slope)
             var errors = Rice(start: plan.start)
             for _ in 1..<max(count, 1) {
-                let error = try errors.read(from: &bits)
+                let error = errors.read(from: &bits)
                 let number = predictor.guess &+ (isRising ? Int64(bitPattern: error) : error.unzigzagged)
                 predictor.update(number)
                 numbers.append(first &+ number &* divisor)
@@ -229,9 +229,9 @@ enum IntegerColumn {
         let first = numbers[0]
         var predictor = Predictor(Predictor.kinds[plan.kind], slope: plan.slope)
         var errors = Rice(start: plan.start)
-        var runs = Rice(start: Int(try bits.read(Rice.startBits)))
+        var runs = Rice(start: Int(bits.read(Rice.startBits)))
         while numbers.count < count {
-            let run = try runs.read(from: &bits)
+            let run = runs.read(from: &bits)
             guard run <= UInt64(count - numbers.count) else { throw .invalid("run of a column") }
             for _ in 0..<run {
                 let number = predictor.guess
@@ -239,7 +239,7 @@ enum IntegerColumn {
                 numbers.append(first &+ number &* divisor)
             }
             guard numbers.count < count else { break }
-            let number = predictor.guess &+ (try errors.read(from: &bits) &+ 1).unzigzagged
+            let number = predictor.guess &+ (errors.read(from: &bits) &+ 1).unzigzagged
             predictor.update(number)
             numbers.append(first &+ number &* divisor)
         }

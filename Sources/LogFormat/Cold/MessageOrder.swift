@@ -15,7 +15,7 @@ enum MessageOrder {
     /// Maximum number of steps by which messages may be moved, on average over all messages. Bounds the work of writer
     /// and reader.
     private static let movesPerMessage = 16
-    private static let digitBits: UInt64 = 11
+    private static let digitBits: UInt64 = 8
 
     /// The messages without their order.
     struct Groups {
@@ -58,7 +58,7 @@ enum MessageOrder {
 
         @inline(__always)
         private func key(_ place: Int32, _ earliest: Int64, _ shift: UInt64) -> Int {
-            Int(UInt64(bitPattern: times[Int(place)] &- earliest) >> shift & (1 << digitBits - 1))
+            Int(UInt64(bitPattern: times[Int(place)] &- earliest) &>> shift & (1 << digitBits - 1))
         }
     }
 

@@ -58,7 +58,7 @@ struct Predictor {
         }
         // At first the level is the mean of the numbers so far. Otherwise it would have to drift there from the first
         // number.
-        level = level &+ (error >> min(gain, Int64(63 - (seen &+ 1).leadingZeroBitCount)))
-        if let trendGain { trend = trend &+ (error >> trendGain) }
+        level = level &+ (error &>> min(gain, Int64(63 - (seen &+ 1).leadingZeroBitCount)))
+        if let trendGain { trend = trend &+ (error &>> trendGain) }
     }
 }

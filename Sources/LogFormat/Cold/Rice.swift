@@ -37,7 +37,7 @@ struct Rice {
     @inline(__always)
     mutating func write(_ value: UInt64, to sink: inout some BitSink) {
         let shift = shift
-        let zeros = value >> UInt64(shift)
+        let zeros = value &>> shift
         if zeros < UInt64(Self.escape) {
             sink.append(1, bits: Int(zeros) + 1)
             sink.append(value, bits: shift)
@@ -51,14 +51,14 @@ struct Rice {
     }
 
     @inline(__always)
-    mutating func read(from reader: inout BitReader) throws(FormatError) -> UInt64 {
+    mutating func read(from reader: inout BitReader) -> UInt64 {
         let shift = shift
-        let zeros = try reader.zeros(limit: Self.escape)
+        let zeros = reader.zeros(limit: Self.escape)
         let value: UInt64
         if zeros < Self.escape {
-            value = UInt64(zeros) << UInt64(shift) | (try reader.read(shift))
+            value = UInt64(zeros) &<< shift | reader.read(shift)
         } else {
-            value = try reader.read(Int(try reader.read(6)) + 1)
+            value = reader.read(Int(reader.read(6)) + 1)
         }
         note(value)
         return value

@@ -35,16 +35,20 @@ extension World {
                 ?? nil,
             let book = reference.logHistory(log)
         else { return }
+        var unknown = OffsetRanges()
         for offset in UInt64(book.scannedEnd)..<max(end.rawValue, UInt64(book.scannedEnd))
         where book.state(offset) == nil {
-            let range = Offset(offset)..<Offset(offset + 1)
-            guard let plan = gateway.withCore({ $0.ring.readPlan(log: log, range: range, limit: 1) }) else { return }
+            unknown.insert(Offset(offset)..<Offset(offset + 1))
+        }
+        for range in unknown.ranges {
+            guard let plan = gateway.withCore({ $0.ring.readPlan(log: log, range: range, limit: .max) }) else { return }
             for stored in plan.perform(on: gateway.disk).readings {
+                let place = Int(stored.offset.rawValue)
                 recordReading(stored, from: gateway)
-                book.readings[Int(offset)]?.flags.insert(.durable)
-                book.readings[Int(offset)]?.disks |= gateway.bit
-                gateway.holdings[log, default: OffsetRanges()].insert(range)
-                count(book, Int(offset))
+                book.readings[place]?.flags.insert(.durable)
+                book.readings[place]?.disks |= gateway.bit
+                gateway.holdings[log, default: OffsetRanges()].insert(stored.offset..<stored.offset.advanced(by: 1))
+                count(book, place)
             }
         }
         book.scannedEnd = Int(end.rawValue)
