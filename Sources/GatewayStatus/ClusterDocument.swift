@@ -131,7 +131,7 @@ package struct ClusterDocument: Sendable {
             reasons.append(
                 member.state == .suspect
                     ? "gateway \(name) does not answer for \(time)"
-                    : "gateway \(name) is dead for \(time): covey forget \(name), where it does not come back")
+                    : "gateway \(name) is dead for \(time): if it is gone for good, run covey forget \(name)")
         }
         if missing.count > Self.reasonsForMembers {
             reasons.append("\(missing.count - Self.reasonsForMembers) more gateways are suspect or dead: covey peers")

@@ -16,7 +16,8 @@ extension APIConfiguration {
                 word.count >= Self.shortestToken
             else {
                 throw GatewayError.part(
-                    "[api]", "the token in \(path) needs \(Self.shortestToken) characters: openssl rand -hex 16")
+                    "[api]",
+                    "the token in \(path) needs at least \(Self.shortestToken) characters: openssl rand -hex 16")
             }
             return String(word)
         }
