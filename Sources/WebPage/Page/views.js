@@ -153,7 +153,7 @@ const views = {
     show: ({ status: { ring, brokers }, loaded }) => [
       heading("System", 1), heading("Card"),
       figures({
-        "Ring used by backlog": `${ring.pending_percent} %`, "Written in all": megabytes(ring.wear.bytes),
+        "Ring used by backlog": detailed(`${ring.pending_percent} %`, "in whole segments"), "Written in all": megabytes(ring.wear.bytes),
         "Written per day": megabytes(ring.wear.bytes_per_day), "Damaged readings": number(ring.lost),
         "Expected life": ring.wear.card_years == null ? detailed("–", "needs card_endurance") : amount(ring.wear.card_years, "years"),
       }),
