@@ -1,0 +1,93 @@
+#!/usr/bin/python3
+"""browsers.py PROGRAM [BROWSERS] [RUNS]: the ingest of a gateway that many browsers watch, next to one that none watches.
+
+Each browser is a Chromium window with its own connections. The browsers slow down the machine, and so both gateways
+alike: the difference between the gateways is the cost of serving them.
+"""
+
+import pathlib
+import statistics
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Web"))
+from chromium import start_browser
+from gateways import Gateway, folder, free_port, start, until
+
+BROWSERS = int(sys.argv[2]) if len(sys.argv) > 2 else 200
+RUNS = int(sys.argv[3]) if len(sys.argv) > 3 else 21
+DEVICES, MESSAGES = 10, 5000
+
+
+class Site:
+    """A gateway with its broker."""
+
+    def __init__(self, name):
+        self.port, self.rates = free_port(), []
+        (folder / f"{name}.conf").write_text(f"listener {self.port} 127.0.0.1\nallow_anonymous true\nlog_dest none\nuser root\nmax_queued_messages 0\n")
+        start("/usr/sbin/mosquitto", "-c", f"{name}.conf")
+        self.gateway = Gateway(name, f"""
+            [[broker]]
+            name = "local"
+            url = "mqtt://127.0.0.1:{self.port}"
+            [[device]]
+            id = "meter-{{device}}"
+            driver = "mqtt"
+            topic = "meters/{{device}}"
+            decoder = "number"
+            """)
+        until("it has subscribed", lambda: subprocess.run(self.publisher(0) + ["-m", "0"], capture_output=True) and self.stored())
+        self.gateway.send("sign", text="begin")
+
+    def publisher(self, device):
+        return ["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.port), "-q", "1", "-t", f"meters/{device}"]
+
+    def stored(self):
+        return self.gateway.get("/v1/status")["ledger"]["stored"]
+
+    def ingest(self):
+        total, began = self.stored() + DEVICES * MESSAGES, time.monotonic()
+        for device in range(DEVICES):
+            with open(folder / "values") as values:
+                start(*self.publisher(device), "-l", stdin=values)
+        until("all is stored", lambda: self.stored() == total)
+        self.rates.append(DEVICES * MESSAGES / (time.monotonic() - began))
+
+    def connections(self):
+        return len(subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = :{self.gateway.port}"]).splitlines())
+
+    def resident_mib(self):
+        return int(pathlib.Path(f"/proc/{self.gateway.process.pid}/status").read_text().split("VmRSS:")[1].split()[0]) / 1024
+
+
+def all_show(text):
+    for window in windows:
+        browser.switch_to.window(window)
+        until(f"a page shows {text}", lambda: text in browser.execute_script("return document.body?.innerText ?? ''"))
+
+
+def spread(numbers, digits=0):
+    return "{1:,.{0}f} ({2:,.{0}f}–{3:,.{0}f})".format(digits, statistics.median(numbers), min(numbers), max(numbers))
+
+
+(folder / "values").write_text("".join(f"{value}\n" for value in range(MESSAGES)))
+alone, watched = Site("alone"), Site("watched")
+browser, windows = start_browser(), []
+for number in range(BROWSERS):
+    # Chromium opens at most six connections to each host name.
+    page = dict(url=f"http://browser-{number}.localhost:{watched.gateway.port}/#devices", newWindow=True, width=360, height=300)
+    windows.append(browser.execute_cdp_cmd("Target.createTarget", page)["targetId"])
+until("all windows are open", lambda: set(windows) <= set(browser.window_handles))
+all_show("begin")
+for run in range(RUNS):
+    for site in (alone, watched)[:: 1 if run % 2 else -1]:
+        site.ingest()
+    assert watched.connections() >= BROWSERS, "a browser has lost its connection"
+watched.gateway.send("sign", text="finished")
+all_show("finished")
+
+print("| browsers | messages/s | ratio, run by run | RSS, MiB |\n|---|---:|---:|---:|")
+print(f"| 0 | {spread(alone.rates)} | | {alone.resident_mib():.1f} |")
+ratios = [one / other for one, other in zip(watched.rates, alone.rates)]
+print(f"| {BROWSERS} | {spread(watched.rates)} | {spread(ratios, 2)} | {watched.resident_mib():.1f} |")
