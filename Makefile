@@ -4,9 +4,9 @@ SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 DESTDIR   ?=
 PREFIX    ?= /usr
 BUILD     := .build
-# Nothing is exported, equal functions are kept once, and addresses to be adjusted at the start take bits instead of words (glibc 2.36 and
-# later). Which code is made for speed, and which small, Package.swift says.
-SMALL     := -Xswiftc -use-ld=lld -Xlinker --icf=safe -Xlinker -z -Xlinker pack-relative-relocs
+# Nothing is exported, unused functions are dropped and equal ones kept once, and addresses to be adjusted at the start take bits instead of
+# words (glibc 2.36 and later). Which code is made for speed, and which small, Package.swift says.
+SMALL     := -Xswiftc -use-ld=lld -Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --icf=all -Xlinker -z -Xlinker pack-relative-relocs
 RELEASE   := -c release --static-swift-stdlib $(SMALL) -Xlinker --version-script=$(CURDIR)/Deploy/exports.map
 # A module at a time and without names for a debugger: a third less to compile than file by file, which `swift build` does for those who change
 # single files. The remark that says so comes with each module.
@@ -38,6 +38,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
+.PHONY: test-program board-tree check-example
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -96,13 +97,22 @@ lint:
 BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
 TESTED := $(CURDIR)/$(BUILD)/whole/debug
 
+test-program: setup-test
+	$(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
+
+board-tree: setup-test
+	$(SUDO) Tests/Board/fetch-debian.sh trixie "$(CACHE)/board"
+
+check-example: setup-test
+	SWIFT="$(SWIFT)" Tests/check-example.sh
+
+# The preparations run side by side, as each leaves processors idle at times.
 # User-mode Linux slows down all that runs beside it, so the boards come last.
 test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
 test: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
-test: lab lint
-	$(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
+test: setup-test
+	@$(MAKE) --no-print-directory -j 2 lint test-program lab board-tree check-example
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
-	SWIFT="$(SWIFT)" Tests/check-example.sh
 	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
 	$(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs power-cut outputs
 
@@ -194,6 +204,7 @@ bench: setup-test
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Benchmarks.md" && \
 	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
 	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
+	Benchmarks/Browsers/browsers.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 
 # Clusters of real gateways, then membership compared with serf, in network namespaces (root): DURABLE seconds at each rate, TAKEOVERS, and
 # the readings of each of the REPAIRS; for membership SECONDS without kills, and KILLS.
