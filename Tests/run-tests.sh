@@ -13,8 +13,8 @@ logs=${2:?$usage}
 shift 2
 
 # The targets that take longest start first, so that none of them runs alone at the end.
-real='FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests BadInputTests GatewayTests GPIOChipTests'
-real+=' IntegrationTests MQTTLinkTests ClusterLinkTests'
+real='FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests IntegrationTests BadInputTests GatewayTests'
+real+=' GPIOChipTests MQTTLinkTests ClusterLinkTests'
 long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests SinksTests SharedFeedsTests'
 processors=$(nproc)
 
