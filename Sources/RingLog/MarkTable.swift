@@ -64,12 +64,14 @@ struct MarkTable: Sendable {
         known = Set(order)
     }
 
-    /// Removes the marks of ended sessions, whose messages cannot arrive again.
-    mutating func forget(_ isOver: (String) -> Bool) {
+    /// Removes the marks of ended sessions, whose messages cannot arrive again. Returns `true` if there were any.
+    @discardableResult
+    mutating func forget(_ isOver: (String) -> Bool) -> Bool {
         let over = Set(sessions.indices.filter { isOver(sessions[$0]) }.map { UInt64($0) })
-        guard !over.isEmpty, order.contains(where: { over.contains($0 >> 48) }) else { return }
+        guard !over.isEmpty, order.contains(where: { over.contains($0 >> 48) }) else { return false }
         order.removeAll { over.contains($0 >> 48) }
         known = Set(order)
+        return true
     }
 
     /// At most `count` marks, oldest first. All sessions have an equal share, of which each keeps its newest marks; a

@@ -113,8 +113,11 @@ extension RingLog {
     /// `true` if the readings of the message are on the disk.
     package func isDurable(_ mark: DeliveryMark) -> Bool { records.marks.contains(mark) }
 
-    /// Removes the marks of ended sessions, whose messages cannot arrive again.
-    package mutating func forgetMarks(ofSessions isOver: (String) -> Bool) { records.forgetMarks(ofSessions: isOver) }
+    /// Removes the marks of ended sessions, whose messages cannot arrive again. Returns `true` if there were any.
+    @discardableResult
+    package mutating func forgetMarks(ofSessions isOver: (String) -> Bool) -> Bool {
+        records.forgetMarks(ofSessions: isOver)
+    }
 
     /// Sets a small record and returns its version. The record is written with one of the next blocks, and is durable
     /// when an event reports this version.

@@ -94,6 +94,18 @@ struct PartsTests {
         }
     }
 
+    @Test("The loss of a session reaches the core although no message follows")
+    func sessionLoss() async throws {
+        try await GatewayFolder("").open { gateway in
+            let parts = gateway.parts
+            let feed = BrokerFeed(
+                broker: "site", routes: [], roster: parts.roster, directory: parts.directory, gateway: parts.gateway,
+                clock: parts.clock, ownTopics: "covey/g/", log: parts.log, reader: nil, discovered: { _ in })
+            feed.sessionLost()
+            try await until("a new session begins") { await parts.gateway.read { $0.session(of: "site") } == "site/1" }
+        }
+    }
+
     @Test("Counters of losses exist before the first loss, so that an alert sees their increase")
     func countersBegin() async throws {
         let folder = try GatewayFolder("[[upload]]\nname = \"archive\"\nsink = \"file\"\npath = \"archive\"\n")

@@ -52,15 +52,15 @@ extension GatewayCore {
 
     mutating func loseSession(of broker: String, now: MonotonicInstant) {
         let record = intake.sessions.startNew(broker)
-        forgetOldMarks()
         putState(StateKey(StateKind.session, broker), record)
         // Until this is durable, a crash brings the old marks back.
-        commits.schedule(by: now)
+        if forgetOldMarks() { commits.schedule(by: now) } else { commits.scheduleState(now: now) }
     }
 
-    /// Removes the marks of lost sessions, which would displace others.
-    mutating func forgetOldMarks() {
+    /// Removes the marks of lost sessions, which would displace others. Returns `true` if there were any.
+    @discardableResult
+    mutating func forgetOldMarks() -> Bool {
         let current = intake.sessions
-        ring.forgetMarks(ofSessions: { current.isOver($0) })
+        return ring.forgetMarks(ofSessions: { current.isOver($0) })
     }
 }

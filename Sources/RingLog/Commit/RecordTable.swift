@@ -70,7 +70,7 @@ struct RecordTable: Sendable {
         marks.trim(maxMarks)
     }
 
-    mutating func forgetMarks(ofSessions isOver: (String) -> Bool) { marks.forget(isOver) }
+    mutating func forgetMarks(ofSessions isOver: (String) -> Bool) -> Bool { marks.forget(isOver) }
 
     /// Queues a gap. If it continues the last one, that one is extended, so that a long outage stays one record.
     mutating func queue(_ gap: Gap) {

@@ -168,6 +168,10 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .selfishSurvivor:
             scenario.faults = FaultSet()
             scenario.ending = .loneSurvivor
+        case .staleMarks, .unknownReplay:
+            // They need a connection that ends at one particular moment.
+            scenario.faults = brokerFaults ?? FaultSet()
+            scenario.seconds = 1200
         default: scenario.faults = brokerFaults ?? FaultSet([.sinkUnavailable])
         }
         for kind in FaultKind.allCases where scenario.gateways == 1 && FaultAtlas.needsPeers(kind) {
