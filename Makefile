@@ -101,6 +101,7 @@ test-program: setup-test
 	$(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
 
 board-tree: setup-test
+	mkdir -p "$(CACHE)"
 	$(SUDO) Tests/Board/fetch-debian.sh trixie "$(CACHE)/board"
 
 check-example: setup-test
