@@ -111,6 +111,8 @@ final class ReferenceModel {
     var storedAgain: [Int] = []
     /// Readings that gateways had evicted, and counted as lost, before they left the cluster.
     var evictedByLeavers: Set<Key> = []
+    /// Readings that only a gateway held that has left. It waited for the required sinks, and not for the others.
+    var releasedByLeavers: Set<Key> = []
     /// Number of readings that sinks reject, by device.
     private(set) var poisonByDevice: [DeviceID: UInt64] = [:]
     /// The highest incarnation that the processes of each node have had.
