@@ -31,7 +31,6 @@ const keyOf = reading => [reading.device + "/" + reading.metric, reading.unit, r
 const events = {
   status(status) {
     Object.assign(model, { status, failure: null });
-    render();
   },
   async reset() {
     model.latest = new Map((await json("v1/latest?history=24")).map(reading => [keyOf(reading), reading]));
@@ -67,6 +66,8 @@ async function follow(signal) {
           await events[event]?.(JSON.parse(data));
           lastID = id ?? lastID;
         }
+        // Once for all events that have queued up, so that a slow browser does not fall behind.
+        if (blocks.length) render();
       }
       throw new Error("it has ended the connection");
     } catch (error) {
