@@ -199,7 +199,7 @@ install: release
 
 # Each program starts what it needs, prints its tables and puts them into the page.
 bench: setup-test
-	$(call apt_install,$(STORE_PACKAGES))
+	$(call apt_install,$(STORE_PACKAGES) chromium-headless-shell)
 	for program in covey ingest-benchmark store-benchmark footprint-benchmark integration-benchmark; do \
 	    $(SWIFT) build -j $(JOBS) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Benchmarks.md" && \

@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """browsers.py PROGRAM [BROWSERS] [RUNS]: the ingest of a gateway that many browsers watch, next to one that none watches.
 
-Each browser is a Chromium window with its own connections. The browsers slow down the machine, and so both gateways
-alike: the difference between the gateways is the cost of serving them.
+Each browser is a visible page of chromium-headless-shell with its own connections. They run at the lowest priority, and slow down both
+gateways alike: the difference between the gateways is the cost of serving them.
 """
 
+import http.client
+import json
 import pathlib
 import statistics
 import subprocess
@@ -12,7 +14,6 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Web"))
-from chromium import start_browser
 from gateways import Gateway, folder, free_port, start, until
 
 BROWSERS = int(sys.argv[2]) if len(sys.argv) > 2 else 200
@@ -36,9 +37,12 @@ class Site:
             driver = "mqtt"
             topic = "meters/{{device}}"
             decoder = "number"
+            [[alarm]]
+            name = "finished"
+            series = "benchmark/finished"
+            above = 0
             """)
         until("it has subscribed", lambda: subprocess.run(self.publisher(0) + ["-m", "0"], capture_output=True) and self.stored())
-        self.gateway.send("sign", text="begin")
 
     def publisher(self, device):
         return ["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.port), "-q", "1", "-t", f"meters/{device}"]
@@ -48,11 +52,14 @@ class Site:
 
     def ingest(self):
         total, began = self.stored() + DEVICES * MESSAGES, time.monotonic()
+        publishers = []
         for device in range(DEVICES):
             with open(folder / "values") as values:
-                start(*self.publisher(device), "-l", stdin=values)
+                publishers.append(start(*self.publisher(device), "-l", stdin=values))
         until("all is stored", lambda: self.stored() == total)
         self.rates.append(DEVICES * MESSAGES / (time.monotonic() - began))
+        for publisher in publishers:
+            publisher.wait()
 
     def connections(self):
         return len(subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = :{self.gateway.port}"]).splitlines())
@@ -61,10 +68,15 @@ class Site:
         return int(pathlib.Path(f"/proc/{self.gateway.process.pid}/status").read_text().split("VmRSS:")[1].split()[0]) / 1024
 
 
-def all_show(text):
-    for window in windows:
-        browser.switch_to.window(window)
-        until(f"a page shows {text}", lambda: text in browser.execute_script("return document.body?.innerText ?? ''"))
+def devtools(method, target):
+    connection = http.client.HTTPConnection("127.0.0.1", devtools_port)
+    connection.request(method, "/json/" + target)
+    return json.load(connection.getresponse())
+
+
+def see(text, pages):
+    """The title of a page has the status from its stream."""
+    until(f"{pages} pages show {text}", lambda: sum(text in page["title"] for page in devtools("GET", "list")) == pages)
 
 
 def spread(numbers, digits=0):
@@ -73,19 +85,27 @@ def spread(numbers, digits=0):
 
 (folder / "values").write_text("".join(f"{value}\n" for value in range(MESSAGES)))
 alone, watched = Site("alone"), Site("watched")
-browser, windows = start_browser(), []
+devtools_port = free_port()
+start(
+    "chrt", "--idle", "0", "chromium-headless-shell", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server", "--window-size=360,200",
+    "--disable-site-isolation-trials", "--renderer-process-limit=8", "--host-resolver-rules=MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND",
+    f"--remote-debugging-port={devtools_port}", "about:blank", stderr=subprocess.DEVNULL,
+)
+until("Chromium runs", lambda: devtools("GET", "version"))
 for number in range(BROWSERS):
     # Chromium opens at most six connections to each host name.
-    page = dict(url=f"http://browser-{number}.localhost:{watched.gateway.port}/#devices", newWindow=True, width=360, height=300)
-    windows.append(browser.execute_cdp_cmd("Target.createTarget", page)["targetId"])
-until("all windows are open", lambda: set(windows) <= set(browser.window_handles))
-all_show("begin")
+    devtools("PUT", f"new?http://browser-{number}.localhost:{watched.gateway.port}/%23devices")
+see("All is well", BROWSERS)
+print(f"{BROWSERS} pages are open", file=sys.stderr)
 for run in range(RUNS):
     for site in (alone, watched)[:: 1 if run % 2 else -1]:
         site.ingest()
     assert watched.connections() >= BROWSERS, "a browser has lost its connection"
-watched.gateway.send("sign", text="finished")
-all_show("finished")
+    print(f"run {run + 1}: {alone.rates[-1]:.0f} and {watched.rates[-1]:.0f} messages/s", file=sys.stderr)
+watched.gateway.send("benchmark", finished=1)
+began = time.monotonic()
+see("attention", BROWSERS)
+print(f"all pages show an alarm after {time.monotonic() - began:.0f} s", file=sys.stderr)
 
 print("| browsers | messages/s | ratio, run by run | RSS, MiB |\n|---|---:|---:|---:|")
 print(f"| 0 | {spread(alone.rates)} | | {alone.resident_mib():.1f} |")

@@ -1,11 +1,12 @@
 """The page in Chromium, used with the keyboard alone, on a site of three gateways. Screenshots go to .build/screenshots."""
 
+import atexit
 import urllib.parse
 
-from chromium import start_browser
 from gateways import CONTROL, SECURE, Broker, Gateway, checkout, folder, free_port, until
 from selenium import webdriver
 from selenium.webdriver import Keys
+from selenium.webdriver.chrome.service import Service
 
 ports, broker = [free_port() for _ in range(3)], Broker()
 north, south, east = (
@@ -34,7 +35,13 @@ north, south, east = (
         """ + broker.toml * (name == "north"))
     for name, port in zip(["north", "south", "east"], ports)
 )
-browser = start_browser()
+options = webdriver.ChromeOptions()
+options.accept_insecure_certs = True
+options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
+for flag in "headless=new", "no-sandbox", "disable-gpu", "disable-dev-shm-usage", "no-proxy-server", "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1":
+    options.add_argument("--" + flag)
+browser = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+atexit.register(browser.quit)
 
 
 def page(expression):
