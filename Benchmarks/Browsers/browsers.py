@@ -86,8 +86,10 @@ def spread(numbers, digits=0):
 (folder / "values").write_text("".join(f"{value}\n" for value in range(MESSAGES)))
 alone, watched = Site("alone"), Site("watched")
 devtools_port = free_port()
+# The script in /usr/bin would leave Chromium running when it is killed.
 start(
-    "chrt", "--idle", "0", "chromium-headless-shell", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server", "--window-size=360,200",
+    "chrt", "--idle", "0", "/usr/lib/chromium/chromium-headless-shell",
+    "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server", "--window-size=360,200",
     "--disable-site-isolation-trials", "--renderer-process-limit=8", "--host-resolver-rules=MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND",
     f"--remote-debugging-port={devtools_port}", "about:blank", stderr=subprocess.DEVNULL,
 )
