@@ -2,7 +2,7 @@
 """browsers.py PROGRAM [BROWSERS] [RUNS]: the ingest of a gateway that many browsers watch, next to one that none watches.
 
 Each browser is a visible page of chromium-headless-shell with its own connections. They run at the lowest priority, and slow down both
-gateways alike: the difference between the gateways is the cost of serving them.
+gateways alike: the ratio shows whether serving them holds up ingest within a gateway.
 """
 
 import http.client
