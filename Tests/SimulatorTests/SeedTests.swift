@@ -24,11 +24,10 @@ struct SeedTests {
     func clonedHolder() { #expect(History.run(seed: 1810, options: RunOptions()).failures.isEmpty) }
 
     /// These fail if the simulator's own checks are wrong: if they miscount copies or count them as durable too early,
-    /// expect more copies than a cluster can know to need or an optional upload from a gateway that left,
-    /// or if the broker does not deliver its last message again.
+    /// expect more copies than a cluster can know to need, or if the broker does not deliver its last message again.
     @Test(
         "The checks accept histories that are hard to judge",
-        arguments: [524, 996, 1700, 1883, 2030, 2052, 2889] as [UInt64])
+        arguments: [524, 996, 1883, 2030, 2052, 2889] as [UInt64])
     func misjudged(seed: UInt64) {
         #expect(History.run(seed: seed, options: RunOptions()).failures.isEmpty, "covey-sim replay \(seed)")
     }

@@ -70,11 +70,6 @@ extension World {
                 }
             }
         }
-        for book in reference.logs {
-            for (offset, fate) in book.readings.enumerated() where fate?.disks == gateway.bit {
-                reference.releasedByLeavers.insert(Key(book.log, UInt64(offset)))
-            }
-        }
         reference.forgetDisk(gateway.index)
         gateway.hasLeft = true
         end(gateway)

@@ -58,7 +58,7 @@ extension World {
     /// Fails if a durable reading is neither at every sink nor counted as lost.
     func checkEnd() {
         var evicted = reference.evictedByLeavers
-        var uploadedGaps = reference.releasedByLeavers
+        var uploadedGaps: Set<Key> = []
         for gateway in gateways {
             guard let ring = gateway.core?.ring else { continue }
             let scan = scan(ring, of: gateway)

@@ -83,7 +83,6 @@ extension World {
     func checkAcknowledged(_ message: PublishedMessage, of gateway: SimulatedGateway) {
         for (_, value) in message.values {
             guard let key = reference.keyOfValue[value], let fate = reference.state(key) else {
-                if reference.mistaken.contains(message.values[0].value) { return }
                 return checkRefused(message, by: gateway)
             }
             reference.logHistory(key.log)?.readings[Int(key.offset)]?.flags.insert(.acknowledged)

@@ -105,14 +105,10 @@ final class ReferenceModel {
     var createdAt: [Int64] = []
     /// Numbers of redelivered messages that no gateway can distinguish from new ones. They may have two keys.
     var doubtful: Set<Int> = []
-    /// The first values of messages that equal one of a lost session: see ``LostSessions``.
-    var mistaken: Set<Int> = []
     /// A number for each time that it got a further key.
     var storedAgain: [Int] = []
     /// Readings that gateways had evicted, and counted as lost, before they left the cluster.
     var evictedByLeavers: Set<Key> = []
-    /// Readings that only a gateway held that has left. It waited for the required sinks, and not for the others.
-    var releasedByLeavers: Set<Key> = []
     /// Number of readings that sinks reject, by device.
     private(set) var poisonByDevice: [DeviceID: UInt64] = [:]
     /// The highest incarnation that the processes of each node have had.

@@ -9,7 +9,6 @@ struct Source {
     /// `nil` for a wire.
     var broker: ModelBroker?
     var session = BrokerSession()
-    var lostSessions = LostSessions()
     var ticket: Ticket?
     /// It sends nothing more.
     var isSilent = false

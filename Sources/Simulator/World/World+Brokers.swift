@@ -84,9 +84,7 @@ extension World {
         gateway.sources[index].broker = broker
         gateway.sources[index].session = session
         traceLine("gateway \(gateway.index) connects to \(source.name), session \(isPresent)")
-        guard !isPresent, !has(.staleMarks) else { return }
-        gateway.sources[index].lostSessions.lose()
-        step(gateway, .sessionLost(source.name))
+        if !isPresent, !has(.staleMarks) { step(gateway, .sessionLost(source.name)) }
     }
 
     private func read(_ gateway: SimulatedGateway, _ index: Int) {
@@ -110,13 +108,13 @@ extension World {
         let name = gateway.sources[index].name
         let batch = gateway.sources[index].session.batch
         let stored = findStored(batch, of: gateway.sources[index], gateway)
-        traceLine("gateway \(gateway.index) reads \(batch.map(\.delivery)) from \(name), stored are \(stored.sorted())")
+        traceLine(
+            "gateway \(gateway.index) reads \(batch.map(\.delivery)) from \(name), already stored: \(stored.sorted())")
         var entries: [Entry] = []
         var counts: [(device: DeviceID, counts: StreamCounts)] = []
         for (place, inbound) in batch.enumerated() {
             let (delivery, message) = (inbound.delivery, inbound.delivery.message)
             gateway.sources[index].session.classifier.handedOver(messageID: delivery.packetID)
-            gateway.sources[index].lostSessions.note(delivery)
             var readings: [Reading] = []
             if inbound.kind.isFurtherCopy, !has(.countedCopies) {
                 // Only acknowledged: the first copy is stored.
@@ -166,15 +164,8 @@ extension World {
         // With a new packet id, a stored message cannot be distinguished from a later one with the same content.
         let isNumberedAnew = source.broker?.traits.restartsPacketIDs ?? false
         let renumbered = batch.indices.filter { isNumberedAnew && batch[$0].delivery.isDuplicate }
-        // A redelivery may be in doubt only if its id may have been that of another message.
-        let hasOldMarks = source.lostSessions.mayBeMissed(by: gateway.history)
-        let reusesIDs = hasOldMarks || scenario.faults.contains(.brokerSetBack)
-        let doubtful = (answer?.doubtful ?? []).filter { reusesIDs || !batch[$0].kind.isRedelivery }
-        for place in doubtful + renumbered {
+        for place in (answer?.doubtful ?? []) + renumbered {
             for (_, value) in batch[place].delivery.message.values { reference.doubtful.insert(value) }
-        }
-        for place in answer?.stored ?? [] where hasOldMarks && source.lostSessions.had(batch[place].delivery) {
-            reference.mistaken.insert(batch[place].delivery.message.values[0].value)
         }
         return tamper(stored: Set(answer?.stored ?? []), of: batch, from: name, gateway)
     }
@@ -184,7 +175,6 @@ extension World {
         let batch = gateway.sources[index].session.batch
         gateway.sources[index].ticket = nil
         gateway.sources[index].session.batch = []
-        if gateway.core?.isMemoryOnly == false { gateway.sources[index].lostSessions.committed() }
         guard gateway.sources[index].session.isConnected else { return planTurn(gateway, index, within: 5000) }
         checkAcknowledged(batch, of: gateway)
         recordAnswer(gateway, to: gateway.sources[index].name, batch.map(\.delivery))
@@ -267,7 +257,6 @@ extension World {
             _ = gateway.sources[index].broker?.send()
             gateway.sources[index].broker?.disconnect(at: time)
             gateway.sources[index].session = BrokerSession()
-            gateway.sources[index].lostSessions.processEnded()
             gateway.sources[index].ticket = nil
         }
     }
