@@ -85,7 +85,7 @@ run: setup-run
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
 lab: setup-test
-	Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
+	MAKEFLAGS= Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
 	Tests/Lab/install-python.sh "$(CACHE)/python"
 
 lint:
