@@ -164,7 +164,11 @@ extension World {
         // With a new packet id, a stored message cannot be distinguished from a later one with the same content.
         let isNumberedAnew = source.broker?.traits.restartsPacketIDs ?? false
         let renumbered = batch.indices.filter { isNumberedAnew && batch[$0].delivery.isDuplicate }
-        for place in (answer?.doubtful ?? []) + renumbered {
+        // A redelivery may be in doubt only after a fault that can give its id to another message.
+        let hadDiskFault = gateway.history.wasMemoryOnly || gateway.history.isUnreliable
+        let reusesIDs = hadDiskFault || scenario.faults.contains(.brokerSetBack)
+        let doubtful = (answer?.doubtful ?? []).filter { reusesIDs || !batch[$0].kind.isRedelivery }
+        for place in doubtful + renumbered {
             for (_, value) in batch[place].delivery.message.values { reference.doubtful.insert(value) }
         }
         return tamper(stored: Set(answer?.stored ?? []), of: batch, from: name, gateway)
