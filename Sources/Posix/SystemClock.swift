@@ -21,8 +21,13 @@ package final class SystemClock: Environment.Clock {
     package var now: MonotonicInstant { MonotonicInstant(nanoseconds: Self.nanoseconds(of: CLOCK_MONOTONIC)) }
 
     package var stamp: Stamp {
-        let uptime = Self.nanoseconds(of: CLOCK_BOOTTIME) / 1000
-        let wall = Self.nanoseconds(of: CLOCK_REALTIME) / 1000
+        var (uptime, wall): (Int64, Int64) = (0, 0)
+        // If the thread is preempted between the two clocks, the pause looks like a step of the wall clock.
+        for _ in 0..<3 {
+            uptime = Self.nanoseconds(of: CLOCK_BOOTTIME) / 1000
+            wall = Self.nanoseconds(of: CLOCK_REALTIME) / 1000
+            if Self.nanoseconds(of: CLOCK_BOOTTIME) / 1000 - uptime < 250 { break }
+        }
         return Stamp(
             boot: boot, uptime: Microseconds(uptime), wallOffset: Microseconds(wall - uptime),
             isTrusted: trusted.load(ordering: .relaxed))

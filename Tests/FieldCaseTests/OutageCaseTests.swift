@@ -28,7 +28,8 @@ struct OutageCaseTests {
         try await site.start()
         let rows = try await site.rows()
         let fridge = rows.filter { $0.device == "fridge" }
-        #expect(fridge.map(\.t) == times && fridge.allSatisfy { $0.quality == "good" })
+        #expect(fridge.map(\.t) == times)
+        #expect(fridge.map(\.quality) == ["good", "good", "good"])
         let pump = rows.filter { $0.device == "pump" }
         #expect(pump.count == 600)
         #expect(Set(pump.map(\.t)).count == 600, "a database would merge readings with equal times")

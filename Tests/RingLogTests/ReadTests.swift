@@ -131,6 +131,22 @@ struct ReadTests {
         let found = rig.readAll(log)
         #expect(found.count == 100 && Set(found.map { $0.reading.stamp.wallOffset }).count == 1)
     }
+
+    @Test(arguments: [-1000, -1, 1, 1000] as [Int64])
+    func `a reading at the time of its device keeps that time while the wall clock drifts`(drift: Int64) throws {
+        let rig = try Rig()
+        // The last microsecond of a millisecond, or the first: the earlier offset would give a neighbouring one.
+        let stamps = [(0, 0), (drift < 0 ? 5999 - drift : 5000 - drift, drift)].map { (uptime: Int64, drift: Int64) in
+            Stamp(boot: boot, uptime: Microseconds(uptime), wallOffset: Microseconds(wallBase + drift), isTrusted: true)
+        }
+        let series = Series(device: DeviceID("a"), metric: "m")
+        _ = try rig.ring.append(
+            Entry(stamps.map { Reading(series: series, stamp: $0, value: .number(1), deviceTime: $0.wall) }))
+        rig.commitAll()
+        let found = rig.readAll(try #require(rig.ring.currentLog)).map(\.reading.stamp)
+        #expect(found.map(\.wall) == stamps.map(\.wall))
+        #expect(Set(found.map(\.wallOffset)).count == 1)
+    }
 }
 
 struct QueryPagerTests {

@@ -71,9 +71,14 @@ struct WallOffsetFilter: Sendable {
     /// In place: usually nothing changes, and then nothing is copied.
     mutating func freezeTimes(_ readings: inout [Reading]) {
         for index in readings.indices {
-            let stamp = withFrozenOffset(readings[index].stamp)
+            var stamp = withFrozenOffset(readings[index].stamp)
             guard stamp != readings[index].stamp else { continue }
             let reading = readings[index]
+            // A time that the device gave is exact, so the uptime makes up for the offset.
+            if reading.deviceTime == reading.stamp.wall, stamp.wall != reading.stamp.wall {
+                let shift = stamp.wallOffset.rawValue - reading.stamp.wallOffset.rawValue
+                stamp = stamp.earlier(by: Microseconds(shift))
+            }
             readings[index] = Reading(
                 series: reading.series, stamp: stamp, value: reading.value, quality: reading.quality,
                 deviceTime: reading.deviceTime)
