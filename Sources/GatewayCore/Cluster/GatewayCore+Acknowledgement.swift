@@ -57,14 +57,15 @@ extension GatewayCore {
 
     /// The same of any log that this process wrote.
     func acknowledgedEnd(of log: LogName) -> Offset {
-        guard let cluster, cluster.setup.acks > 1 else { return Offset(.max) }
-        var end = cluster.acknowledged.flatMap { $0.log == log ? $0.end : nil } ?? .zero
+        // This runs in every step, and unwrapping `cluster` would copy it.
+        guard let acks = cluster?.setup.acks, acks > 1 else { return Offset(.max) }
+        var end = cluster?.acknowledged.flatMap { $0.log == log ? $0.end : nil } ?? .zero
         while true {
-            end = cluster.replicator.replicatedEnd(of: log, copies: cluster.setup.acks, from: end)
+            end = cluster?.replicator.replicatedEnd(of: log, copies: acks, from: end) ?? end
             guard let gap = ring.gaps(of: log.log).first(where: { $0.range.contains(end) })
             else { break }
             end = gap.range.upperBound
         }
-        return max(end, cluster.coordinator.releasable(log) ?? .zero)
+        return max(end, cluster?.coordinator.releasable(log) ?? .zero)
     }
 }

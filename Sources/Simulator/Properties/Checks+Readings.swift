@@ -60,6 +60,7 @@ extension World {
     func checkRead(_ request: SendRequest, _ readings: [StoredReading], of gateway: SimulatedGateway) {
         var expected = request.range.lowerBound
         let wait = Self.clockWait.nanoseconds / 32 * 30
+        let isOwn = gateway.core?.ring.isCopy(request.log) == false
         for stored in readings {
             if stored.log != request.log || stored.offset != expected {
                 return fail(.noSilentGap, gateway, "a send has \(stored.offset) where \(expected) belongs")
@@ -68,8 +69,7 @@ extension World {
             recordReading(stored, from: gateway)
             // A copy does not wait for the clock, as its gateway may be dead and send no anchor. This includes logs
             // that this board wrote under another node id, before it lost its disk.
-            guard gateway.core?.ring.isCopy(request.log) == false,
-                !stored.reading.stamp.isTrusted, stored.reading.stamp.boot == gateway.clock.boot,
+            guard isOwn, !stored.reading.stamp.isTrusted, stored.reading.stamp.boot == gateway.clock.boot,
                 let fate = reference.state(Key(stored)), reference.createdAt.indices.contains(fate.value)
             else { continue }
             let since = max(reference.createdAt[fate.value], gateway.runStartedAt)
