@@ -16,6 +16,13 @@ import Testing
         #expect(await orders.received == [.leave, .leave, .leave])
     }
 
+    @Test func `leave names the readings that an optional upload did not get`() async throws {
+        let orders = CommandAnswers([#"{"state":"left","readings":0,"reason":null,"not_uploaded":{"archive":12}}"#])
+        let outcome = try await ask(FakeDaemon(commands: orders), ["leave"])
+        #expect(outcome.code == 0)
+        #expect(outcome.errors.hasPrefix("covey: upload archive lacks 12 readings that only this gateway can send."))
+    }
+
     @Test func `forget prints the forgotten gateway, and a refusal exits with 2`() async throws {
         let orders = CommandAnswers([#"{"forgotten":"shed b","node":"00ff"}"#])
         let outcome = try await ask(FakeDaemon(commands: orders), ["forget", "shed b"])

@@ -10,7 +10,10 @@ import Synchronization
 /// announces its departure, and then stays idle. It does not exit, as systemd would start it again, and it would join again.
 final class ClusterLeave: Sendable {
     private let held = Mutex(ClusterDocument.Departure.staying)
+    private let abandoned = Mutex<[OptionalBacklog]>([])
 
+    /// Readings that optional uploads lacked when the uploads were stopped.
+    var notUploaded: [OptionalBacklog] { abandoned.withLock(\.self) }
     var state: ClusterDocument.Departure { held.withLock(\.self) }
 
     /// Returns `false` if the gateway is leaving already.
@@ -23,6 +26,8 @@ final class ClusterLeave: Sendable {
     }
 
     fileprivate func enter(_ state: ClusterDocument.Departure) { held.withLock { $0 = state } }
+
+    fileprivate func abandon(_ backlogs: [OptionalBacklog]) { abandoned.withLock { $0 = backlogs } }
 
     /// The cluster has the announcement.
     func announced() { enter(.left) }
@@ -41,10 +46,14 @@ extension Gateway {
             let clock = parts.clock
             var plan = LeavePlan()
             while true {
-                // Only the first stage needs it.
-                let isEmpty = plan.stage == .emptying ? await parts.gateway.read { $0.isDispensable } : true
+                // Only the first stage needs them.
+                let (isEmpty, optional) =
+                    plan.stage == .emptying
+                    ? await parts.gateway.read { ($0.isDispensable, $0.optionalBacklogs) } : (true, [])
                 let isAnnounced = parts.departure.state == .left
-                for action in plan.step(isEmpty: isEmpty, isAnnounced: isAnnounced, now: clock.now) {
+                let actions = plan.step(isEmpty: isEmpty, optional: optional, isAnnounced: isAnnounced, now: clock.now)
+                if actions.contains(.stopUploads) { report(optional) }
+                for action in actions {
                     await perform(action)
                 }
                 if plan.stage == .left { break }
@@ -52,6 +61,17 @@ extension Gateway {
             }
             parts.departure.announced()
             logger.notice("this gateway has left its cluster and is idle: stop it, or restart it to join again")
+        }
+
+        private func report(_ backlogs: [OptionalBacklog]) {
+            parts.departure.abandon(backlogs)
+            for backlog in backlogs {
+                logger.warning(
+                    """
+                    leaving without \(backlog.readings) readings for upload \(backlog.upload), which is not required and made no progress: \
+                    restart this gateway to upload them
+                    """)
+            }
         }
 
         private func perform(_ action: LeavePlan.Action) async {

@@ -1,11 +1,13 @@
 // Pure.
 package import Environment
+package import Model
+import Replication
 
 /// Decides when a gateway that leaves its cluster for good may go on to the next step.
 ///
 /// | stage | next stage | condition |
 /// |---|---|---|
-/// | emptying | announcing | all readings of its sources are durable, and the cluster loses none with this disk |
+/// | emptying | announcing | all readings of its sources are durable, the cluster loses none with this disk, and optional uploads are complete or stalled |
 /// | announcing | closing | peers have the announcement, or ``announcementTimeout`` has passed, as the link may be down |
 /// | closing | left | ``closingDelay`` has passed, so that the last messages are sent |
 ///
@@ -26,23 +28,33 @@ package struct LeavePlan: Hashable, Sendable {
         case stopLink
     }
 
+    /// Time without progress after which optional uploads are given up, as their sinks may never return.
+    package static let optionalUploadTimeout = Duration.seconds(30)
     package static let announcementTimeout = Duration.seconds(10)
     package static let closingDelay = Duration.seconds(1)
-    /// Time between two calls of ``step(isEmpty:isAnnounced:now:)``.
+    /// Time between two calls of ``step(isEmpty:optional:isAnnounced:now:)``.
     package static let interval = Duration.milliseconds(250)
 
     package private(set) var stage = Stage.emptying
+    /// The smallest backlog of optional uploads so far, and when it was reached.
+    private var leastOptional = UInt64.max
+    private var progressAt = MonotonicInstant(nanoseconds: 0)
 
     package init() {}
 
     /// - Parameters:
     ///   - isEmpty: ``GatewayCore/isDispensable``. Used in the first stage only.
+    ///   - optional: ``GatewayCore/optionalBacklogs``. Used in the first stage only.
     ///   - isAnnounced: `true` once the core has returned ``GatewayDirective/left``.
     /// - Returns: The actions to perform now, in this order.
-    package mutating func step(isEmpty: Bool, isAnnounced: Bool, now: MonotonicInstant) -> [Action] {
+    package mutating func step(
+        isEmpty: Bool, optional: [OptionalBacklog], isAnnounced: Bool, now: MonotonicInstant
+    ) -> [Action] {
         switch stage {
         case .emptying:
-            guard isEmpty else { return [] }
+            let backlog = optional.reduce(0) { $0 + $1.readings }
+            if backlog < leastOptional { (leastOptional, progressAt) = (backlog, now) }
+            guard isEmpty, backlog == 0 || progressAt.advanced(by: Self.optionalUploadTimeout) <= now else { return [] }
             stage = .announcing(until: now.advanced(by: Self.announcementTimeout))
             return [.stopUploads, .announce]
         case .announcing(let end):
@@ -57,7 +69,25 @@ package struct LeavePlan: Hashable, Sendable {
     }
 }
 
+/// Readings that an upload which no gateway requires will not get if this gateway leaves now.
+package struct OptionalBacklog: Sendable {
+    package let upload: String
+    package let logs: [(log: LogName, ranges: OffsetRanges)]
+
+    package var readings: UInt64 { logs.reduce(0) { $0 + $1.ranges.readings } }
+}
+
 extension GatewayCore {
-    /// `true` if the cluster loses no readings with this gateway's disk.
+    /// One for each optional upload that has such readings.
+    package var optionalBacklogs: [OptionalBacklog] {
+        guard let cluster else { return [] }
+        return zip(sinks, cluster.setup.sinks).compactMap { upload, sink in
+            guard !cluster.coordinator.required.contains(sink) else { return nil }
+            let logs = cluster.coordinator.pendingOnlyHere(for: sink)
+            return logs.isEmpty ? nil : OptionalBacklog(upload: upload.name, logs: logs)
+        }
+    }
+
+    /// `true` if the cluster loses no readings for a required sink with this gateway's disk.
     package var isDispensable: Bool { isQuiet && heldHereAlone == 0 }
 }

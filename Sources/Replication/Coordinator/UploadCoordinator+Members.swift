@@ -88,6 +88,9 @@ extension UploadCoordinator {
         return sinks.contains { $0.sink == sink && $0.isReachable }
     }
 
+    /// `true` if the peer has published that it has the sink.
+    func hasSink(_ peer: NodeID, _ sink: SinkID) -> Bool { statuses(of: peer)?.contains { $0.sink == sink } ?? false }
+
     private func statuses(of peer: NodeID) -> [SinkStatus]? {
         let index = statusIndex(peer)
         return index < statuses.count && statuses[index].node == peer ? statuses[index].sinks : nil

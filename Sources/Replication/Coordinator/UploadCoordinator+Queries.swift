@@ -11,6 +11,22 @@ extension UploadCoordinator {
         atRequiredSinks(log) { $0.claimed(by: peer) } ?? OffsetRanges()
     }
 
+    /// Readings that the sink lacks and only this gateway can upload: neither the log's own gateway nor a peer with
+    /// this sink is alive and holds them. Logs without such readings are left out.
+    package func pendingOnlyHere(for sink: SinkID) -> [(log: LogName, ranges: OffsetRanges)] {
+        var found: [(log: LogName, ranges: OffsetRanges)] = []
+        for assignment in assignments where assignment.key.sink == sink {
+            let log = assignment.key.log
+            guard let holders = logs[log] else { continue }
+            var pending = holders.holds.subtracting(assignment.completed)
+            for (peer, holds) in holders.peers where isAlive(peer) && (peer == log.node || hasSink(peer, sink)) {
+                pending.subtract(holds)
+            }
+            if !pending.isEmpty { found.append((log, pending)) }
+        }
+        return found
+    }
+
     private func atRequiredSinks(_ log: LogName, _ ranges: (LogAssignment) -> OffsetRanges?) -> OffsetRanges? {
         var common: OffsetRanges?
         for sink in required {

@@ -52,6 +52,8 @@ final class SimulatedGateway {
     var isStopping = false
     /// The steps of leaving the cluster for good; `nil` unless the gateway is about to leave.
     var leaving: LeavePlan?
+    /// Readings for optional uploads that it reported when it stopped its uploads to leave.
+    var notUploaded: [OptionalBacklog] = []
     /// `true` after the core has told its peers that it leaves.
     var isAnnounced = false
     /// `true` after the gateway has left for good, with its disk.

@@ -34,10 +34,12 @@ extension World {
         guard gateway.parked == nil else { return }
         // Its sources are stopped, and everything that they submitted before is acknowledged.
         let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false
-        let actions = gateway.leaving?.step(isEmpty: isEmpty, isAnnounced: gateway.isAnnounced, now: now(gateway))
+        let optional = has(.hastyLeave) ? [] : gateway.withCore { $0.optionalBacklogs } ?? []
+        let actions = gateway.leaving?.step(
+            isEmpty: isEmpty, optional: optional, isAnnounced: gateway.isAnnounced, now: now(gateway))
         for action in actions ?? [] {
             switch action {
-            case .stopUploads: break
+            case .stopUploads: gateway.notUploaded = optional
             case .announce: step(gateway, .leave)
             case .stopLink: leave(gateway)
             }
@@ -70,6 +72,7 @@ extension World {
                 }
             }
         }
+        reference.reportedByLeavers += gateway.notUploaded
         reference.forgetDisk(gateway.index)
         gateway.hasLeft = true
         end(gateway)

@@ -76,6 +76,7 @@ extension World {
                     let key = Key(book.log, UInt64(index))
                     if fate.flags.contains(.poison) || evicted.contains(key) { continue }
                     if !plan.isRequired, uploadedGaps.contains(key) { continue }
+                    if !plan.isRequired, reference.isReportedByLeaver(key, upload: plan.name) { continue }
                     // Lost with a disk that was damaged or replaced.
                     if fate.disks == 0, gateways[book.owner].history.isUnreliable { continue }
                     let missing = uploadedGaps.contains(key) ? Property.noSilentEviction : .noSilentGap

@@ -1,3 +1,4 @@
+import GatewayCore
 import LogFormat
 import Model
 import RingLog
@@ -109,6 +110,8 @@ final class ReferenceModel {
     var storedAgain: [Int] = []
     /// Readings that gateways had evicted, and counted as lost, before they left the cluster.
     var evictedByLeavers: Set<Key> = []
+    /// Readings that optional uploads did not get, according to gateways that have left.
+    var reportedByLeavers: [OptionalBacklog] = []
     /// Number of readings that sinks reject, by device.
     private(set) var poisonByDevice: [DeviceID: UInt64] = [:]
     /// The highest incarnation that the processes of each node have had.
@@ -131,6 +134,13 @@ final class ReferenceModel {
     }
 
     func state(_ key: Key) -> ReadingState? { logHistory(key.log)?.state(key.offset) }
+
+    func isReportedByLeaver(_ key: Key, upload: String) -> Bool {
+        reportedByLeavers.contains { backlog in
+            backlog.upload == upload
+                && backlog.logs.contains { $0.log.log == key.log && $0.ranges.contains(Offset(key.offset)) }
+        }
+    }
 
     func newValue(at time: Int64) -> Int {
         createdAt.append(time)

@@ -24,14 +24,25 @@ struct LeaveCommand: ParsableCommand {
         while true {
             let answer = try daemon.client.post("/v1/leave")
             let left = answer["readings"]?.integer ?? 0
+            let backlogs = (answer["not_uploaded"]?.members ?? []).map {
+                "upload \(printable($0.name)) lacks \(grouped(Int($0.value.integer ?? 0))) readings"
+            }
             switch answer["state"]?.string {
             case "left":
                 Progress.end()
+                for backlog in backlogs {
+                    printMessage(
+                        "\(backlog) that only this gateway can send. It is not required, and made no progress. "
+                            + "To send them, repair it and restart this gateway")
+                }
                 let output = Output()
                 for line in Self.instructions { try output.line(line) }
                 return try output.flush()
             case "emptying":
-                Progress.update { "\(grouped(Int(left))) readings are stored only here" }
+                Progress.update {
+                    left == 0 && !backlogs.isEmpty
+                        ? backlogs.joined(separator: ", ") : "\(grouped(Int(left))) readings are stored only here"
+                }
                 // A reason why the leave cannot proceed is printed once, on a terminal or not.
                 if let reason = answer["reason"]?.string, reason != reported {
                     reported = reason
