@@ -114,6 +114,18 @@ struct RepairTests {
         #expect(rig.send(.lost(theirs, offsets(30..<40), .released)).requests.map(\.range) == [offsets(30..<40)])
     }
 
+    @Test("While no sink is required, released ranges are fetched again only if they are fresh")
+    func releasedForGood() {
+        var rig = Rig(peers: 2)
+        rig.send(.sinksRequired(false))
+        rig.send(.held(theirs, offsets(0..<5000)))
+        rig.send(.claim(of: gateway(1), theirs, claim(0..<5000)))
+        #expect(rig.send(.lost(theirs, offsets(0..<40), .released)).requests.isEmpty)
+        #expect(
+            rig.send(.lost(theirs, offsets(4990..<5000), .released)).requests.map(\.range) == [offsets(4990..<5000)])
+        #expect(rig.send(.sinksRequired(true)).requests.map(\.range) == [offsets(0..<40)])
+    }
+
     @Test("Of own logs only damaged readings are fetched, even if they are uploaded")
     func fetchedBack() {
         var rig = Rig(peers: 2)

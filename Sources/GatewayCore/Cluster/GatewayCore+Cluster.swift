@@ -11,6 +11,7 @@ extension GatewayCore {
         publishWithheldClaims(now: now)
         advanceStage(now: now)
         publishSinks(now: now)
+        updateRequiredSinks(now: now)
         updateUploadedLogs(now: now)
         answerReplicated()
         publishStatus(now: now)

@@ -97,6 +97,13 @@ extension GatewayCore {
         publish(SinkStatus.encode(statuses), as: StateName(ClusterSpace.sinks, [0]), now: now)
     }
 
+    /// Passes on to the replicator if any gateway requires a sink.
+    mutating func updateRequiredSinks(now: MonotonicInstant) {
+        let areRequired = cluster?.coordinator.required.isEmpty == false || sinks.contains { $0.isRequired }
+        guard cluster?.replicator.areSinksRequired != areRequired else { return }
+        stepReplication(.sinksRequired(areRequired), now: now)
+    }
+
     private mutating func queueLogUpdate(_ log: LogName) {
         if cluster?.logsToUpdate.contains(log) == false { cluster?.logsToUpdate.append(log) }
     }

@@ -122,11 +122,17 @@ extension GatewayCore {
     }
 
     private mutating func relay(_ copy: CopiedLog, _ held: [Range<Offset>], at index: Int, now: MonotonicInstant) {
-        if !sinks[index].relayed.contains(copy.log) {
-            sinks[index].relayed.insert(copy.log)
-            stepUpload(index, .paused(copy.log, true), now: now)
-        }
+        let isNew = sinks[index].relayed.insert(copy.log).inserted
+        if isNew { stepUpload(index, .paused(copy.log, true), now: now) }
         stepUpload(index, .relayed(copy.log, held: held, end: copy.end), now: now)
+        guard isNew, let name = copy.name, let sink = cluster?.setup.sinks[index] else { return }
+        // If the copy was here before, the upload machine dropped its progress with it. The coordinator has kept it.
+        for range in cluster?.coordinator.proved(sink, name).ranges ?? [] {
+            stepUpload(index, .delivered(copy.log, range), now: now)
+        }
+        for range in cluster?.coordinator.refused(sink, name).ranges ?? [] {
+            stepUpload(index, .refusedToPeer(copy.log, range), now: now)
+        }
     }
 
     private mutating func drop(_ log: LogID, at index: Int, now: MonotonicInstant) {

@@ -62,6 +62,7 @@ extension GatewayCore {
     }
 
     private mutating func announceLogs(now: MonotonicInstant) {
+        updateRequiredSinks(now: now)
         for log in ring.logs where log.log != ring.currentLog { announceOldLog(log, now: now) }
         for copy in ring.copies {
             guard let name = copy.name else { continue }
@@ -80,7 +81,7 @@ extension GatewayCore {
 
     private mutating func announceHoldings(_ log: LogName, lost: [Gap], now: MonotonicInstant) {
         for range in ring.ranges(of: log.log) { stepReplication(.held(log, range), now: now) }
-        for gap in lost where gap.reason != .uploaded {
+        for gap in lost where gap.reason != .uploaded || ring.isCopy(log.log) {
             stepReplication(.lost(log, gap.range, LossReason(gap.reason)), now: now)
         }
         for index in sinks.indices {

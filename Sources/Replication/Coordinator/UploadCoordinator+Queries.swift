@@ -61,6 +61,11 @@ extension UploadCoordinator {
         slots[UploadKey(sink: sink, log: log)].map { assignments[$0].proved } ?? OffsetRanges()
     }
 
+    /// Ranges of the log that the sink is known to have refused.
+    package func refused(_ sink: SinkID, _ log: LogName) -> OffsetRanges {
+        slots[UploadKey(sink: sink, log: log)].map { assignments[$0].refused } ?? OffsetRanges()
+    }
+
     /// `true` while the claims of this gateway say that it uploads the log to the sink.
     package func isWorking(_ sink: SinkID, _ log: LogName) -> Bool {
         slots[UploadKey(sink: sink, log: log)].map { assignments[$0].isWorking } ?? false

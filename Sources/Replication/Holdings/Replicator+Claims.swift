@@ -67,6 +67,8 @@ extension Replicator {
 
     mutating func removeIfUnused(_ log: LogName) {
         guard logs[log]?.isUnused == true, logs[log]?.isDirty == false else { return }
+        // A claim about released readings may be on its way.
+        guard areSinksRequired || logs[log]?.released.isEmpty == true else { return }
         logs[log] = nil
         forgotten += 1
         let (index, isThere) = sortedLogs.place(of: log)

@@ -29,6 +29,8 @@ struct LogState: Sendable {
     var lost = OffsetRanges()
     /// The part of `lost` for which there is no space.
     var evicted = OffsetRanges()
+    /// Removed from the disk as not needed: for their age, for space, or as surplus.
+    var released = OffsetRanges()
     /// Requested, or given to the ring and not durable yet.
     var underway = OffsetRanges()
     var end = Offset.zero

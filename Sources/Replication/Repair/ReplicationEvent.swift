@@ -22,6 +22,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case lost(LogName, Range<Offset>, LossReason)
     /// Every required sink has these readings, or will never get them from here: they need no further copy.
     case uploaded(LogName, OffsetRanges)
+    /// `false` while no gateway requires a sink, so that no readings count as uploaded.
+    case sinksRequired(Bool)
     case frame([UInt8], from: NodeID)
     /// Frames to that peer were lost.
     case unreachable(NodeID)
@@ -42,7 +44,7 @@ package enum LossReason: Hashable, Sendable {
     case evicted
     /// The disk returned other data. Fetched again.
     case damaged
-    /// Not needed here: uploaded, or a surplus copy. Fetched again if needed later.
+    /// Not needed here: uploaded, or a surplus copy. Fetched again if a required sink lacks them, or if they are fresh.
     case released
 }
 

@@ -25,6 +25,7 @@ extension Replicator {
             state.held.insert(range)
             state.lost.remove(range)
             state.evicted.remove(range)
+            state.released.remove(range)
             state.underway.remove(range)
             state.end = max(state.end, range.upperBound)
         }
@@ -56,7 +57,7 @@ extension Replicator {
             case .damaged:
                 state.lost.insert(range)
                 state.end = max(state.end, range.upperBound)
-            case .released: break
+            case .released: state.released.insert(range)
             }
         }
         markUnpublished(log)

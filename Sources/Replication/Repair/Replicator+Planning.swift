@@ -27,6 +27,8 @@ extension Replicator {
             state.freshWant = want.intersection(isFresh..<Offset(.max))
             state.backfillWant = want
             state.backfillWant.remove(isFresh..<Offset(.max))
+            // They would be released and fetched in turn for ever. Fresh ones are needed, as sources may wait for them.
+            if !areSinksRequired { state.backfillWant.subtract(state.released) }
         }
         queueFresh(&state, log)
         queueBackfill(&state, log)

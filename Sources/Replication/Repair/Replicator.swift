@@ -11,6 +11,8 @@ package struct Replicator: Sendable {
     package internal(set) var counts = ReplicationCounts()
     /// Number of logs that were removed because no known gateway held anything of them.
     package internal(set) var forgotten = 0
+    /// See ``ReplicationEvent/sinksRequired(_:)``.
+    package internal(set) var areSinksRequired = true
 
     // Members.
     /// Live gateways and all known gateways, this one included; ascending.
@@ -79,6 +81,9 @@ package struct Replicator: Sendable {
         case .held(let log, let range): addHeld(range, of: log)
         case .lost(let log, let range, let reason): recordLoss(range, of: log, reason)
         case .uploaded(let log, let ranges): markUploaded(log, ranges)
+        case .sinksRequired(let areRequired):
+            areSinksRequired = areRequired
+            for log in sortedLogs { markDirty(log) }
         case .frame(let bytes, let peer): receive(bytes, from: peer, now, &directives, &generator)
         case .unreachable(let peer): failFetches(from: peer, now, &generator)
         case .chunkRead(let id, let outcome): serve(id, outcome, &directives)
