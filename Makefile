@@ -10,8 +10,11 @@ SMALL     := -Xswiftc -use-ld=lld -Xswiftc -Xfrontend -Xswiftc -function-section
 RELEASE   := -c release --static-swift-stdlib $(SMALL) -Xlinker --version-script=$(CURDIR)/Deploy/exports.map
 # A module at a time and without names for a debugger: a third less to compile than file by file, which `swift build` does for those who change
 # single files. The remark that says so comes with each module.
-WHOLE     := --scratch-path $(BUILD)/whole -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -no-emit-module-separately-wmo \
-    -Xswiftc -disable-batch-mode -Xswiftc -gnone -Xswiftc -use-ld=lld
+BY_MODULE := -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -no-emit-module-separately-wmo -Xswiftc -disable-batch-mode \
+    -Xswiftc -gnone -Xswiftc -use-ld=lld
+WHOLE     := --scratch-path $(BUILD)/whole $(BY_MODULE)
+# The tests need optimized state machines. The demonstration does not, and optimizing them would be half of its build.
+DEMO      := --scratch-path $(BUILD)/demo $(BY_MODULE) -Xswiftc -Onone --disable-index-store
 QUIETLY   := 2>&1 | sed -u '/^remark: Incremental compilation has been disabled/d'
 SHELL     := /bin/bash
 .SHELLFLAGS := -o pipefail -c
@@ -79,9 +82,9 @@ build: setup-build
 	$(SWIFT) build -j $(JOBS)
 
 run: setup-run
-	$(SWIFT) build -j $(JOBS) $(WHOLE) --product covey $(QUIETLY)
-	$(SWIFT) build -j $(JOBS) $(WHOLE) --product covey-demo $(QUIETLY)
-	@exec "$$($(SWIFT) build $(WHOLE) --show-bin-path)/covey-demo"
+	$(SWIFT) build -j $(JOBS) $(DEMO) --product covey $(QUIETLY)
+	$(SWIFT) build -j $(JOBS) $(DEMO) --product covey-demo $(QUIETLY)
+	@exec "$$($(SWIFT) build $(DEMO) --show-bin-path)/covey-demo"
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
 lab: setup-test
