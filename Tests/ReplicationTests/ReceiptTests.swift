@@ -30,6 +30,37 @@ import Testing
         #expect(!driver.coordinator.isComplete(fixture.log))
     }
 
+    /// The uploader merges receipts when its claim is full. Seed 2000 read the same readings for every claim.
+    @Test func onlyTheAdditionToAProvedReceiptIsRead() {
+        var driver = holder(holding(0, 4000))
+        driver.step(.uploads(of: fixture.origin, fixture.key, claim(0, [receipt(1000, 2000)])))
+        driver.answerDigests()
+        driver.step(.uploads(of: fixture.origin, fixture.key, claim(0, [receipt(1000, 2100)])))
+        #expect(driver.digestRequests.map(\.range) == [span(2000, 2100)])
+        // The next claim arrives before the addition is checked.
+        driver.step(.uploads(of: fixture.origin, fixture.key, claim(0, [receipt(1000, 2200)])))
+        #expect(driver.digestRequests.map(\.range) == [span(2000, 2100), span(2000, 2200)])
+        driver.answerDigests()
+        driver.step(.uploads(of: fixture.origin, fixture.key, claim(0, [receipt(900, 2200)])))
+        #expect(driver.digestRequests.map(\.range) == [span(900, 1000)])
+        driver.answerDigests()
+        #expect(driver.coordinator.proved(sinkS, fixture.log) == holding(900, 2200))
+    }
+
+    @Test func wrongAdditionToAProvedReceiptCompletesNothing() {
+        var driver = holder(holding(0, 4000))
+        driver.step(.uploads(of: fixture.origin, fixture.key, claim(1000, [receipt(0, 1000)])))
+        driver.answerDigests()
+        let wrong = UploadReceipt(
+            range: span(0, 1100), digest: digest(span(0, 1000)) &+ digest(span(1000, 1100), salt: 9))
+        for _ in 0..<2 {
+            driver.step(.uploads(of: fixture.origin, fixture.key, claim(1100, [wrong])))
+            driver.answerDigests()
+        }
+        #expect(driver.coordinator.proved(sinkS, fixture.log) == holding(0, 1000))
+        #expect(driver.newDirectives().count { if case .alarm = $0 { true } else { false } } == 1)
+    }
+
     @Test func peerWithNewUploadsIsReportedToReachTheSink() {
         var driver = holder(holding(0, 2000))
         driver.step(.uploads(of: fixture.origin, fixture.key, claim(512, heartbeat: 1, [receipt(0, 512)])))

@@ -8,6 +8,8 @@ struct PeerUploads: Sendable {
     var ranges = OffsetRanges()
     /// Receipts that have not been compared with the readings here.
     var receipts: [UploadReceipt] = []
+    /// Merged receipts of the latest claims. See ``UploadReceipt/subtracting(_:)``.
+    var merged: [UploadReceipt] = []
     /// Receipts whose digest does not match the readings here.
     var wrongReceipts: [UploadReceipt] = []
     var heartbeat: UInt64?
@@ -87,8 +89,6 @@ struct LogAssignment: Sendable {
         self.key = key
     }
 
-    func peer(_ node: NodeID) -> PeerUploads? { peers.first { $0.node == node } }
-
     /// Ranges that need no upload according to the peer; `nil` if it has published no claim.
     func claimed(by node: NodeID) -> OffsetRanges? {
         for index in peers.indices where peers[index].node == node { return peers[index].ranges }
@@ -132,6 +132,25 @@ struct LogAssignment: Sendable {
     /// `true` if the receipt cannot complete or prove any further readings.
     func isRedundant(_ receipt: UploadReceipt) -> Bool {
         receipt.isRefused ? completed.contains(receipt.range) : proved.contains(receipt.range)
+    }
+
+    /// The parts of a peer's receipts that are not redundant, and the receipts that those of its next claim may extend.
+    func unproved(
+        _ receipts: [UploadReceipt], of node: NodeID, chunk: Int
+    ) -> (receipts: [UploadReceipt], merged: [UploadReceipt]) {
+        var known: [UploadReceipt] = []
+        for index in peers.indices where peers[index].node == node { known = peers[index].merged.filter(isRedundant) }
+        var merged = receipts.filter { $0.range.length > UInt64(chunk) }
+        var unproved: [UploadReceipt] = []
+        for var receipt in receipts where !isRedundant(receipt) {
+            if let part = known.filter(receipt.extends).max(by: { $0.range.length < $1.range.length }) {
+                receipt = receipt.subtracting(part)
+                // The addition may still be unchecked when the next claim arrives.
+                if !merged.contains(part) { merged.append(part) }
+            }
+            unproved.append(receipt)
+        }
+        return (unproved, merged)
     }
 
     /// Requests a claim by `moment`, or after ``CoordinatorSettings/claimInterval`` if the last one is more recent.

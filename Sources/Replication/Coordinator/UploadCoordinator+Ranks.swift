@@ -192,16 +192,19 @@ extension UploadCoordinator {
 
     /// Live peers that hold readings of the log, or have published a claim about it.
     private func rankedPeers(_ slot: Int, now: MonotonicInstant) -> [RankedPeer] {
-        let assignment = assignments[slot]
+        let (key, claims) = (assignments[slot].key, assignments[slot].peers)
         let pending = pending(slot)
-        let holders = logs[assignment.key.log]?.peers ?? []
+        let holders = logs[key.log]?.peers ?? []
         var peers: [RankedPeer] = []
+        peers.reserveCapacity(holders.count + 1)
         for holder in holders where isAlive(holder.node) {
-            let peer = assignment.peer(holder.node)
-            peers.append(rankedPeer(holder.node, peer, holds: holder.holds, pending, assignment.key, now: now))
+            let peer = claims.indices.first { claims[$0].node == holder.node }.map { claims[$0] }
+            peers.append(rankedPeer(holder.node, peer, holds: holder.holds, pending, key, now: now))
         }
-        for peer in assignment.peers where isAlive(peer.node) && !holders.contains(where: { $0.node == peer.node }) {
-            peers.append(rankedPeer(peer.node, peer, holds: OffsetRanges(), pending, assignment.key, now: now))
+        for index in claims.indices {
+            let peer = claims[index].node
+            guard isAlive(peer), !holders.contains(where: { $0.node == peer }) else { continue }
+            peers.append(rankedPeer(peer, claims[index], holds: OffsetRanges(), pending, key, now: now))
         }
         return peers
     }

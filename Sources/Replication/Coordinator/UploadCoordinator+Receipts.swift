@@ -6,6 +6,7 @@ import Model
 /// | receipt of a peer, dead or alive | result |
 /// |---|---|
 /// | its range is proved already; or it is a refusal, and none of its readings are pending | ignored |
+/// | it extends an earlier receipt of that peer whose range is proved | only the added range counts below |
 /// | this gateway holds the whole range | the range is read, and its digest is compared |
 /// | - digests match | the range is proved: the sink has these readings, or refused exactly them |
 /// | - digests match, for an upload by one peer and a refusal by another | the sink has the readings |
@@ -29,7 +30,7 @@ extension UploadCoordinator {
         let slot = slot(for: key)
         // After a restart, the heartbeats continue to count from the last claim of the earlier process.
         if peer == node { assignments[slot].heartbeat = max(assignments[slot].heartbeat, claim.heartbeat) }
-        let assignment = assignments[slot]
+        let (unproved, merged) = assignments[slot].unproved(claim.receipts, of: peer, chunk: settings.chunkReadings)
         var hasNewRanges = false
         assignments[slot].edit(peer) { uploads in
             if uploads.heartbeat != claim.heartbeat || uploads.isWorking != claim.isWorking { uploads.reportedAt = now }
@@ -40,9 +41,8 @@ extension UploadCoordinator {
             hasNewRanges = uploads.ranges != claim.ranges
             uploads.ranges = claim.ranges
             let isTrusted = uploads.wrongReceipts.count < settings.maxWrongReceipts
-            uploads.receipts =
-                isTrusted
-                ? claim.receipts.filter { !assignment.isRedundant($0) && !uploads.wrongReceipts.contains($0) } : []
+            uploads.receipts = isTrusted ? unproved.filter { !uploads.wrongReceipts.contains($0) } : []
+            uploads.merged = merged
         }
         if hasNewRanges { assignments[slot].republishCount = 0 }
         if hasNewRanges, claim.isWorking, peer != node { out.append(.sinkReachedByPeer(key.sink)) }

@@ -39,15 +39,14 @@ extension UploadCoordinator {
 
     /// `true` if a live peer holds proved or refused readings that its claim does not include.
     private func isLagging(_ slot: Int) -> Bool {
-        let assignment = assignments[slot]
-        guard let log = logs[assignment.key.log], !assignment.proved.isEmpty || !assignment.refused.isEmpty else {
+        let (proved, refused) = (assignments[slot].proved, assignments[slot].refused)
+        guard !proved.isEmpty || !refused.isEmpty, let peers = logs[assignments[slot].key.log]?.peers else {
             return false
         }
-        return log.peers.contains { peer, holds in
+        return peers.contains { peer, holds in
             guard isAlive(peer) else { return false }
-            let claimed = assignment.claimed(by: peer) ?? OffsetRanges()
-            return !claimed.contains(holds.intersection(assignment.proved))
-                || !claimed.contains(holds.intersection(assignment.refused))
+            let claimed = assignments[slot].claimed(by: peer) ?? OffsetRanges()
+            return !claimed.contains(holds.intersection(proved)) || !claimed.contains(holds.intersection(refused))
         }
     }
 

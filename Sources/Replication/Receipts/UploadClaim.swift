@@ -14,6 +14,21 @@ package struct UploadReceipt: Hashable, Sendable {
         self.digest = digest
         self.isRefused = isRefused
     }
+
+    /// `true` if `part` is a receipt for the beginning or the end of this one.
+    func extends(_ part: UploadReceipt) -> Bool {
+        isRefused == part.isRefused && part.range.length < range.length
+            && (range.lowerBound == part.range.lowerBound || range.upperBound == part.range.upperBound)
+    }
+
+    /// The receipt for the readings that this one adds to `part`, which it ``extends(_:)``. A merged receipt grows with
+    /// every claim, and would otherwise be read from its beginning each time.
+    func subtracting(_ part: UploadReceipt) -> UploadReceipt {
+        let rest =
+            range.lowerBound == part.range.lowerBound
+            ? part.range.upperBound..<range.upperBound : range.lowerBound..<part.range.lowerBound
+        return UploadReceipt(range: rest, digest: digest &- part.digest, isRefused: isRefused)
+    }
 }
 
 /// The upload state of one log at one sink, as a gateway publishes it.
