@@ -64,7 +64,8 @@ package final class Relay: Sendable {
             if passage.isHeld.load(ordering: .acquiring) { continue }
             guard send(to.number, buffer, count, Int32(MSG_NOSIGNAL)) == count else { break }
         }
-        to.shutdown()
+        // A network that loses everything loses the end of a connection, too.
+        if !passage.isHeld.load(ordering: .acquiring) { to.shutdown() }
     }
 
     /// Calls `body` with a loopback address, and returns the port that the address has afterwards.
