@@ -93,7 +93,7 @@ struct Takeover: Sendable {
         result.waiting.append(Double(victim.publisher.acknowledged - arrivals.distinct(of: victim.name)))
         await victim.kill()
         fleet.receiver.latency = Self.quick
-        try await until("another uploads the log of \(victim.name)") {
+        try await until("another uploads the log of \(victim.name)", every: .milliseconds(20)) {
             arrivals.batches(of: log, since: killed).contains { $0.broughtBy != victim.name }
         }
         let taken = arrivals.batches(of: log, since: killed).first { $0.broughtBy != victim.name }?.at ?? killed

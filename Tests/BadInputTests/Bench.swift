@@ -27,7 +27,7 @@ final class Bench: Sendable {
     /// The neighbour speaks; returns when the sink has every word of it so far. What was published before it has been dealt with by then.
     func flushHealthyDevice() async throws {
         try await healthyDevice.publish(count: 2) { ("load/neighbour", Array("\($0)".utf8)) }
-        try await poll("the neighbour's readings at the sink") {
+        try await until("the neighbour's readings at the sink") {
             site.receiver.snapshot().byDevice["neighbour", default: 0] >= healthyDevice.acknowledged
         }
     }
@@ -65,21 +65,5 @@ struct SharedGateway: SuiteTrait, TestScoping {
         try await bench.verify()
         #expect(await bench.site.terminate() == .exited(0), "\(bench.site.gateway?.log.suffix(5) ?? [])")
         await bench.site.end()
-    }
-}
-
-/// Returns when `condition` holds. Looks again every few milliseconds, and throws where it does not come true in time, so that a row
-/// that waits for ever fails under its own name.
-func poll(
-    _ what: @autoclosure () -> String, within limit: Duration = hangLimit,
-    until condition: () async throws -> Bool
-) async throws {
-    let deadline = ContinuousClock.now + limit
-    while true {
-        if try await condition() { return }
-        guard ContinuousClock.now < deadline else {
-            throw ChildFailure(description: "not within \(limit): \(what())")
-        }
-        try await Task.sleep(for: .milliseconds(5))
     }
 }

@@ -12,7 +12,7 @@ struct BadBrokersTrait: SuiteTrait, TestScoping {
         try await brokers.bench.site.start()
         try await brokers.bench.flushHealthyDevice()
         let log = brokers.bench.site.gateway
-        try await poll("the subscriptions") {
+        try await until("the subscriptions") {
             ["halfopen", "restarts"].allSatisfy { name in
                 log?.log.contains { $0.contains("broker \(name): subscribed") } ?? false
             }
@@ -37,11 +37,11 @@ struct BrokerTests {
         let before = row.repair == nil || row.broker != "restarts" ? StatusTree.null : try await bench.status()
         try await row.trigger(brokers)
         let message = try #require(row.page.message)
-        try await poll("the log says “\(message)”, not \(said(row, bench))") {
+        try await until("the log says “\(message)”, not \(said(row, bench))") {
             bench.site.gateway?.log.contains { $0.contains(message) } ?? false
         }
         var fault: String?
-        try await poll("\(row.page.thing): \(fault ?? "")") {
+        try await until("\(row.page.thing): \(fault ?? "")") {
             let after = try await bench.status()
             fault = row.page.counters.compactMap { $0.fault(before: before, after: after) }.first
             return fault == nil
@@ -59,11 +59,11 @@ struct BrokerTests {
         let port = try #require(brokers.port(of: row.broker))
         let path = "ledger.streams.at-\(row.broker).stored"
         let before = try await brokers.bench.status()[path]?.integer ?? 0
-        try await poll("\(row.broker) connected") {
+        try await until("\(row.broker) connected") {
             try await brokers.bench.status()["brokers.\(row.broker).state"]?.text == "connected"
         }
         // A broker that meets us anew keeps nothing from before our subscription.
-        try await poll("\(row.broker)'s device heard") {
+        try await until("\(row.broker)'s device heard") {
             let publisher = CountingPublisher(port: port, clientID: "at-\(row.broker)")
             try await publisher.publish(count: 1) { _ in ("t/\(row.broker)", Array("1".utf8)) }
             return try await brokers.bench.status()[path]?.integer ?? 0 > before

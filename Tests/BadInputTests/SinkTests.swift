@@ -13,7 +13,7 @@ struct SinkTests {
         var fault: String?
         var lastHeartbeatAt = ContinuousClock.now
         do {
-            try await poll("it is shown") {
+            try await until("it is shown") {
                 // Whether a sink refuses one reading or all shows with the next ones, which come at any site.
                 if lastHeartbeatAt.duration(to: .now) > .seconds(5) {
                     try await bench.flushHealthyDevice()
@@ -38,7 +38,7 @@ struct SinkTests {
         let curable = SinkRow.rows.filter(\.isCurable).map(\.sink)
         var waiting: [String] = []
         do {
-            try await poll("all pending readings") {
+            try await until("all pending readings") {
                 let status = try await bench.status()
                 waiting = curable.filter { status["ledger.sinks.\($0).pending"]?.integer != 0 }
                 return waiting.isEmpty

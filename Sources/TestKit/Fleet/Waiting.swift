@@ -9,14 +9,18 @@ package struct WaitTimeout: Error, CustomStringConvertible {
 package let hangLimit: Duration = .seconds(300)
 
 /// Returns when `condition`, called every `pause`, returns `true`. Throws ``WaitTimeout`` after `limit`.
+///
+/// Without a `pause`, it grows from 20 to 200 ms with the time waited: most conditions ask a gateway for its status, and take the
+/// processor from the work that the test waits for.
 package func until(
-    _ what: String, within limit: Duration = hangLimit, every pause: Duration = .milliseconds(20),
+    _ what: @autoclosure () -> String, within limit: Duration = hangLimit, every pause: Duration? = nil,
     _ condition: () async throws -> Bool
 ) async throws {
-    let end = ContinuousClock.now.advanced(by: limit)
+    let start = ContinuousClock.now
     while try await !condition() {
-        guard ContinuousClock.now < end else { throw WaitTimeout(description: "waited too long until \(what)") }
-        try await Task.sleep(for: pause)
+        let waited = start.duration(to: .now)
+        guard waited < limit else { throw WaitTimeout(description: "waited too long until \(what())") }
+        try await Task.sleep(for: pause ?? min(max(waited / 10, .milliseconds(20)), .milliseconds(200)))
     }
 }
 
