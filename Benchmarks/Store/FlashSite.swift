@@ -10,6 +10,7 @@ import TestKit
 struct FlashSite {
     private let disk: MeteredDisk
     private var core: GatewayCore
+    private var blocks = BlockCache()
     private var now = MonotonicInstant(nanoseconds: 100_000_000_000)
     private var wake: MonotonicInstant?
     private var ticket: UInt64 = 0
@@ -61,11 +62,11 @@ struct FlashSite {
                 case .maintain(let plan): events.append(.maintained(plan.perform(on: disk)))
                 case .tally(let plan): events.append(.tallied(plan.perform(on: disk)))
                 case .send(let sink, let request, let source):
-                    let devices = SendDevices(source.perform(on: disk).0)
+                    let devices = SendDevices(source.perform(on: disk, cache: &blocks).0)
                     events.append(.sent(sink: sink, request.id, .accepted, devices))
                 case .stored(let readings): stored += readings.count
                 case .wake(let moment): wake = moment
-                case .read(let work): events.append(.readCompleted(work.perform(on: disk)))
+                case .read(let work): events.append(.readCompleted(work.perform(on: disk, cache: &blocks)))
                 case .acknowledge, .datagram, .frame, .left, .storeKeys, .peersWithPrimaryKey, .brokers, .query: break
                 case .report(let report):
                     guard report.severity != .error else { throw ChildFailure(description: report.text) }

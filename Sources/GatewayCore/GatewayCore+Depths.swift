@@ -24,7 +24,6 @@ extension GatewayCore {
 
 // The simulator reads these after every step, so they copy none of the large parts.
 extension GatewayCore {
-    package var currentLog: LogID? { ring.currentLog }
     package var node: NodeID? { cluster?.setup.node }
     package var incarnation: Incarnation? { cluster?.membership.incarnation }
     package var peers: [Member] { cluster?.membership.members ?? [] }

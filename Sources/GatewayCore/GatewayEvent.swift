@@ -113,8 +113,8 @@ package struct SendSource: Sendable {
     /// Reads what is on `disk`. Blocks.
     ///
     /// - Returns: The readings of the send that could be read, in order, and the result of the disk.
-    package func perform(on disk: any Disk) -> (readings: [StoredReading], disk: ReadResult) {
-        let result = plan.perform(on: disk)
+    package func perform(on disk: any Disk, cache: inout BlockCache) -> (readings: [StoredReading], disk: ReadResult) {
+        let result = plan.perform(on: disk, cache: &cache)
         return (memory.isEmpty ? result.readings : result.readings + memory, result)
     }
 }

@@ -2,7 +2,7 @@ package import Environment
 import LogFormat
 import Model
 import Replication
-import RingLog
+package import RingLog
 
 /// A read of the ring that is no upload and no query of this gateway: for peers, for a scrub, or to downsample readings before their eviction.
 package struct ReaderWork: Sendable {
@@ -28,9 +28,9 @@ package struct ReaderWork: Sendable {
     init(_ read: DownsamplingRead) { task = .downsample(read) }
 
     /// Blocks. Work and memory are bounded by the plan's limit.
-    package func perform(on disk: any Disk) -> ReaderResult {
+    package func perform(on disk: any Disk, cache: inout BlockCache) -> ReaderResult {
         switch task {
-        case .range(let read): return read.perform(on: disk)
+        case .range(let read): return read.perform(on: disk, cache: &cache)
         case .page(let read):
             let (outcome, damage) = read.perform(on: disk)
             return ReaderResult(answer: .page(read.asked, outcome), damage: damage)
@@ -50,8 +50,8 @@ struct RangeRead: Sendable {
     let plan: ReadPlan
     let anchors: [ClockAnchor]
 
-    fileprivate func perform(on disk: any Disk) -> ReaderResult {
-        let read = plan.perform(on: disk)
+    fileprivate func perform(on disk: any Disk, cache: inout BlockCache) -> ReaderResult {
+        let read = plan.perform(on: disk, cache: &cache)
         let answer: ReaderResult.Answer =
             switch purpose {
             case .chunk(let id, let limit): .chunk(id, chunk(of: read, limit: limit))

@@ -6,7 +6,7 @@ package struct BlockFrame: Sendable {
     package let runs: [Run]
     package let definitions: [(index: Int, definition: SeriesDefinition)]
     package private(set) var records: [Record]
-    private let contexts: [ClockContext]
+    let contexts: [ClockContext]
     private var columns: Columns
 
     private struct Columns: Sendable {
@@ -195,19 +195,28 @@ package struct BlockFrame: Sendable {
     package func forEach(
         _ table: SeriesTable, at places: Range<Int>, wanted: [Bool]? = nil, _ body: (Int, Reading?) -> Void
     ) throws(FormatError) {
-        let wanted = wanted ?? []
+        try forEachRow(table, at: places, wanted: wanted ?? []) { place, row in
+            guard let row, let definition = table[Int(row.series)] else { return body(place, nil) }
+            body(place, row.reading(of: definition.series, contexts[Int(row.context)]))
+        }
+    }
+
+    /// As ``forEach(_:at:wanted:_:)``, with the readings as they are stored.
+    func forEachRow(
+        _ table: SeriesTable, at places: Range<Int>, wanted: [Bool] = [], _ body: (Int, BlockRow?) -> Void
+    ) throws(FormatError) {
         guard !places.isEmpty else { return }
         guard let context = columns.context else { throw .truncated }
         if let groups = columns.groups {
             try forEach(in: try ColdColumns(groups, readings: header.readings), context, table, places, wanted, body)
         } else {
-            try forEachRow(context, table, places, wanted, body)
+            try forEachHotRow(context, table, places, wanted, body)
         }
     }
 
     private func forEach(
         in cold: ColdColumns, _ context: ByteReader, _ table: SeriesTable, _ places: Range<Int>,
-        _ wanted: [Bool], _ body: (Int, Reading?) -> Void
+        _ wanted: [Bool], _ body: (Int, BlockRow?) -> Void
     ) throws(FormatError) {
         let isNamed = isNamed(by: table, cold.series)
         var contextSteps = DeltaReader(context)
@@ -219,14 +228,12 @@ package struct BlockFrame: Sendable {
                 next += 1
             }
             guard uptime.magnitude <= ClockContext.maxMicroseconds else { throw .invalid("uptime") }
-            guard isNamed, let definition = table[series] else { return body(place, nil) }
-            let stamp = Stamp(
-                boot: contexts[clock].boot, uptime: Microseconds(uptime), wallOffset: contexts[clock].wallOffset,
-                isTrusted: contexts[clock].isTrusted)
+            guard isNamed, table.check(of: series) != nil else { return body(place, nil) }
             body(
                 place,
-                Reading(
-                    series: definition.series, stamp: stamp, value: value, quality: quality, deviceTime: deviceTime))
+                BlockRow(
+                    value: value, quality: quality, series: Int32(series), uptime: uptime, deviceTime: deviceTime,
+                    context: Int32(clock)))
         }
     }
 
@@ -243,9 +250,9 @@ package struct BlockFrame: Sendable {
         return TimeReader(try IntegerColumn.read(header.readings, from: &column))
     }
 
-    private func forEachRow(
+    private func forEachHotRow(
         _ context: ByteReader, _ table: SeriesTable, _ places: Range<Int>, _ wanted: [Bool],
-        _ body: (Int, Reading?) -> Void
+        _ body: (Int, BlockRow?) -> Void
     ) throws(FormatError) {
         guard let series = try seriesSteps(), var times = try times(), var values = columns.values else {
             throw .truncated
@@ -257,7 +264,7 @@ package struct BlockFrame: Sendable {
         var deviceTimes = try DeviceTimeReader(columns.deviceTimes)
         var states = table.definitions.map { SeriesValueState(scale: $0?.scale ?? 0) }
         for place in 0..<places.upperBound {
-            let clock = contexts[try contextSteps.next(limit: contexts.count)]
+            let clock = try contextSteps.next(limit: contexts.count)
             let index = try seriesSteps.next(limit: Limits.series)
             while states.count <= index { states.append(SeriesValueState(scale: 0)) }
             let uptime = try times.next()
@@ -266,17 +273,15 @@ package struct BlockFrame: Sendable {
             let quality = try qualities.next()
             let deviceTime = try deviceTimes.next()
             guard place >= places.lowerBound, index >= wanted.count || wanted[index] else { continue }
-            guard isNamed, let definition = table[index] else {
+            guard isNamed, table.check(of: index) != nil else {
                 body(place, nil)
                 continue
             }
-            let stamp = Stamp(
-                boot: clock.boot, uptime: Microseconds(uptime), wallOffset: clock.wallOffset,
-                isTrusted: clock.isTrusted)
             body(
                 place,
-                Reading(
-                    series: definition.series, stamp: stamp, value: value, quality: quality, deviceTime: deviceTime))
+                BlockRow(
+                    value: value, quality: quality, series: Int32(index), uptime: uptime, deviceTime: deviceTime,
+                    context: Int32(clock)))
         }
     }
 }

@@ -66,6 +66,7 @@ package struct SeriesTable: Sendable {
         }
         definitions[index] = definition
         var bytes: [UInt8] = []
+        bytes.reserveCapacity(SeriesDefinition.maxBytes(of: definition.series))
         definition.write(to: &bytes, index: index)
         checks[index] = CRC32C.checksum(bytes, 0..<bytes.count)
     }

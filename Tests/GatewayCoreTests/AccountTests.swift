@@ -39,7 +39,7 @@ struct AccountTests {
         for _ in 0..<60 {
             while let (sink, request, source) = bench.sends.first {
                 bench.sends.removeFirst()
-                let readings = source.perform(on: bench.disk).readings
+                let readings = source.perform(on: bench.disk, cache: &bench.blocks).readings
                 let isBad = readings.contains { $0.offset == Offset(11) }
                 bench.step(
                     .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, SendDevices(readings)))
@@ -62,7 +62,7 @@ struct AccountTests {
         for _ in 0..<2000 where bench.core.sinks[0].machine.counts.pending > 0 {
             while let (sink, request, source) = bench.sends.first {
                 bench.sends.removeFirst()
-                let readings = source.perform(on: bench.disk).readings
+                let readings = source.perform(on: bench.disk, cache: &bench.blocks).readings
                 let isBad = readings.contains { $0.offset.rawValue % 16 == 11 && $0.offset < Offset(632) }
                 bench.step(
                     .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, SendDevices(readings)))
@@ -222,7 +222,7 @@ struct AccountTests {
         bench.holdsWrites = false
         bench.submit(bench.readings(20, of: "b"))
         for (sink, request, source) in bench.sends {
-            let (readings, result) = source.perform(on: bench.disk)
+            let (readings, result) = source.perform(on: bench.disk, cache: &bench.blocks)
             #expect(readings.count < 16 && !result.damage.isEmpty)
             bench.step(.unreadable(sink: sink, request.id, request.log, missing: [], damage: result.damage))
         }

@@ -11,6 +11,7 @@ import Simulator
 final class Bench {
     var disk: SimulatedDisk
     var core: GatewayCore
+    var blocks = BlockCache()
     var now = MonotonicInstant(nanoseconds: 0)
     let options: RingOptions
     var setups: [GatewayCore.SinkSetup]
@@ -83,7 +84,7 @@ final class Bench {
             }
         }
         while !holdsWrites, !writes.isEmpty { write() }
-        for work in works { step(.readCompleted(work.perform(on: disk))) }
+        for work in works { step(.readCompleted(work.perform(on: disk, cache: &blocks))) }
     }
 
     /// Performs the waiting write plan.
@@ -112,7 +113,7 @@ final class Bench {
         var got: [StoredReading] = []
         while !sends.isEmpty {
             let (sink, request, source) = sends.removeFirst()
-            let (readings, result) = source.perform(on: disk)
+            let (readings, result) = source.perform(on: disk, cache: &blocks)
             guard readings.count == request.range.lowerBound.distance(to: request.range.upperBound) else {
                 step(
                     .unreadable(sink: sink, request.id, request.log, missing: result.gaps, damage: result.damage))

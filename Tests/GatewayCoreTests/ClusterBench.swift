@@ -21,6 +21,7 @@ final class ClusterBench {
     final class BenchGateway {
         var disk: SimulatedDisk
         var core: GatewayCore?
+        var blocks = BlockCache()
         var life = 0
         var wake = 0
         var settled: [Ticket] = []
@@ -210,7 +211,7 @@ final class ClusterBench {
         guard reachesSink.contains(index) else {
             return step(.sent(sink: 0, request.id, .unavailable(reason: "cut off", retryAfter: nil)), index)
         }
-        var readings = source.perform(on: boxes[index].disk).readings
+        var readings = source.perform(on: boxes[index].disk, cache: &boxes[index].blocks).readings
         sent[request.log, default: []] += readings.map(\.offset.rawValue)
         if wrongReceipts.contains(index) {
             readings = readings.map {
@@ -238,7 +239,8 @@ final class ClusterBench {
             case .maintain(let plan):
                 later(5, .event(index, life: box.life, .maintained(plan.perform(on: box.disk))))
             case .tally(let plan): later(5, .event(index, life: box.life, .tallied(plan.perform(on: box.disk))))
-            case .read(let work): later(5, .event(index, life: box.life, .readCompleted(work.perform(on: box.disk))))
+            case .read(let work):
+                later(5, .event(index, life: box.life, .readCompleted(work.perform(on: box.disk, cache: &box.blocks))))
             case .acknowledge(let tickets): box.settled += tickets
             case .stored: break
             case .left: kill(index)

@@ -17,6 +17,7 @@ package actor GatewayActor {
 
     private(set) var core: GatewayCore
     private let disk: any Disk
+    nonisolated let blocks = SharedBlockCache()
     private let clock: any Environment.Clock
     private let threads: StorageThreads
     private let outlets: DirectiveHandlers
@@ -167,8 +168,8 @@ package actor GatewayActor {
                 await self.step(.tallied(result))
             }
         case .read(let work):
-            Task(executorPreference: threads.reader) { [disk] in
-                let result = work.perform(on: disk)
+            Task(executorPreference: threads.reader) { [disk, blocks] in
+                let result = blocks.use { work.perform(on: disk, cache: &$0) }
                 await self.step(.readCompleted(result))
             }
         case .datagram(let bytes, let peer): outlets.datagram(bytes, peer)

@@ -52,7 +52,7 @@ struct SinkRunner: Sendable {
 
     private func perform(_ order: GatewayActor.SendOrder) async {
         let request = order.request
-        let (readings, result) = await onReader { order.source.perform(on: disk) }
+        let (readings, result) = await onReader { gateway.blocks.use { order.source.perform(on: disk, cache: &$0) } }
         let count = request.range.lowerBound.distance(to: request.range.upperBound)
         guard readings.count == count else {
             await gateway.handle([.unreadFound(result.unreadable), explain(request, result)])

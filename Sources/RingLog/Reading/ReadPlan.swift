@@ -19,8 +19,17 @@ package struct ReadPlan: Sendable {
 
     /// Reads and decodes. Blocks the thread. The plan's limit bounds work and memory.
     package func perform(on disk: any Disk) -> ReadResult {
+        var none = BlockCache(bytes: 0)
+        return perform(on: disk, cache: &none)
+    }
+
+    /// The same, for one of many reads of neighbouring ranges.
+    package func perform(on disk: any Disk, cache: inout BlockCache) -> ReadResult {
         var reader = SegmentReader(disk: disk, store: store, geometry: geometry, tables: tables)
+        swap(&reader.cache, &cache)
+        defer { swap(&reader.cache, &cache) }
         var result = ReadResult(readings: [], gaps: gaps, damage: [], overwritten: false, failure: nil, next: end)
+        result.readings.reserveCapacity(min(limit, parts.reduce(0) { $0 + Int($1.end - $1.first) }))
         for (place, first, end) in parts {
             do {
                 let found = try reader.readings(of: log, first, end, at: place)

@@ -28,7 +28,11 @@ struct SegmentReader {
     let geometry: Geometry
     /// Series definitions known so far, by segment.
     var tables: [Int: SeriesTable]
+    /// Keeps decoded blocks for later readers; by default none.
+    var cache = BlockCache(bytes: 0)
     private var last: OpenBlock?
+    /// The last block of which all readings were decoded.
+    private var decoded: (place: BlockPlace, block: DecodedBlock)?
     /// For each segment: which of its series are wanted.
     private var wanted: [Int: [Bool]] = [:]
 
@@ -36,8 +40,6 @@ struct SegmentReader {
         let place: BlockPlace
         let frame: BlockFrame
         let table: SeriesTable
-        /// All readings of the block, after it was requested a second time.
-        var readings: [Reading?]?
         /// The readings of the wanted series, with their places in the block.
         var chosen: [(place: Int, reading: Reading?)]?
     }
@@ -53,25 +55,45 @@ struct SegmentReader {
     /// definition is lost.
     ///
     /// In a cluster a block holds readings of several logs, of which most readers want one. Therefore all readings of a
-    /// block are decoded only when it is requested a second time.
+    /// block are decoded only when it is requested a second time, or if the cache has room for them.
     mutating func readings(
         of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace
     ) throws(ReadFailure) -> [(offset: UInt64, reading: Reading?)] {
-        let block = try block(at: place)
         var found: [(offset: UInt64, reading: Reading?)] = []
         found.reserveCapacity(Int(upper - lower))
+        if let block = try decodedBlock(at: place) {
+            for (first, places) in Self.parts(of: log, lower, upper, in: block.runs) {
+                for index in places { found.append((first + UInt64(index - places.lowerBound), block[index])) }
+            }
+            return found
+        }
+        let block = try block(at: place)
+        for (first, places) in Self.parts(of: log, lower, upper, in: block.frame.runs) {
+            do {
+                try block.frame.forEach(block.table, at: places) {
+                    found.append((first + UInt64($0 - places.lowerBound), $1))
+                }
+            } catch { throw Self.undecodable }
+        }
+        return found
+    }
+
+    /// The places of the readings of `log` from `lower` up to `upper` in a block: for each run, with their first offset.
+    private static func parts(
+        of log: LogID, _ lower: UInt64, _ upper: UInt64, in runs: [Run]
+    ) -> [(first: UInt64, places: Range<Int>)] {
+        var parts: [(first: UInt64, places: Range<Int>)] = []
         var start = 0
-        for run in block.frame.runs {
+        for run in runs {
             let first = run.first.rawValue
             let wanted = max(first, lower)..<max(min(first + UInt64(run.count), upper), first, lower)
             if run.log == log, !wanted.isEmpty {
                 let from = start + Int(wanted.lowerBound - first)
-                let readings = try decoded(block, from..<from + wanted.count)
-                for (offset, reading) in zip(wanted, readings) { found.append((offset, reading)) }
+                parts.append((wanted.lowerBound, from..<from + wanted.count))
             }
             start += run.count
         }
-        return found
+        return parts
     }
 
     /// Only readings of series that satisfy `matches`, which must be the same for all calls on one reader.
@@ -97,7 +119,7 @@ struct SegmentReader {
     private mutating func chosen(
         at place: BlockPlace, where matches: (Series) -> Bool
     ) throws(ReadFailure) -> (runs: [Run], readings: [(place: Int, reading: Reading?)]) {
-        var block = if let last, last.place == place { last } else { try block(at: place) }
+        var block = try block(at: place)
         if let chosen = block.chosen { return (block.frame.runs, chosen) }
         let wanted = wanted[place.segment] ?? block.table.definitions.map { $0.map { matches($0.series) } ?? true }
         self.wanted[place.segment] = wanted
@@ -111,25 +133,53 @@ struct SegmentReader {
         return (block.frame.runs, chosen)
     }
 
-    private func decoded(_ block: OpenBlock, _ places: Range<Int>) throws(ReadFailure) -> ArraySlice<Reading?> {
-        if let readings = block.readings { return readings[places] }
-        do { return try block.frame.readings(block.table, at: places)[...] } catch { throw Self.undecodable }
-    }
-
     private static let undecodable = ReadFailure.damaged("a block cannot be decoded")
 
-    private mutating func block(at place: BlockPlace) throws(ReadFailure) -> OpenBlock {
-        if var block = last, block.place == place {
-            guard block.readings == nil else { return block }
-            do { block.readings = try block.frame.readings(block.table) } catch { throw Self.undecodable }
-            last = block
-            return block
+    /// All readings of a block; `nil` if it is better to decode only a part.
+    private mutating func decodedBlock(at place: BlockPlace) throws(ReadFailure) -> DecodedBlock? {
+        if let decoded, decoded.place == place { return decoded.block }
+        let block: DecodedBlock
+        if let last, last.place == place {
+            block = try Self.decode(last)
+        } else {
+            let (bytes, header, checksum) = try validBlock(at: place)
+            if let known = cache.block(at: place, checksum: checksum) {
+                block = known
+            } else {
+                let open = try open(bytes, header, at: place)
+                guard cache.makeRoom(for: DecodedBlock.minBytes(readings: header.readings)) else { return nil }
+                block = try Self.decode(open)
+                cache.insert(block, at: place, checksum: checksum)
+            }
         }
+        decoded = (place, block)
+        return block
+    }
+
+    private static func decode(_ block: OpenBlock) throws(ReadFailure) -> DecodedBlock {
+        do { return try DecodedBlock(block.frame, block.table) } catch { throw undecodable }
+    }
+
+    private mutating func block(at place: BlockPlace) throws(ReadFailure) -> OpenBlock {
+        if let last, last.place == place { return last }
+        let (bytes, header, _) = try validBlock(at: place)
+        return try open(bytes, header, at: place)
+    }
+
+    private func validBlock(
+        at place: BlockPlace
+    ) throws(ReadFailure) -> (bytes: [UInt8], header: BlockHeader, checksum: UInt32) {
         let position = place.segment * geometry.segmentBytes + place.unit * Geometry.unit
         let bytes = try read(at: position, count: place.units * Geometry.unit)
-        guard case .valid(let header, _) = BlockState.read(bytes, at: 0, store: store, limit: place.units),
+        guard case .valid(let header, let checksum) = BlockState.read(bytes, at: 0, store: store, limit: place.units),
             header.generation == place.generation
         else { throw try fault(at: place, "the checksum of a block does not match") }
+        return (bytes, header, checksum)
+    }
+
+    private mutating func open(
+        _ bytes: [UInt8], _ header: BlockHeader, at place: BlockPlace
+    ) throws(ReadFailure) -> OpenBlock {
         let table = try table(of: place)
         do {
             let block = OpenBlock(

@@ -7,7 +7,7 @@ extension World {
     private static let longestHang: Int64 = 600
 
     func hang(diskOf gateway: SimulatedGateway) {
-        guard gateway.core != nil, time >= gateway.hangsUntil else { return }
+        guard gateway.process != nil, time >= gateway.hangsUntil else { return }
         let kind = FaultKind.hungDisk.rawValue
         let isLong = streams.faults[kind].isOne(in: 3)
         let seconds = streams.faults[kind].draw(1, isLong ? Self.longestHang : 20)
@@ -57,7 +57,7 @@ extension World {
     /// Fails if the sink lacks a durable reading. Call this when nothing has arrived at the sink for a while.
     private func checkNothingWaits(_ sink: Int) {
         guard !scenario.faults.contains(.poison) else { return }
-        let running = gateways.filter { $0.core != nil && !$0.history.isUnreliable }.reduce(0) { $0 | $1.bit }
+        let running = gateways.filter { $0.process != nil && !$0.history.isUnreliable }.reduce(0) { $0 | $1.bit }
         for book in reference.logs {
             for (offset, fate) in book.readings.enumerated() {
                 guard let fate, fate.flags.contains(.durable), fate.disks & running != 0 else { continue }

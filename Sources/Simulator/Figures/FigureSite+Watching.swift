@@ -143,7 +143,7 @@ extension FigureSite {
     }
 
     func read(_ request: SendRequest, _ source: SendSource, of index: Int) {
-        let (readings, result) = source.perform(on: gateways[index].disk)
+        let (readings, result) = source.perform(on: gateways[index].disk, cache: &gateways[index].blocks)
         guard readings.count == request.range.lowerBound.distance(to: request.range.upperBound) else {
             return step(
                 index, .unreadable(sink: 0, request.id, request.log, missing: result.gaps, damage: result.damage))

@@ -32,6 +32,7 @@ final class FigureGateway {
     var clock: BoardClock
     /// `nil` while its power is off.
     var core: GatewayCore?
+    var blocks = BlockCache()
     var run = 0
     var tickNumber = 0
 

@@ -22,7 +22,7 @@ extension World {
 
     /// Starts a key rotation. If one is under way, aborts it in one of four cases.
     func rotateKey(at gateway: SimulatedGateway) {
-        guard let rotation = gateway.core?.cluster?.keyRotation, gateway.parked == nil else { return }
+        guard let rotation = gateway.process?.core.cluster?.keyRotation, gateway.parked == nil else { return }
         let kind = FaultKind.keyRotation.rawValue
         if rotation.wanted.isChanging {
             guard streams.faults[kind].isOne(in: 4) else { return }
@@ -30,12 +30,14 @@ extension World {
             return step(gateway, .keys(.abort))
         }
         // As the daemon does: no rotation while a member runs a version without support for it.
-        guard rotation.refusal == nil, gateway.core?.cluster?.membersWithoutKeyRotation.isEmpty ?? false else { return }
+        guard rotation.refusal == nil, gateway.process?.core.cluster?.membersWithoutKeyRotation.isEmpty ?? false else {
+            return
+        }
         let bytes = (0..<KeySecret.byteCount).map { _ in UInt8(streams.faults[kind].draw(0, 255)) }
         let key = KeySecret(id: Self.identifyKey(bytes), bytes: bytes)
         traceLine("gateway \(gateway.index) starts a rotation to the key \(key.id)")
         step(gateway, .keys(.begin(key, skipping: [])))
-        if gateway.core?.cluster?.keyRotation?.wanted.isChanging ?? false { countFault(.keyRotation) }
+        if gateway.process?.core.cluster?.keyRotation?.wanted.isChanging ?? false { countFault(.keyRotation) }
     }
 
     // MARK: On the disk
@@ -90,9 +92,9 @@ extension World {
     func opened(_ bytes: [UInt8], from sender: Int, by gateway: SimulatedGateway) -> [UInt8]? {
         guard hasKeys else { return bytes }
         let key = bytes.suffix(Self.keyBytes).reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
-        guard gateway.core != nil, gateway.installed.contains(key) else { return nil }
+        guard gateway.process != nil, gateway.installed.contains(key) else { return nil }
         gateway.link.received(from: addresses[sender], under: key, now: now(gateway))
-        return bytes.dropLast(Self.keyBytes)
+        return Array(bytes[..<(bytes.count - Self.keyBytes)])
     }
 
     /// Forgets the key of a lost stream to `peer`. The next stream may use another key.
@@ -110,7 +112,7 @@ extension World {
         guard hasKeys, !scenario.faults.contains(.mixedVersions) else { return nil }
         let first = present.first { !isHeldUp($0) }?.keys.keys.map(\.id)
         for gateway in present {
-            guard let state = gateway.core?.cluster?.keyRotation?.state else {
+            guard let state = gateway.process?.core.cluster?.keyRotation?.state else {
                 return "gateway \(gateway.index) has no keys"
             }
             let ids = state.keys.map(\.id)
@@ -128,18 +130,20 @@ extension World {
     /// `true` if the rotation waits only for gateways that are gone for good, such as one whose card was replaced. The
     /// new key is in use then, and the rotation ends when the cluster forgets those gateways.
     private func isHeldUp(_ gateway: SimulatedGateway) -> Bool {
-        guard let rotation = gateway.core?.cluster?.keyRotation, let stage = rotation.state.rotation?.stage else {
+        guard let rotation = gateway.process?.core.cluster?.keyRotation, let stage = rotation.state.rotation?.stage
+        else {
             return false
         }
-        let nodes = present.compactMap { $0.core?.cluster?.node }
+        let nodes = present.compactMap { $0.process?.core.cluster?.node }
         return stage == .using && !rotation.waitsFor.isEmpty && !rotation.waitsFor.contains { nodes.contains($0.node) }
     }
 
     /// Excludes lost gateways from the rotation, as an operator does who sees in the status that it waits for them.
     private func skipLostGateways() {
-        let nodes = present.compactMap { $0.core?.cluster?.node }
+        let nodes = present.compactMap { $0.process?.core.cluster?.node }
         for gateway in present {
-            let lost = gateway.core?.cluster?.keyRotation?.waitsFor.map(\.node).filter { !nodes.contains($0) } ?? []
+            let lost =
+                gateway.process?.core.cluster?.keyRotation?.waitsFor.map(\.node).filter { !nodes.contains($0) } ?? []
             if !lost.isEmpty { step(gateway, .keys(.skip(lost))) }
         }
     }
@@ -149,7 +153,7 @@ extension World {
         waitUntil(within: Self.keyTime) { $0.openKeyChange == nil }
         guard let text = openKeyChange else { return }
         for gateway in present {
-            guard let rotation = gateway.core?.cluster?.keyRotation else { continue }
+            guard let rotation = gateway.process?.core.cluster?.keyRotation else { continue }
             traceLine(
                 "gateway \(gateway.index) has the keys \(rotation.state.keys.map(\.id)), waits for \(rotation.waitsFor)"
             )

@@ -70,12 +70,12 @@ struct Recording {
 
 extension World {
     func recordCut(_ gateway: SimulatedGateway) {
-        guard gateway.recording != nil, let ring = gateway.core?.ring else { return }
+        guard gateway.recording != nil, let ring = gateway.process?.core.ring else { return }
         gateway.recording?.recordPlan(ring)
     }
 
     func recordCommit(_ gateway: SimulatedGateway) {
-        guard gateway.recording != nil, let ring = gateway.core?.ring else { return }
+        guard gateway.recording != nil, let ring = gateway.process?.core.ring else { return }
         gateway.recording?.commit(ring)
     }
 

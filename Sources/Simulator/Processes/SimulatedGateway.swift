@@ -38,12 +38,23 @@ struct DiskHistory {
     var isUnreliable: Bool { isRotten || wasRolledBack }
 }
 
+/// The memory of a running process. A class, as even the test of an optional core for `nil` would copy it.
+final class SimulatedProcess {
+    var core: GatewayCore
+    /// Larger than the daemon's, as the small chunks of a history come back to each block far more often.
+    var blocks = BlockCache(bytes: 8 * BlockCache.standardBytes)
+
+    init(_ core: GatewayCore) {
+        self.core = core
+    }
+}
+
 /// One gateway of the site: its core, disk, clocks and sources.
 final class SimulatedGateway {
     let index: Int
     var disk: SimulatedDisk
     /// `nil` while no process runs.
-    var core: GatewayCore?
+    var process: SimulatedProcess?
     /// Number of the process. It grows with every start and every end, so it is odd while a process runs.
     var run = 0
     var runStartedAt: Int64 = 0
@@ -129,10 +140,13 @@ final class SimulatedGateway {
 
     var bit: UInt16 { 1 << UInt16(index) }
 
-    /// Calls `question` with the core in place; returns `nil` if no process runs. Unwrapping `core` would copy it.
+    /// A copy of the core, for checks that run rarely.
+    var core: GatewayCore? { process?.core }
+
+    /// Calls `question` with the core in place; returns `nil` if no process runs. A computed property of `process?.core` would copy it.
     func withCore<Answer>(_ question: (inout GatewayCore) -> Answer) -> Answer? {
-        guard core != nil else { return nil }
-        return question(&core!)
+        guard let process else { return nil }
+        return question(&process.core)
     }
 
     init(index: Int, disk: SimulatedDisk, sinks: Int) {

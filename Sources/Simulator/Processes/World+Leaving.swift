@@ -16,7 +16,7 @@ extension World {
 
     /// Lets a gateway leave. At most one per history does, and at least two stay. The first one stays: it is a seed.
     func beginToLeave(_ gateway: SimulatedGateway) {
-        guard gateways.count > 2, gateway.index > 0, gateway.core != nil, gateway.parked == nil, !gateway.isStopping,
+        guard gateways.count > 2, gateway.index > 0, gateway.process != nil, gateway.parked == nil, !gateway.isStopping,
             gateways.allSatisfy({ !$0.hasLeft && $0.leaving == nil })
         else { return }
         traceLine("gateway \(gateway.index) begins to leave")
@@ -65,8 +65,8 @@ extension World {
         if let key = firstReadingLost(with: gateway) {
             fail(.nothingLeaves, gateway, "\(key) is on its disk alone, and not at every required sink")
         }
-        for log in gateway.core?.ring.logIDs ?? [] {
-            for gap in gateway.core?.ring.gaps(of: log) ?? [] where gap.reason == .evicted {
+        for log in gateway.process?.core.ring.logIDs ?? [] {
+            for gap in gateway.process?.core.ring.gaps(of: log) ?? [] where gap.reason == .evicted {
                 for offset in gap.range.lowerBound.rawValue..<gap.range.upperBound.rawValue {
                     reference.evictedByLeavers.insert(Key(log, offset))
                 }

@@ -19,7 +19,7 @@ extension World {
     /// Fails if a gateway knows an incarnation that its owner never had. Runs after every membership message, as an
     /// owner refutes a false incarnation within a second.
     func checkIncarnations(_ gateway: SimulatedGateway) {
-        for member in gateway.core?.peers ?? [] {
+        for member in gateway.withCore({ $0.peers }) ?? [] {
             guard let raised = reference.incarnations[member.node] else {
                 fail(.strangersChangeNothing, gateway, "a member \(member.node) that does not exist")
                 continue
@@ -32,7 +32,7 @@ extension World {
 
     /// Fails if a gateway's view of a log goes back. Runs every few seconds.
     func checkLogViews(_ gateway: SimulatedGateway) {
-        guard let cluster = gateway.core?.cluster else { return }
+        guard let cluster = gateway.process?.core.cluster else { return }
         // A clone that continues under a new node id knows nothing yet.
         if gateway.logViewsNode != cluster.setup.node { gateway.logViews = [:] }
         gateway.logViewsNode = cluster.setup.node
@@ -76,9 +76,11 @@ extension World {
 
     /// A difference between a member list and the gateways that run, which all do by now; `nil` if there is none.
     private var disagreement: String? {
-        let nodes = present.compactMap { $0.core?.cluster?.node }.sorted()
+        let nodes = present.compactMap { $0.process?.core.cluster?.node }.sorted()
         for gateway in present {
-            guard let cluster = gateway.core?.cluster else { return "gateway \(gateway.index) is in no cluster" }
+            guard let cluster = gateway.process?.core.cluster else {
+                return "gateway \(gateway.index) is in no cluster"
+            }
             let seen = cluster.membership.members.filter { $0.state == .alive }.map(\.node) + [cluster.node]
             if seen.sorted() != nodes {
                 let states = cluster.membership.members.map { "\($0.identity.name) \($0.state)" }
@@ -88,13 +90,13 @@ extension World {
         return nil
     }
 
-    private var contexts: Set<UInt64> { Set(gateways.compactMap { $0.core?.cluster?.gossip.context }) }
+    private var contexts: Set<UInt64> { Set(gateways.compactMap { $0.process?.core.cluster?.gossip.context }) }
 
     /// Fails if gateways have different entries in any gossip space.
     private func checkSameState() {
-        guard failures.isEmpty, let first = present.first?.core?.cluster?.gossip else { return }
+        guard failures.isEmpty, let first = present.first?.process?.core.cluster?.gossip else { return }
         for gateway in present.dropFirst() {
-            guard let gossip = gateway.core?.cluster?.gossip else { continue }
+            guard let gossip = gateway.process?.core.cluster?.gossip else { continue }
             for space in Self.spaces where gossip.ownEntries(space) != first.ownEntries(space) {
                 fail(.replicasAgree, gateway, "gossip space \(space.rawValue) differs from that of gateway 0")
             }
@@ -111,7 +113,7 @@ extension World {
         for sink in sinks.indices {
             for book in reference.logs {
                 let working = gateways.filter { gateway in
-                    guard let cluster = gateway.core?.cluster, cluster.setup.sinks.indices.contains(sink) else {
+                    guard let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(sink) else {
                         return false
                     }
                     let names = cluster.replicator.knownLogs.filter { $0.log == book.log }
@@ -166,7 +168,7 @@ extension World {
     }
 
     private var fetchedReadings: UInt64 {
-        gateways.reduce(0) { $0 + ($1.core?.cluster?.replicator.counts.fetchedReadings ?? 0) }
+        gateways.reduce(0) { $0 + ($1.process?.core.cluster?.replicator.counts.fetchedReadings ?? 0) }
     }
 
     /// Measures traffic for a minute. Returns the excess; `nil` if there is none.
@@ -218,7 +220,7 @@ extension World {
     }
 
     private func beliefs(of gateway: SimulatedGateway) -> [(text: String, incarnation: UInt64)] {
-        guard let cluster = gateway.core?.cluster else { return [] }
+        guard let cluster = gateway.process?.core.cluster else { return [] }
         return [("itself", UInt64(cluster.membership.incarnation.rawValue))]
             + cluster.membership.members.map { ("\($0.identity.name) \($0.state)", UInt64($0.incarnation.rawValue)) }
     }

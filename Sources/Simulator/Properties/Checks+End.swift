@@ -8,7 +8,7 @@ extension World {
     /// `true` if the sources are silent, the gateways idle and the uploads complete.
     var isAtRest: Bool {
         for gateway in present {
-            guard gateway.core?.isQuiet ?? false, gateway.parked == nil, gateway.leaving == nil,
+            guard gateway.process?.core.isQuiet ?? false, gateway.parked == nil, gateway.leaving == nil,
                 gateway.sources.allSatisfy(\.isDone)
             else { return false }
             for sink in sinks.indices where !hasDrained(sink, gateway) { return false }
@@ -60,7 +60,7 @@ extension World {
         var evicted = reference.evictedByLeavers
         var uploadedGaps: Set<Key> = []
         for gateway in gateways {
-            guard let ring = gateway.core?.ring else { continue }
+            guard let ring = gateway.process?.core.ring else { continue }
             let scan = scan(ring, of: gateway)
             checkSurvival(gateway, ring, scan)
             for (key, reason) in scan.gone {

@@ -8,6 +8,7 @@ import Sinks
 extension World {
     /// Records a reading under its key. A key must always have the same reading, and a reading only one key.
     func recordReading(_ stored: StoredReading, from gateway: SimulatedGateway) {
+        if reference.logHistory(stored.log)?.has(stored) ?? false { return }
         if stored.reading.series.isDownsampled { return recordWindow(window: stored, from: gateway) }
         guard case .number(let number) = stored.reading.value, number >= 0, number < Double(reference.createdAt.count)
         else {
@@ -16,10 +17,7 @@ extension World {
         let book =
             reference.logHistory(stored.log) ?? reference.open(stored.log, owner: gateway.index, life: gateway.run)
         if let before = book.state(stored.offset.rawValue) {
-            if before.reading != stored.reading {
-                fail(.sameKeySameBytes, gateway, "\(Key(stored)): \(before.reading), then \(stored.reading)")
-            }
-            return
+            return fail(.sameKeySameBytes, gateway, "\(Key(stored)): \(before.reading), then \(stored.reading)")
         }
         book.note(stored.offset.rawValue, stored.reading)
         let key = Key(stored)
@@ -50,8 +48,8 @@ extension World {
     }
 
     func checkSend(_ request: SendRequest, of gateway: SimulatedGateway) {
-        guard request.log == gateway.core?.currentLog, !gateway.history.wasMemoryOnly else { return }
-        let durable = gateway.core?.ring.durableEnd ?? .zero
+        guard request.log == gateway.process?.core.ring.currentLog, !gateway.history.wasMemoryOnly else { return }
+        let durable = gateway.process?.core.ring.durableEnd ?? .zero
         if request.range.upperBound > durable {
             fail(.syncedFirst, gateway, "\(request.range) is sent, \(durable) is durable")
         }
@@ -60,7 +58,7 @@ extension World {
     func checkRead(_ request: SendRequest, _ readings: [StoredReading], of gateway: SimulatedGateway) {
         var expected = request.range.lowerBound
         let wait = Self.clockWait.nanoseconds / 32 * 30
-        let isOwn = gateway.core?.ring.isCopy(request.log) == false
+        let isOwn = gateway.withCore { $0.ring.isCopy(request.log) } == false
         for stored in readings {
             if stored.log != request.log || stored.offset != expected {
                 return fail(.noSilentGap, gateway, "a send has \(stored.offset) where \(expected) belongs")
@@ -73,7 +71,7 @@ extension World {
                 let fate = reference.state(Key(stored)), reference.createdAt.indices.contains(fate.value)
             else { continue }
             let since = max(reference.createdAt[fate.value], gateway.runStartedAt)
-            let isDated = gateway.core?.ring.time(of: stored.reading.stamp).isTrusted ?? true
+            let isDated = gateway.withCore { $0.ring.time(of: stored.reading.stamp).isTrusted } ?? true
             if !isDated, time - since < wait {
                 fail(.waitsForClock, gateway, "\(stored.offset) is sent undated after \(time - since) ns")
             }
@@ -88,7 +86,7 @@ extension World {
             reference.logHistory(key.log)?.readings[Int(key.offset)]?.flags.insert(.acknowledged)
             if fate.flags.contains(.durable) || gateway.unsynced.contains(key) { continue }
             // A reload may have changed which sinks this gateway requires.
-            let uploads = gateway.core?.sinks ?? []
+            let uploads = gateway.process?.core.sinks ?? []
             let awaited = uploads.contains(where: \.isRequired) ? uploads.filter(\.isRequired) : uploads
             for (index, sink) in sinks.enumerated() where awaited.contains(where: { $0.name == sink.plan.name }) {
                 if fate.sinks & 1 << UInt8(index) == 0, !fate.flags.contains(.poison) {
@@ -104,7 +102,7 @@ extension World {
         sinks[shipment.sink].duplicates += 1
         guard let taker = reference.logHistory(key.log)?.uploader(of: key.offset, at: shipment.sink) else { return }
         let first = gateways[Int(taker.gateway)]
-        guard first.run == Int(taker.life), first.core != nil else { return }
+        guard first.run == Int(taker.life), first.process != nil else { return }
         // A chunk of an earlier process may arrive late.
         guard gateways[shipment.gateway].run == shipment.run else { return }
         if first.index == shipment.gateway {
@@ -118,10 +116,10 @@ extension World {
     /// reading, and knows that the sender does. Where full rings had no room for all of a log, the sender may hold more
     /// pieces of it than its claim can list, and each piece may be only a part of what a receipt covers.
     private func canProve(_ key: Key, _ shipment: Shipment) -> Bool {
-        guard let sender = gateways[shipment.gateway].core?.cluster?.setup.node else { return false }
+        guard let sender = gateways[shipment.gateway].process?.core.cluster?.setup.node else { return false }
         return gateways.contains { gateway in
             guard gateway.index != shipment.gateway, (reference.state(key)?.disks ?? 0) & gateway.bit != 0,
-                let cluster = gateway.core?.cluster, cluster.setup.sinks.indices.contains(shipment.sink),
+                let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(shipment.sink),
                 let log = cluster.replicator.knownLogs.first(where: { $0.log == key.log }),
                 cluster.replicator.holders(of: log, at: Offset(key.offset)).contains(sender)
             else { return false }

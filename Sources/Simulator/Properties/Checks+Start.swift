@@ -11,7 +11,7 @@ extension World {
         gateway.restored = 0
         gateway.currentLog = nil
         gateway.logViews = [:]
-        guard let ring = gateway.core?.ring else { return }
+        guard let ring = gateway.process?.core.ring else { return }
         let scan = scan(ring, of: gateway)
         checkSurvival(gateway, ring, scan)
         guard let core = gateway.core else { return }
@@ -112,9 +112,10 @@ extension World {
     ) -> [StoredReading] {
         var found: [StoredReading] = []
         var from = range.lowerBound
+        var cache = BlockCache()
         while from < range.upperBound {
             let plan = ring.readPlan(log: log, range: from..<range.upperBound, limit: 500)
-            let result = plan.perform(on: gateway.disk)
+            let result = plan.perform(on: gateway.disk, cache: &cache)
             let isWhole = result.damage.isEmpty && !result.overwritten && result.failure == nil
             if !isWhole, !gateway.history.isUnreliable {
                 fail(.noSilentGap, gateway, "held readings cannot be read: \(log) from \(from): \(result.damage)")

@@ -7,7 +7,7 @@ import Sinks
 extension World {
     /// Runs after every step, in constant time. All other checks run every five simulated seconds.
     func checkStep(_ gateway: SimulatedGateway) {
-        if let log = gateway.withCore({ $0.ring.currentLog }) ?? nil, log != gateway.currentLog {
+        if let log = gateway.process?.core.ring.currentLog, log != gateway.currentLog {
             if let book = reference.logHistory(log) {
                 fail(.logsAreNew, gateway, "\(log) was already created by gateway \(book.owner), life \(book.run)")
             }
@@ -76,19 +76,19 @@ extension World {
 
     /// Checks the current log after an answer of the sink. Other logs are checked every few seconds.
     func checkWatermark(_ gateway: SimulatedGateway, _ sink: Int) {
-        guard let log = gateway.core?.currentLog else { return }
+        guard let log = gateway.process?.core.ring.currentLog else { return }
         checkWatermark(gateway, sink, log)
     }
 
     /// `true` if damaged readings, which were counted as lost, were restored from peers since the last full check.
     /// They are pending again.
     private func hasComeBack(_ gateway: SimulatedGateway) -> Bool {
-        gateway.core?.ring.statistics.restored ?? 0 > gateway.restored
+        gateway.process?.core.ring.statistics.restored ?? 0 > gateway.restored
     }
 
     /// Fails if a reading below the watermark is neither at the sink nor counted as lost.
     private func checkWatermark(_ gateway: SimulatedGateway, _ sink: Int, _ log: LogID) {
-        guard let watermark = gateway.core?.sinks[sink].machine.releasable(log) else { return }
+        guard let watermark = gateway.withCore({ $0.sinks[sink].machine.releasable(log) }) else { return }
         let before = gateway.watermarks[sink][log] ?? .zero
         guard before != watermark else { return }
         if watermark < before, !hasComeBack(gateway) {
@@ -100,12 +100,12 @@ extension World {
             let fate = book.state(offset)
             if let fate, fate.sinks & 1 << UInt8(sink) != 0 || fate.flags.contains(.poison) { continue }
             // It was counted as damaged, even if a later start finds something else at this offset.
-            if gateway.history.isRotten, gateway.core?.sinks[sink].machine.counts.damaged ?? 0 > 0 { continue }
-            let gaps = gateway.core?.ring.gaps(of: log) ?? []
+            if gateway.history.isRotten, gateway.process?.core.sinks[sink].machine.counts.damaged ?? 0 > 0 { continue }
+            let gaps = gateway.process?.core.ring.gaps(of: log) ?? []
             if gaps.contains(where: { $0.range.contains(Offset(offset)) }) { continue }
             // It was lost with the memory of a process without a disk, was never acknowledged, and is counted.
             let isInMemoryOnly = fate.map { $0.disks == 0 && !$0.flags.contains(.acknowledged) } ?? true
-            let counts = gateway.core?.sinks[sink].machine.counts(log)
+            let counts = gateway.process?.core.sinks[sink].machine.counts(log)
             if isInMemoryOnly, counts?.evicted.contains(where: { $0.reason == "never-on-disk" }) ?? false { continue }
             return fail(.watermarkIsTrue, gateway, "\(log)/\(offset) is not at \(sinks[sink].plan.name)")
         }

@@ -88,6 +88,12 @@ final class ReferenceLog {
 
     func state(_ offset: UInt64) -> ReadingState? { offset < UInt64(readings.count) ? readings[Int(offset)] : nil }
 
+    /// `true` if exactly this reading is recorded at its offset.
+    func has(_ stored: StoredReading) -> Bool {
+        let offset = stored.offset.rawValue
+        return offset < UInt64(readings.count) && readings[Int(offset)]?.reading == stored.reading
+    }
+
     func note(_ offset: UInt64, _ reading: Reading) {
         while UInt64(readings.count) <= offset { readings.append(nil) }
         readings[Int(offset)] = ReadingState(reading: reading)

@@ -35,7 +35,7 @@ extension World {
 
     /// Changes the file of a gateway, and reloads it.
     func reload(_ gateway: SimulatedGateway) {
-        guard gateway.core != nil, gateway.parked == nil, let last = scenario.sinks.indices.last else { return }
+        guard gateway.process != nil, gateway.parked == nil, let last = scenario.sinks.indices.last else { return }
         let upload = ConfigurationFile(gateway: gateway, sinks: scenario.sinks).uploads[last]
         gateway.file?.edit(using: &streams.faults[FaultKind.reload.rawValue], changing: upload)
         guard let read = gateway.file?.configuration else {
@@ -85,7 +85,7 @@ extension World {
             let original = ConfigurationFile(gateway: gateway, sinks: scenario.sinks)
             let isOther = gateway.configuration?.started.uploads != original.configuration?.uploads
             gateway.file = original
-            if gateway.core != nil, isOther { crash(gateway, powerCut: false) }
+            if gateway.process != nil, isOther { crash(gateway, powerCut: false) }
         }
     }
 

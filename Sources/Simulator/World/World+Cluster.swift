@@ -33,7 +33,7 @@ extension World {
 
     /// Records the changes in a gateway's ring since the last call.
     func noteHoldings(_ gateway: SimulatedGateway) {
-        guard gateways.count > 1, let ring = gateway.core?.ring else { return }
+        guard gateways.count > 1, let ring = gateway.process?.core.ring else { return }
         for log in ring.logIDs + ring.copies.map(\.log) {
             let ranges = OffsetRanges(ring.ranges(of: log))
             let before = gateway.holdings[log] ?? OffsetRanges()
@@ -59,7 +59,7 @@ extension World {
     /// Number of disks that should hold each log, as far as the gateway can know: by default all of up to five
     /// gateways, and three of more. A gateway that lost its disk and came back under a new id counts twice.
     func copiesWanted(by gateway: SimulatedGateway) -> Int {
-        guard scenario.replicas == gateways.count, let cluster = gateway.core?.cluster else {
+        guard scenario.replicas == gateways.count, let cluster = gateway.process?.core.cluster else {
             return min(scenario.replicas, present.count)
         }
         let known = cluster.membership.members.count { $0.state != .left } + 1

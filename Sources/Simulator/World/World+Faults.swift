@@ -21,7 +21,7 @@ extension World {
         let victim = gateways[Int(streams.faults[kind.rawValue].draw(0, Int64(gateways.count) - 1))]
         switch kind {
         case .crash, .powerCut:
-            guard victim.core != nil else { return }
+            guard victim.process != nil else { return }
             countFault(kind)
             crash(victim, powerCut: kind == .powerCut)
         case .gracefulStop:
@@ -61,7 +61,7 @@ extension World {
     // MARK: Processes
 
     private func pause(_ gateway: SimulatedGateway) {
-        guard gateway.core != nil, gateway.parked == nil, !gateway.isStopping else { return }
+        guard gateway.process != nil, gateway.parked == nil, !gateway.isStopping else { return }
         countFault(.pause)
         gateway.parked = []
         let isLong = streams.processes.isOne(in: 4)
@@ -81,7 +81,7 @@ extension World {
         let counts = gateway.disk.counts
         switch kind {
         case .failedWrite, .failedSync:
-            guard gateway.diskFaultsLeft > 0, gateway.core != nil else { return }
+            guard gateway.diskFaultsLeft > 0, gateway.process != nil else { return }
             gateway.diskFaultsLeft -= 1
             if kind == .failedSync {
                 gateway.disk.failSync(number: counts.syncs)
@@ -181,7 +181,7 @@ extension World {
     }
 
     private func disturbClock(_ kind: FaultKind, of gateway: SimulatedGateway) {
-        guard gateway.core != nil else { return }
+        guard gateway.process != nil else { return }
         countFault(kind)
         if kind == .clockFreeze {
             gateway.clock.freeze(at: time)
@@ -225,7 +225,7 @@ extension World {
             gateway.disk.reopen()
             gateway.reaches = gateway.reaches.map { _ in true }
             wake(gateway)
-            if gateway.core == nil {
+            if gateway.process == nil {
                 schedule(0, .start(gateway.index))
             } else if !gateway.clock.isTrusted {
                 schedule(0, gateway, .clockSynchronized)

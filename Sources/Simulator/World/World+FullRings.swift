@@ -19,7 +19,7 @@ extension World {
         countFault(.rejectNew)
         gateway.refusedByDevice[device, default: 0] += UInt64(message.values.count)
         guard !gateway.history.wasMemoryOnly, !gateway.history.isUnreliable else { return }
-        let counted = gateway.withCore { $0.ledger[device].dropped["ring-full"] } ?? 0
+        let counted = gateway.process?.core.ledger[device].dropped["ring-full"] ?? 0
         let refused = gateway.refusedByDevice[device] ?? 0
         if counted < refused {
             fail(.countsBalance, gateway, "\(device): \(counted) of \(refused) refused readings are counted")
@@ -30,9 +30,8 @@ extension World {
 
     /// Records downsampled windows. A gateway does not report them as stored, so they are read from its disk.
     func recordWindows(of gateway: SimulatedGateway) {
-        guard ringOptions.retention == .downsample, !(gateway.core?.isMemoryOnly ?? true),
-            let (log, end) = gateway.withCore({ core in core.ring.currentLog.map { ($0, core.ring.durableEnd) } })
-                ?? nil,
+        guard ringOptions.retention == .downsample, !(gateway.process?.core.isMemoryOnly ?? true),
+            let log = gateway.process?.core.ring.currentLog, let end = gateway.process?.core.ring.durableEnd,
             let book = reference.logHistory(log)
         else { return }
         var unknown = OffsetRanges()
@@ -41,7 +40,7 @@ extension World {
             unknown.insert(Offset(offset)..<Offset(offset + 1))
         }
         for range in unknown.ranges {
-            guard let plan = gateway.withCore({ $0.ring.readPlan(log: log, range: range, limit: .max) }) else { return }
+            guard let plan = gateway.process?.core.ring.readPlan(log: log, range: range, limit: .max) else { return }
             for stored in plan.perform(on: gateway.disk).readings {
                 let place = Int(stored.offset.rawValue)
                 recordReading(stored, from: gateway)
@@ -101,13 +100,13 @@ extension World {
     /// Expires readings before a random time, if every required sink has them. One time in eight this is in the future,
     /// as with a clock that runs ahead.
     func expire(on gateway: SimulatedGateway) {
-        guard gateway.core != nil, gateway.parked == nil, gateway.clock.isTrusted else { return }
+        guard gateway.process != nil, gateway.parked == nil, gateway.clock.isTrusted else { return }
         let kind = FaultKind.expiry.rawValue
         let isAhead = streams.faults[kind].isOne(in: 8)
         let age = isAhead ? -100_000 : streams.faults[kind].draw(0, 40)
         let limit = (BoardClock.worldWall + time / 1000) / 1000 - age * 1000
-        let before = gateway.withCore { $0.ring.statistics.expired } ?? 0
+        let before = gateway.process?.core.ring.statistics.expired ?? 0
         step(gateway, .expire(before: Milliseconds(limit)))
-        if gateway.withCore({ $0.ring.statistics.expired }) ?? 0 > before { countFault(.expiry) }
+        if gateway.process?.core.ring.statistics.expired ?? 0 > before { countFault(.expiry) }
     }
 }

@@ -78,7 +78,7 @@ extension World {
             network.breakStream(frame.from, frame.to)
             return breakStream(frame, after: streams.network.draw(3000, 15_000))
         }
-        guard receiver.run == frame.receiverRun, receiver.core != nil else {
+        guard receiver.run == frame.receiverRun, receiver.process != nil else {
             // The other side's kernel refuses or resets the connection at once.
             network.breakStream(frame.from, frame.to)
             return breakStream(frame, after: streams.network.draw(1, 50))

@@ -7,7 +7,7 @@ import Sinks
 
 extension World {
     func start(_ gateway: SimulatedGateway) {
-        guard gateway.core == nil, !gateway.isGone, !gateway.hasLeft else { return }
+        guard gateway.process == nil, !gateway.isGone, !gateway.hasLeft else { return }
         // A process that waits for its disk ends only when the disk continues, and the next process starts after that.
         guard time >= gateway.hangsUntil else { return schedule(gateway.hangsUntil - time, .start(gateway.index)) }
         gateway.run += 1
@@ -54,8 +54,8 @@ extension World {
             ring: ring, disk: gateway.disk, sinks: setups, settings: settings, random: SeededRandom(seed: seed),
             boot: gateway.clock.boot,
             cluster: setup, now: now(gateway))
-        gateway.core = core
-        if let setup { gateway.core?.storeIdentity(setup.node, name: setup.name) }
+        gateway.process = SimulatedProcess(core)
+        if let setup { gateway.process?.core.storeIdentity(setup.node, name: setup.name) }
         openConnections(of: gateway)
         checkStart(gateway)
         checkStarted(gateway)
@@ -75,7 +75,7 @@ extension World {
 
     /// Ends a process without warning. A power cut also loses what the disk had not written.
     func crash(_ gateway: SimulatedGateway, powerCut: Bool) {
-        guard gateway.core != nil else { return }
+        guard gateway.process != nil else { return }
         traceLine("\(powerCut ? "power cut" : "crash") of \(gateway.index)")
         if powerCut {
             gateway.hangsUntil = 0
@@ -106,7 +106,7 @@ extension World {
     }
 
     func end(_ gateway: SimulatedGateway) {
-        gateway.core = nil
+        gateway.process = nil
         (gateway.leaving, gateway.isAnnounced) = (nil, false)
         gateway.unsynced = []
         gateway.run += 1
@@ -116,7 +116,7 @@ extension World {
     }
 
     func stop(_ gateway: SimulatedGateway) {
-        guard gateway.core != nil, gateway.parked == nil else { return }
+        guard gateway.process != nil, gateway.parked == nil else { return }
         gateway.isStopping = true
         step(gateway, .stopping)
     }
@@ -134,18 +134,18 @@ extension World {
     // MARK: Steps
 
     func step(_ gateway: SimulatedGateway, _ event: GatewayEvent) {
-        guard gateway.core != nil else { return }
-        let directives = gateway.core?.step(event, now: now(gateway)) ?? []
-        if gateway.core?.isMemoryOnly ?? false { gateway.history.wasMemoryOnly = true }
+        guard let process = gateway.process else { return }
+        let directives = process.core.step(event, now: now(gateway))
+        if process.core.isMemoryOnly { gateway.history.wasMemoryOnly = true }
         if case .written = event { recordCommit(gateway) }
         act(directives, of: gateway)
         if case .written = event { recordWindows(of: gateway) }
         checkStep(gateway)
-        if gateway.isStopping, gateway.core?.isQuiet ?? false { end(gateway) }
+        if gateway.isStopping, gateway.process?.core.isQuiet ?? false { end(gateway) }
     }
 
     func deliver(_ event: ProcessEvent, to gateway: SimulatedGateway, life: Int) {
-        guard gateway.run == life, gateway.core != nil else { return }
+        guard gateway.run == life, let process = gateway.process else { return }
         if gateway.parked != nil {
             gateway.parked?.append(event)
             return
@@ -157,12 +157,12 @@ extension World {
         case .tallied(let plan): step(gateway, .tallied(plan.perform(on: gateway.disk)))
         case .read(let sink, let request, let source): read(sink, request, source, of: gateway)
         case .sent(let sink, let id, let outcome, let devices):
-            if has(.oldMemory), gateway.core?.isQuiet ?? false {
+            if has(.oldMemory), process.core.isQuiet {
                 if isTurn(7), let old = gateway.oldCore {
-                    gateway.core = old
+                    process.core = old
                     gateway.oldCore = nil
                 } else if gateway.oldCore == nil {
-                    gateway.oldCore = gateway.core
+                    gateway.oldCore = process.core
                 }
             }
             step(gateway, .sent(sink: sink, id, outcome, devices))
@@ -173,7 +173,7 @@ extension World {
         case .unreachable(let peer):
             lostStream(of: gateway, to: peer)
             step(gateway, .unreachable(peer))
-        case .worked(let work): step(gateway, .readCompleted(work.perform(on: gateway.disk)))
+        case .worked(let work): step(gateway, .readCompleted(work.perform(on: gateway.disk, cache: &process.blocks)))
         case .storeKeys(let keys, let version): storeKeys(keys, version: version, of: gateway)
         case .clockSynchronized:
             gateway.clock.trust()
@@ -270,7 +270,7 @@ extension World {
     }
 
     private func stored(_ readings: [StoredReading], at gateway: SimulatedGateway) {
-        let isInMemory = gateway.core?.isMemoryOnly ?? false
+        let isInMemory = gateway.process?.core.isMemoryOnly ?? false
         for reading in readings {
             recordReading(reading, from: gateway)
             guard let book = reference.logHistory(reading.log) else { continue }

@@ -61,7 +61,7 @@ extension World {
 
     /// Stops all gateways but one, which must then upload everything that it holds.
     private func loneSurvivor() {
-        let sound = gateways.filter { !$0.history.isRotten && $0.core != nil }
+        let sound = gateways.filter { !$0.history.isRotten && $0.process != nil }
         guard !sound.isEmpty else { return }
         let survivor = sound[Int(scenario.seed / 7 % UInt64(sound.count))]
         traceLine("only \(survivor.index) survives")
@@ -83,7 +83,7 @@ extension World {
         }
         for gateway in gateways {
             gateway.isGone = false
-            if gateway.core == nil { schedule(0, .start(gateway.index)) }
+            if gateway.process == nil { schedule(0, .start(gateway.index)) }
         }
     }
 
@@ -113,7 +113,7 @@ extension World {
     /// `true` if the sources are silent and all processes idle.
     private var isCalm: Bool {
         present.allSatisfy { gateway in
-            (gateway.core?.isQuiet ?? false) && gateway.sources.allSatisfy(\.isDone)
+            (gateway.process?.core.isQuiet ?? false) && gateway.sources.allSatisfy(\.isDone)
         }
     }
 
@@ -126,12 +126,15 @@ extension World {
         let wanted = copiesWanted
         for book in reference.logs {
             var barred: UInt16?
+            var restorable: [OffsetRanges]?
             for (offset, fate) in book.readings.enumerated() {
                 guard let fate, fate.disks != 0, fate.disks.nonzeroBitCount < wanted else { continue }
                 if fate.sinks & requiredSinks == requiredSinks || fate.flags.contains(.poison) { continue }
                 let unable = barred ?? gateways.filter { isBarred($0, book.log) }.reduce(0) { $0 | $1.bit }
                 barred = unable
-                let able = gateways.reduce(0) { $0 | (isSpoilt(Key(book.log, UInt64(offset)), at: $1) ? $1.bit : 0) }
+                let spoilt = restorable ?? gateways.map { restorableRanges(of: book.log, at: $0) }
+                restorable = spoilt
+                let able = gateways.reduce(0) { $0 | (spoilt[$1.index].contains(Offset(UInt64(offset))) ? $1.bit : 0) }
                 let lacking = unable & ~able & ~fate.disks
                 guard fate.disks.nonzeroBitCount < wanted - lacking.nonzeroBitCount else { continue }
                 return Key(book.log, UInt64(offset))
@@ -153,15 +156,12 @@ extension World {
         return gateway.hasEvicted || ring.statistics.evictedPending > 0 || !ring.hasRoomForCopies()
     }
 
-    /// `true` if the gateway that wrote the reading lost it by damage, and can restore it.
-    private func isSpoilt(_ key: Key, at gateway: SimulatedGateway) -> Bool {
-        guard let core = gateway.core, core.ring.isOwn(key.log) else { return false }
-        let gaps = core.ring.gaps(of: key.log)
-        guard gaps.contains(where: { $0.reason == .damaged && $0.range.contains(Offset(key.offset)) }) else {
-            return false
-        }
-        var ring = core.ring
-        return !gateway.hasEvicted && ring.statistics.evictedPending == 0 && ring.hasRoomForCopies()
+    /// The readings of an own log that the gateway lost by damage, and can restore.
+    private func restorableRanges(of log: LogID, at gateway: SimulatedGateway) -> OffsetRanges {
+        guard var ring = gateway.process?.core.ring, ring.isOwn(log), !gateway.hasEvicted,
+            ring.statistics.evictedPending == 0, ring.hasRoomForCopies()
+        else { return OffsetRanges() }
+        return OffsetRanges(ring.gaps(of: log).filter { $0.reason == .damaged }.map(\.range))
     }
 
     private func checkCopied() {
@@ -174,14 +174,14 @@ extension World {
     }
 
     private func replicationText(_ gateway: SimulatedGateway, _ key: Key) -> String {
-        guard let cluster = gateway.core?.cluster, let owner = reference.logHistory(key.log)?.owner,
-            let node = gateways[owner].core?.cluster?.node
+        guard let cluster = gateway.process?.core.cluster, let owner = reference.logHistory(key.log)?.owner,
+            let node = gateways[owner].process?.core.cluster?.node
         else { return "none" }
         let log = LogName(node: node, log: key.log)
         let replicator = cluster.replicator
         return "holds \(replicator.held(of: log)) of \(replicator.end(of: log)), closed \(replicator.isClosed(log)), "
             + "wants it on \(replicator.placement(of: log).count), lacks \(replicator.underReplicated), "
-            + "settled \(String(describing: cluster.coordinator.completedRanges(log))), ring \(gateway.core?.ring.ranges(of: key.log) ?? []),"
-            + "stats \(gateway.core?.ring.statistics.freeSegments ?? 0) holdings \(gateway.holdings[key.log] ?? OffsetRanges())"
+            + "settled \(String(describing: cluster.coordinator.completedRanges(log))), ring \(gateway.process?.core.ring.ranges(of: key.log) ?? []),"
+            + "stats \(gateway.process?.core.ring.statistics.freeSegments ?? 0) holdings \(gateway.holdings[key.log] ?? OffsetRanges())"
     }
 }

@@ -9,7 +9,8 @@ import Sinks
 extension World {
     /// Reads a chunk for a sink, and sends it.
     func read(_ sink: Int, _ request: SendRequest, _ source: SendSource, of gateway: SimulatedGateway) {
-        let (whole, result) = source.perform(on: gateway.disk)
+        guard let process = gateway.process else { return }
+        let (whole, result) = source.perform(on: gateway.disk, cache: &process.blocks)
         let readings = options.bug == nil ? whole : tamper(read: whole)
         for reading in source.memory {
             recordReading(reading, from: gateway)

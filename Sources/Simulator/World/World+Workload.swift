@@ -11,7 +11,8 @@ extension World {
         let pause = isFast ? streams.workload.draw(1, 20) : streams.workload.draw(50, 1500)
         let happening = SimulatedEvent.feed(gateway: gateway.index, source: index)
         let isBroker = gateway.sources[index].broker != nil
-        let isListening = gateway.core != nil && !gateway.isStopping && gateway.parked == nil && gateway.leaving == nil
+        let isListening =
+            gateway.process != nil && !gateway.isStopping && gateway.parked == nil && gateway.leaving == nil
         let canSend = isBroker || isListening
         if !isHealed || time < scenario.seconds * SimulatedTime.second + Self.workloadTail {
             schedule(pause * scenario.pace * SimulatedTime.millisecond / scenario.loadFactor, happening)
