@@ -7,8 +7,7 @@ import Replication
 extension GatewayCore {
     /// Follows each step, as the cluster depends on what the step made durable, uploaded or lost.
     mutating func updateCluster(now: MonotonicInstant) {
-        // `cluster != nil` would copy the cluster.
-        guard cluster?.start != nil else { return }
+        guard cluster != nil else { return }
         publishWithheldClaims(now: now)
         advanceStage(now: now)
         publishSinks(now: now)
