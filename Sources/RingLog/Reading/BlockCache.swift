@@ -3,7 +3,8 @@ import LogFormat
 /// The blocks that were read last, decoded. Uploads, copies and digests take a few hundred readings at a time from a block of
 /// many thousands, and any part costs nearly as much to decode as the whole.
 ///
-/// It saves decoding only: each read still gets the block from the disk and checks it, so that no damage is hidden.
+/// Each read still gets the block from the disk and checks it, so that damage to the block is found. The segment's series
+/// definitions are not read again.
 package struct BlockCache: Sendable {
     private struct Entry {
         let place: BlockPlace
