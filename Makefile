@@ -21,6 +21,8 @@ SHELL     := /bin/bash
 # Outside of the checkout, so that the next clone finds it.
 CACHE     ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/covey
 JOBS      := $(shell nproc)
+# Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
+COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)
 
 BUILD_PACKAGES := build-essential libmosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
     libcurl4-openssl-dev libpq-dev librdkafka-dev libmodbus-dev libsystemd-dev
@@ -79,11 +81,11 @@ setup-test: setup-build
 	$(call apt_install,$(TEST_PACKAGES))
 
 build: setup-build
-	$(SWIFT) build -j $(JOBS)
+	$(COMPILE)
 
 run: setup-run
-	$(SWIFT) build -j $(JOBS) $(DEMO) --product covey $(QUIETLY)
-	$(SWIFT) build -j $(JOBS) $(DEMO) --product covey-demo $(QUIETLY)
+	$(COMPILE) $(DEMO) --product covey $(QUIETLY)
+	$(COMPILE) $(DEMO) --product covey-demo $(QUIETLY)
 	@exec "$$($(SWIFT) build $(DEMO) --show-bin-path)/covey-demo"
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
@@ -100,9 +102,8 @@ lint:
 BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
 TESTED := $(CURDIR)/$(BUILD)/whole/debug
 
-# Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
 test-program: setup-test
-	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS) $(WHOLE) --build-tests $(QUIETLY)
+	$(COMPILE) $(WHOLE) --build-tests $(QUIETLY)
 
 board-tree: setup-test
 	mkdir -p "$(CACHE)"
@@ -136,7 +137,7 @@ board: lab $(if $(PACKAGE),,deb)
 SEEDS ?= 1..2000
 
 sim: setup-build
-	$(SWIFT) build -j $(JOBS) -c release --product covey-sim
+	$(COMPILE) -c release --product covey-sim
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" run --seeds $(SEEDS) --jobs $(JOBS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" state --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" planted
@@ -144,14 +145,14 @@ sim: setup-build
 IMAGES ?= 1000000
 
 power-loss: setup-build
-	$(SWIFT) build -j $(JOBS) -c release --product covey-sim
+	$(COMPILE) -c release --product covey-sim
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" power-loss --images $(IMAGES) --jobs $(JOBS)
 
 format:
 	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks Examples
 
 release: setup-build
-	$(SWIFT) build -j $(JOBS) $(RELEASE) --product covey
+	$(COMPILE) $(RELEASE) --product covey
 	strip -o $(BUILD)/covey "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 
 # For the boards: needs no Swift on this machine, as it brings Debian's compiler and the boards' libraries (4 GB in the cache folder).
@@ -205,7 +206,7 @@ install: release
 bench: setup-test
 	$(call apt_install,$(STORE_PACKAGES) chromium-headless-shell)
 	for program in covey ingest-benchmark store-benchmark footprint-benchmark integration-benchmark; do \
-	    $(SWIFT) build -j $(JOBS) $(RELEASE) --product $$program || exit 1; done
+	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Benchmarks.md" && \
 	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
 	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
@@ -222,7 +223,7 @@ SIZES     ?= 3 10 32
 bench-covey: setup-test
 	$(call apt_install,$(BENCH_PACKAGES))
 	for program in covey covey-benchmark membership-benchmark; do \
-	    $(SWIFT) build -j $(JOBS) $(RELEASE) --product $$program || exit 1; done
+	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && \
 	    page="COVEY_BENCH_PAGE=$(CURDIR)/Documentation/Benchmarks.md" && \
 	    $(SUDO) env "$$page" ./covey-benchmark durable $(DURABLE) && \
@@ -234,7 +235,7 @@ bench-covey: setup-test
 MINUTES ?= 30
 soak: setup-test
 	for program in covey soak; do \
-	    $(SWIFT) build -j $(JOBS) $(RELEASE) --product $$program || exit 1; done
+	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@"$$($(SWIFT) build $(RELEASE) --show-bin-path)/soak" $(MINUTES)
 
 clean:
