@@ -51,8 +51,8 @@ extension GatewayContext {
         }
         return SessionContext(
             gateway: configuration.gateway.name, broker: broker.settings(clientSuffix: "upload-" + upload.name),
-            events: events("\(broker.name)/\(upload.name)"), now: { clock.stamp.wall },
-            latest: { series in
+            events: events("\(broker.name)/\(upload.name)"), now: { [clock] in clock.stamp.wall },
+            latest: { [self] series in
                 let (own, copies, clock) = await gateway.read { ($0.latest, $0.copiedLatest, $0.ring.clock) }
                 var newest: [Series: Milliseconds] = [:]
                 for reading in copies.all.map(\.reading) where skipsOutdated && series?.contains(reading.series) ?? true

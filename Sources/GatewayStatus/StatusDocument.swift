@@ -11,7 +11,9 @@ import SupervisionCore
 import TOMLConfiguration
 
 /// The object of `covey status --json`. It holds plain values only, so that a test can make one.
-package struct StatusDocument: Sendable {
+///
+/// A class, because the code that copies a struct with the whole core takes 140 kB for each type that contains it.
+package final class StatusDocument: Sendable {
     package enum Health: String, Sendable {
         case ok, degraded, failed
     }
@@ -30,8 +32,8 @@ package struct StatusDocument: Sendable {
     /// `nil` without `[cluster]`.
     package let cluster: ClusterDocument?
     let control: ControlDocument
-    package var monitoring = MonitoringDocument()
-    package var staleDevices: [DeviceID] = []
+    package let monitoring: MonitoringDocument
+    package let staleDevices: [DeviceID]
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
     let configuration: RunningConfiguration
@@ -40,8 +42,8 @@ package struct StatusDocument: Sendable {
     package init(
         gateway: String, node: NodeID, version: String, uptime: Duration, core: GatewayCore, commitAge: Duration?,
         tree: TreeNode, brokers: [BrokerDocument], unreadable: [(device: DeviceID, fault: Rejection)],
-        cluster: ClusterDocument?, control: ControlDocument, recovery: [String], configuration: RunningConfiguration,
-        now: MonotonicInstant
+        cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument, staleDevices: [DeviceID],
+        recovery: [String], configuration: RunningConfiguration, now: MonotonicInstant
     ) {
         self.gateway = gateway
         self.node = node
@@ -54,6 +56,8 @@ package struct StatusDocument: Sendable {
         self.unreadable = unreadable
         self.cluster = cluster
         self.control = control
+        self.monitoring = monitoring
+        self.staleDevices = staleDevices
         self.recovery = recovery
         self.configuration = configuration
         self.now = now

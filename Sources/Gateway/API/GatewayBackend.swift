@@ -172,7 +172,8 @@ struct GatewayBackend: ControlBackend {
             if let fault = health.unreadable { unreadable.append((id, fault)) }
             if health.isStale { stale.append(id) }
         }
-        var document = StatusDocument(
+        let monitoring = await parts.rules.document
+        return StatusDocument(
             gateway: parts.name, node: parts.node, version: Gateway.version,
             uptime: parts.startedAt.duration(to: parts.clock.now), core: core, commitAge: age, tree: tree,
             brokers: links.map { name, status in
@@ -186,10 +187,7 @@ struct GatewayBackend: ControlBackend {
                     linkFailure: tree["covey"]?["link"]?.lastFailure, departure: parts.departure.state,
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
-            control: parts.control.document, recovery: parts.findings, configuration: parts.live.snapshot,
-            now: parts.clock.now)
-        document.staleDevices = stale
-        document.monitoring = await parts.rules.document
-        return document
+            control: parts.control.document, monitoring: monitoring, staleDevices: stale, recovery: parts.findings,
+            configuration: parts.live.snapshot, now: parts.clock.now)
     }
 }
