@@ -5,8 +5,9 @@ DESTDIR   ?=
 PREFIX    ?= /usr
 BUILD     := .build
 # Nothing is exported, unused functions are dropped and equal ones kept once, and addresses to be adjusted at the start take bits instead of
-# words (glibc 2.36 and later). Which code is made for speed, and which small, Package.swift says.
-SMALL     := -Xswiftc -use-ld=lld -Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --icf=all -Xlinker -z -Xlinker pack-relative-relocs
+# words (glibc 2.36 and later). Other packages are optimized for size, which also compiles faster; Package.swift decides for our targets.
+SMALL     := -Xswiftc -Osize -Xswiftc -use-ld=lld -Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --icf=all \
+    -Xlinker -z -Xlinker pack-relative-relocs
 RELEASE   := -c release --static-swift-stdlib $(SMALL) -Xlinker --version-script=$(CURDIR)/Deploy/exports.map
 # A module at a time and without names for a debugger: a third less to compile than file by file, which `swift build` does for those who change
 # single files. The remark that says so comes with each module.

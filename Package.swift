@@ -1,6 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+// SwiftPM 6.2 and later accepts these unsafe flags in dependencies, too.
+
 /// Every target is built the same way: warnings are errors, imports are explicit.
 let strict: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
@@ -8,9 +10,9 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .treatAllWarnings(as: .error),
+    // Overrides the `-Osize` that `make release` gives to all packages. The frontend's last option wins.
+    .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
 ]
-
-// SwiftPM 6.2 and later accepts these flags in dependencies, too.
 
 /// For the codecs and the state machines: optimized in debug builds too, or the tests of whole histories take several times as long.
 /// In release builds, other modules may inline their small functions.
@@ -20,7 +22,7 @@ let fast: [SwiftSetting] = [
 ]
 
 /// For what handles no readings: less code in a small board's memory.
-let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+let small: [SwiftSetting] = [.unsafeFlags(["-Xfrontend", "-Osize"], .when(configuration: .release))]
 
 /// A target of ours, named after its folder.
 func module(_ name: String, _ dependencies: [Target.Dependency] = [], _ more: [SwiftSetting] = []) -> Target {
@@ -146,7 +148,7 @@ let package = Package(
                 "ClusterLink", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS", "MQTTLink",
                 "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules", "SharedFeeds",
                 "SharedState", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", logging, metrics,
-            ]),
+            ], small),
         module(
             "GatewayControl",
             [
