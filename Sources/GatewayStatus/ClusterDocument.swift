@@ -7,6 +7,8 @@ package import Model
 import Replication
 
 /// The member `covey` of ``StatusDocument``: the link to peers, the copies of readings, and the messages and queries of the cluster.
+///
+/// A class for the same reason as ``StatusDocument``: it contains the whole core.
 package final class ClusterDocument: Sendable {
     /// The progress of a gateway that leaves its cluster for good.
     package enum Departure: String, Sendable {
