@@ -92,7 +92,7 @@ package struct GatewayCore: Sendable {
         cutIfDue(now: now)
         releaseUploadedFromMemory(now: now)
         tallyEvicted()
-        attributeTheRest()
+        attributeTheRest(now: now)
         pushNews(now: now)
         announceWake(now: now)
         return drainDirectives()

@@ -287,6 +287,33 @@ struct AccountTests {
         #expect(bench.core.sinks[0].account.unattributed.completed <= 83)
     }
 
+    @Test("Readings that the restored counts of a stream lack are counted when they are uploaded")
+    func uncountedReadings() throws {
+        let bench = try Bench(sinks: ["cloud", "archive"])
+        bench.submit(bench.readings(20, of: "a") + bench.readings(20, of: "b"))
+        bench.step(.stopping)
+        // The disk has lost 7 counted readings of one stream, and the record that counted the last 5 of the other.
+        for (device, stored) in [("a", 27), ("b", 15)] as [(String, UInt64)] {
+            var counts = StreamCounts()
+            counts.stored = stored
+            let record = StreamRecord(counts: counts, position: bench.core.ledger.position)
+            bench.core.putState(StateKey(StateKind.stream, device), record.bytes)
+        }
+        bench.core.commits.schedule(by: bench.now)
+        bench.step(.tick)
+        try bench.restart(on: bench.disk.afterKill())
+        try #require(bench.core.ledger[DeviceID("b")].stored == 15)
+        _ = drain(bench)
+        let rows = try rows(bench)
+        #expect(rows[DeviceID("a")]?.uploaded == 20)
+        #expect(rows[DeviceID("a")]?.evictedTotal == 7)
+        #expect(rows[DeviceID("b")]?.uploaded == 20)
+        bench.advance(by: .seconds(60))
+        try bench.restart(on: bench.disk.afterKill())
+        #expect(bench.core.isBalanced)
+        #expect(bench.core.ledger[DeviceID("b")].stored == 20)
+    }
+
     /// The bytes written in 400 s for 100 devices with one reading a second each, and a sink that accepts all.
     private func bytesWritten(_ settings: GatewayCore.Settings, sinks: [String]) throws -> Int {
         let bench = try Bench(segments: 8, sinks: sinks, settings: settings, geometry: .standard)

@@ -44,11 +44,43 @@ extension GatewayCore {
         }
     }
 
+    /// Adds readings to the first equation if a sink has completed more readings of a stream than were counted as stored.
+    ///
+    /// A faulty disk can lose the record of a stream. A start notices that by the sum of all streams, unless the disk has also lost counted
+    /// readings. For example, 7 counted readings of one stream are gone, and 5 readings of another are in no record: the start finds only
+    /// that 2 are gone. The 5 appear when they are uploaded, which proves that 5 more are gone.
+    private mutating func recoverUncounted(at sink: Int, now: MonotonicInstant) {
+        let grown = sinks[sink].account.drainGrown()
+        let streams = sinks[sink].account.streams
+        let suspects = grown.filter { streams[$0]?.completed ?? 0 > ledger[$0].stored }
+        guard !suspects.isEmpty else { return }
+        var rest = uncountedReadings(streams)
+        guard rest > 0 else { return }
+        let early = earlyReadings
+        for device in suspects {
+            let completed = streams[device]?.completed ?? 0
+            let count = min(rest, completed - min(completed, ledger[device].stored + (early[device] ?? 0)))
+            guard count > 0 else { continue }
+            rest -= count
+            var found = StreamCounts()
+            found.received = count
+            found.stored = count
+            ledger.count(found, for: device)
+            for index in sinks.indices {
+                sinks[index].machine.addMissed(count, reason: Self.missedReason)
+                sinks[index].account.addUnattributed(count, .evicted(reason: Self.missedReason))
+            }
+            commits.scheduleState(now: now)
+            report(.warning, "counters of device \(device) corrected: \(count) stored readings were not counted")
+        }
+    }
+
     /// Once nothing is pending at a sink, each stream lacks exactly its readings that have no stream yet. They are attributed if all of them
     /// met the same end.
-    mutating func attributeTheRest() {
+    mutating func attributeTheRest(now: MonotonicInstant) {
         guard tallies.isAttributionDue else { return }
         tallies.isAttributionDue = false
+        for index in sinks.indices { recoverUncounted(at: index, now: now) }
         for index in sinks.indices {
             let unattributed = sinks[index].account.unattributed
             guard let result = unattributed.results.first, unattributed.results.count == 1, tallies.isIdle,

@@ -19,6 +19,8 @@ import Sinks
 extension GatewayCore {
     /// Readings that a start reads again at most, for each sink: some tenths of a second on a small board.
     private static let maxReread = 200_000
+    /// The reason of eviction for readings that the first equation counts and that no log has for a sink.
+    static let missedReason = "before-sink"
 
     /// The account of one sink while it is restored.
     private struct Draft {
@@ -72,7 +74,7 @@ extension GatewayCore {
         if !sinks.isEmpty, most > counted { ledger.recover(Int(most - counted), from: Ledger.unattributed) }
         for index in sinks.indices {
             let stored = sinks[index].machine.counts.stored
-            if stored < most { sinks[index].machine.addMissed(most - stored, reason: "before-sink") }
+            if stored < most { sinks[index].machine.addMissed(most - stored, reason: Self.missedReason) }
         }
     }
 

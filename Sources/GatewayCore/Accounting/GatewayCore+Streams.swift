@@ -30,8 +30,20 @@ extension GatewayCore {
     /// The stored and pending readings of every stream; `nil` if more readings were completed than stored. If a stream completed more than it stored,
     /// the difference comes from the stored readings of unknown streams.
     func openRows(_ settled: [DeviceID: UploadCounts]) -> [(device: DeviceID, counts: UploadCounts)]? {
-        // Without a writable disk, sinks get readings from RAM that the stream counts do not have yet.
-        let early = uploadable.end.map { intake.pending.counts(upTo: $0) } ?? [:]
+        let (rows, uncounted) = rowsAndUncounted(settled)
+        return uncounted == 0 ? rows : nil
+    }
+
+    /// The number of completed readings that are stored readings neither of their stream nor of an unknown one.
+    func uncountedReadings(_ settled: [DeviceID: UploadCounts]) -> UInt64 { rowsAndUncounted(settled).uncounted }
+
+    /// Without a writable disk, sinks get readings from RAM that the stream counts do not have yet.
+    var earlyReadings: [DeviceID: UInt64] { uploadable.end.map { intake.pending.counts(upTo: $0) } ?? [:] }
+
+    private func rowsAndUncounted(
+        _ settled: [DeviceID: UploadCounts]
+    ) -> (rows: [(device: DeviceID, counts: UploadCounts)], uncounted: UInt64) {
+        let early = earlyReadings
         var rows: [(device: DeviceID, counts: UploadCounts)] = []
         var short: UInt64 = 0
         for device in Set(ledger.devices).union(settled.keys).union(early.keys).sorted() {
@@ -44,13 +56,13 @@ extension GatewayCore {
             counts.pending = counts.stored - counts.completed
             rows.append((device, counts))
         }
-        guard short > 0 else { return rows }
-        guard let place = rows.firstIndex(where: { $0.device == Ledger.unattributed }),
-            rows[place].counts.pending >= short
-        else { return nil }
-        rows[place].counts.pending -= short
-        rows[place].counts.stored -= short
-        return rows
+        guard short > 0, let place = rows.firstIndex(where: { $0.device == Ledger.unattributed }) else {
+            return (rows, short)
+        }
+        let covered = min(short, rows[place].counts.pending)
+        rows[place].counts.pending -= covered
+        rows[place].counts.stored -= covered
+        return (rows, short - covered)
     }
 
     /// Subtracts `unknown` readings from the pending ones of all streams, in proportion to these, in whole readings.

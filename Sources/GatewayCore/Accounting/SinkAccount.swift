@@ -10,6 +10,8 @@ package struct SinkAccount: Sendable {
     package private(set) var unattributed = UploadCounts()
     /// The devices of the readings in chunks that are under way.
     private var known: [SendDevices] = []
+    /// Streams that have completed readings since ``drainGrown()``.
+    private var grown: Set<DeviceID> = []
     /// `false` until the start has restored the account.
     private(set) var isOpen = false
     var checkpoint = AccountCheckpoint()
@@ -86,7 +88,17 @@ package struct SinkAccount: Sendable {
         guard count > 0 else { return }
         streams[device, default: UploadCounts()].add(count, result)
         checkpoint.changed.insert(device)
+        grown.insert(device)
     }
+
+    /// Returns the streams that have completed readings since the last call, ascending.
+    mutating func drainGrown() -> [DeviceID] {
+        defer { grown.removeAll(keepingCapacity: true) }
+        return grown.sorted()
+    }
+
+    /// Adds completed readings whose stream is not known.
+    mutating func addUnattributed(_ count: UInt64, _ result: UploadResult) { unattributed.add(count, result) }
 
     private func sum(of streams: [DeviceID: UploadCounts]) -> UploadCounts {
         streams.keys.sorted().reduce(into: UploadCounts()) { sum, device in streams[device].map { sum.add($0) } }
