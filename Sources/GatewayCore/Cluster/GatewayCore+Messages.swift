@@ -14,7 +14,7 @@ extension GatewayCore {
         case .membership(let event): stepMembership(event, now: now)
         case .gossip(let event): stepGossip(event, now: now)
         case .replication(let event): stepReplication(event, now: now)
-        case .keys(let event): stepKeys(event, now: now)
+        case .keys(let event): receiveKeyEvent(event, now: now)
         case .brokers(let news): directives.append(.brokers(news))
         case .query(let payload, let peer): receiveQuery(payload, from: peer)
         case nil: break
@@ -63,7 +63,9 @@ extension GatewayCore {
             case .alarm(let text): report(.warning, text)
             }
         }
-        if hasChanged { announceMembers(now: now) }
+        guard hasChanged else { return }
+        announceMembers(now: now)
+        updateKeyMembers(now: now)
     }
 
     /// Passes the members on to the other machines, if they have changed.
@@ -72,7 +74,6 @@ extension GatewayCore {
         stepGossip(.members(alive: members.alive, known: members.known), now: now)
         stepReplication(.members(alive: members.alive, known: members.known), now: now)
         stepCoordinator(.members(alive: members.alive, known: members.known), now: now)
-        stepKeys(.members(known: members.known, alive: members.alive), now: now)
         sendBrokerView()
     }
 

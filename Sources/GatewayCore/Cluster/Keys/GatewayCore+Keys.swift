@@ -18,7 +18,7 @@ extension GatewayCore {
             node: cluster.node, start: cluster.start, state: keys, identify: identify)
         joinKeys(now: now)
         // What peers published before the keys were read.
-        stepKeys(.members(known: cluster.announcedMembers.known, alive: cluster.announcedMembers.alive), now: now)
+        updateKeyMembers(now: now)
         for entry in cluster.gossip.ownEntries(ClusterSpace.keys) where entry.node != cluster.node {
             guard let report = try? KeyReport(bytes: entry.value) else { continue }
             stepKeys(.reported(entry.node, report), now: now)

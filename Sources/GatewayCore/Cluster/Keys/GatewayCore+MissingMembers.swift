@@ -10,7 +10,8 @@ extension GatewayCore {
     /// Records of members share their room with those of streams and uploads.
     private static let maxStoredMembers = 256
 
-    /// Members of earlier processes that this one has not heard of. No key rotation begins here until they are back or forgotten.
+    /// Members of earlier processes that this one has not heard of. Until they are back or forgotten, no key rotation begins here, and
+    /// this gateway keeps the old key in a rotation that began elsewhere.
     package var missingMembers: [(node: NodeID, name: String)] {
         guard let cluster else { return [] }
         return storedMembers.filter { $0.node != cluster.node && !cluster.membership.hasHeard(of: $0.node) }
@@ -44,7 +45,31 @@ extension GatewayCore {
 
     mutating func order(_ order: KeyOrder, now: MonotonicInstant) {
         if case .begin = order, !missingMembers.isEmpty { return }
-        if case .drop(let node) = order { removeStoredMember(node, now: now) }
+        if case .drop(let node) = order {
+            removeStoredMember(node, now: now)
+            updateKeyMembers(now: now)
+            // A peer that misses this message keeps the old key, and its status names the member that it waits for.
+            for peer in cluster?.announcedMembers.alive ?? [] where peer != cluster?.node {
+                send(.keys, KeyMessage.forget(node).bytes, to: peer)
+            }
+        }
         stepKeys(.order(order), now: now)
+    }
+
+    mutating func receiveKeyEvent(_ event: KeyEvent, now: MonotonicInstant) {
+        guard case .message(let bytes, _) = event, case .forget(let node)? = try? KeyMessage(bytes: bytes) else {
+            return stepKeys(event, now: now)
+        }
+        guard missingMembers.contains(where: { $0.node == node }) else { return }
+        removeStoredMember(node, now: now)
+        updateKeyMembers(now: now)
+    }
+
+    /// Passes the members on to the key rotation. Missing members are among them, as the gateway that begins a rotation may have no
+    /// record of them.
+    mutating func updateKeyMembers(now: MonotonicInstant) {
+        guard cluster?.keyRotation != nil, let members = cluster?.announcedMembers else { return }
+        let known = (members.known + missingMembers.map(\.node)).sorted()
+        stepKeys(.members(known: known, alive: members.alive), now: now)
     }
 }

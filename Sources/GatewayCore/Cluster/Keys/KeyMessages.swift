@@ -59,13 +59,16 @@ package struct KeyReport: Hashable, Sendable {
 ///
 /// | field | form |
 /// |---|---|
-/// | kind | one byte: 1 requests the key, 2 contains it |
-/// | change | varint and 16 bytes: number, node |
+/// | kind | one byte: 1 requests the key, 2 contains it, 3 forgets a member; messages of other kinds are ignored |
+/// | change | varint and 16 bytes: number, node; kinds 1 and 2 only |
 /// | key | 4 and 32 bytes: id and key; kind 2 only |
+/// | member | 16 bytes; kind 3 only |
 /// | more | ignored: fields of later versions |
 enum KeyMessage: Hashable {
     case wanted(RotationID)
     case key(RotationID, KeySecret)
+    /// A person has ordered the sender to forget one of its ``GatewayCore/missingMembers``.
+    case forget(NodeID)
 
     var bytes: [UInt8] {
         var bytes: [UInt8] = []
@@ -78,6 +81,9 @@ enum KeyMessage: Hashable {
             bytes.append(id)
             bytes.append(fixed: key.id)
             bytes.append(contentsOf: key.bytes)
+        case .forget(let node):
+            bytes.append(3)
+            bytes.append(contentsOf: node.record)
         }
         return bytes
     }
@@ -92,6 +98,7 @@ enum KeyMessage: Hashable {
             var secret: [UInt8] = []
             for _ in 0..<KeySecret.byteCount { secret.append(try reader.byte()) }
             self = .key(id, KeySecret(id: name, bytes: secret))
+        case 3: self = .forget(try reader.nodeID())
         default: throw .invalid("kind")
         }
     }

@@ -96,6 +96,8 @@ extension KeyRotation {
             wanted.keys.append(key)
             rotation.stage = .installed
             wanted.rotation = rotation
+        // The core has the records of members, and passes the result on as new members.
+        case .forget: break
         }
     }
 
