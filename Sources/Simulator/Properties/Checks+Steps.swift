@@ -36,8 +36,12 @@ extension World {
         guard let core = gateway.core else { return }
         let logs = core.ring.logIDs.count + core.ring.copies.count
         let depths = core.depths
+        // The ring limits waiting readings by their size, and sites with several gateways have a larger buffer. Each
+        // simulated reading counts as more than 50 bytes. The readings of one block come on top, as they leave the
+        // buffer while they are written, and return to it if the write fails.
+        let pending = ringOptions.pendingBytes / 50 + 2500
         let bounds = [
-            ("pending", depths.pending, 4000), ("backlog", depths.backlog, gateway.sources.count),
+            ("pending", depths.pending, pending), ("backlog", depths.backlog, gateway.sources.count),
             ("tickets", depths.tickets, 2), ("changed progress", depths.changedProgress, (logs + 4) * sinks.count),
             ("deferred updates", depths.deferredUpdates, 64), ("undated", depths.undated, 33),
             ("held", depths.held, logs),
