@@ -139,12 +139,14 @@ extension World {
         }
     }
 
-    /// `true` if any gateway uploads. Copies are uploaded too, until it is proved that the sink has them.
+    /// `true` if any gateway uploads, or waits to do so. Copies are uploaded too, until it is proved that the sink has
+    /// them. Nothing is sent during the minute in which a gateway waits for that proof, but the cluster is not at rest.
     private var isAnybodyUploading: Bool {
         present.contains { gateway in
             guard let core = gateway.core, let cluster = core.cluster else { return true }
             return cluster.setup.sinks.contains { sink in
                 cluster.replicator.knownLogs.contains { cluster.coordinator.isWorking(sink, $0) }
+                    || cluster.coordinator.overview(of: sink, now: now(gateway)).contains { $0.pending > 0 }
             }
         }
     }
