@@ -127,6 +127,7 @@ extension World {
         for book in reference.logs {
             var barred: UInt16?
             var restorable: [OffsetRanges]?
+            let evicted = gateways.map { evictedRanges(of: book.log, at: $0) }
             for (offset, fate) in book.readings.enumerated() {
                 guard let fate, fate.disks != 0, fate.disks.nonzeroBitCount < wanted else { continue }
                 if fate.sinks & requiredSinks == requiredSinks || fate.flags.contains(.poison) { continue }
@@ -135,7 +136,8 @@ extension World {
                 let spoilt = restorable ?? gateways.map { restorableRanges(of: book.log, at: $0) }
                 restorable = spoilt
                 let able = gateways.reduce(0) { $0 | (spoilt[$1.index].contains(Offset(UInt64(offset))) ? $1.bit : 0) }
-                let lacking = unable & ~able & ~fate.disks
+                let full = gateways.reduce(0) { $0 | (evicted[$1.index].contains(Offset(UInt64(offset))) ? $1.bit : 0) }
+                let lacking = (unable & ~able | full) & ~fate.disks
                 guard fate.disks.nonzeroBitCount < wanted - lacking.nonzeroBitCount else { continue }
                 return Key(book.log, UInt64(offset))
             }
@@ -154,6 +156,13 @@ extension World {
         // A ring full of pending readings stores no copies, and does not restore evicted readings.
         var ring = core.ring
         return gateway.hasEvicted || ring.statistics.evictedPending > 0 || !ring.hasRoomForCopies()
+    }
+
+    /// The readings of a copy that the gateway evicted from its full ring, and therefore does not fetch again. They are
+    /// taken from the ring, as `hasEvicted` misses an eviction between the last periodic check and a crash.
+    private func evictedRanges(of log: LogID, at gateway: SimulatedGateway) -> OffsetRanges {
+        let lost = gateway.withCore { $0.ring.copiedLog(log)?.lost ?? [] } ?? []
+        return OffsetRanges(lost.filter { $0.reason == .evicted }.map(\.range))
     }
 
     /// The readings of an own log that the gateway lost by damage, and can restore.
