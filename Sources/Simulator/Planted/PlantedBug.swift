@@ -50,6 +50,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case chatter
     /// A lone survivor uploads only its own readings.
     case selfishSurvivor
+    /// A lone survivor makes progress, but needs 50 s for each chunk.
+    case slowSurvivor
     /// One thread does all disk operations, so that uploads wait for a commit that hangs.
     case oneDiskThread
     /// Status 200 counts as a receipt, though the upload requires a confirmation and the answer contains none.
@@ -112,7 +114,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .lostCopies: .fullyReplicated
         case .secretUploads: .oneUploader
         case .chatter: .trafficRests
-        case .selfishSurvivor: .loneSurvivor
+        case .selfishSurvivor, .slowSurvivor: .loneSurvivor
         case .oneDiskThread: .hangsDelayNoUpload
         case .unconfirmedReceipt: .watermarkIsTrue
         case .uncountedRefusal: .countsBalance
@@ -165,7 +167,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
             scenario.faults = FaultSet([.sinkGone])
             scenario.requireFirstSink()
             scenario.ending = .copiesFirst
-        case .selfishSurvivor:
+        case .selfishSurvivor, .slowSurvivor:
             scenario.faults = FaultSet()
             scenario.ending = .loneSurvivor
         case .staleMarks, .unknownReplay:
@@ -183,7 +185,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     package var gateways: Int? {
         switch self {
         case .sameDice, .raisedIncarnation, .forgedMember, .divergingReplica, .deafMember, .lostCopies, .secretUploads,
-            .chatter, .selfishSurvivor, .hastyLeave, .forgottenKey,
+            .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey,
             .strictReader:
             3
         default: 1

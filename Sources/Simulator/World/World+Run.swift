@@ -3,6 +3,7 @@ import LogFormat
 import Replication
 import Model
 import RingLog
+import Sinks
 
 /// The order in which a site is repaired after the fault phase.
 enum Ending: CaseIterable, Sendable {
@@ -40,7 +41,10 @@ extension World {
     private static let patience = 3600 * SimulatedTime.second
     /// Limit for replication, at half a megabyte per second and with rings of one or two megabytes.
     private static let copyingTime = 600 * SimulatedTime.second
+    /// Limit for a lone survivor with a small backlog. It includes the detection of the deaths, and the back-offs.
     private static let survivorTime = 900 * SimulatedTime.second
+    /// The longest time to read a chunk and get the answer of a healthy sink. The mean is half of it.
+    private static let longestSend = 350 * SimulatedTime.millisecond
 
     /// Runs until `isDone`, called once per simulated second, returns `true`, or `limit` nanoseconds have passed.
     func waitUntil(within limit: Int64, _ isDone: (World) -> Bool) {
@@ -71,13 +75,9 @@ extension World {
             gateway.isGone = true
         }
         for index in sinks.indices { sinks[index].health = .good }
-        waitUntil(within: Self.survivorTime) { $0.hasUploadedAll(survivor) }
-        // Small chunks to a sink that rejects many readings take longer (seed 926): wait while every minute brings some.
-        var arrived = reference.storedByDevice
-        while failures.isEmpty, !hasUploadedAll(survivor) {
-            waitUntil(within: 60 * SimulatedTime.second) { $0.hasUploadedAll(survivor) }
-            if exchange(&arrived, with: reference.storedByDevice) == reference.storedByDevice { break }
-        }
+        let limit = max(Self.survivorTime, Int64(sendsNeeded(by: survivor)) * Self.longestSend)
+        traceLine("the survivor has \(SimulatedTime.text(limit))")
+        waitUntil(within: limit) { $0.hasUploadedAll(survivor) }
         if failures.isEmpty, let lacking = firstLacking(survivor) {
             fail(.loneSurvivor, survivor, "\(lacking) is on its disk and not at every sink")
         }
@@ -85,6 +85,33 @@ extension World {
             gateway.isGone = false
             if gateway.process == nil { schedule(0, .start(gateway.index)) }
         }
+    }
+
+    /// The number of sends in which the gateway can upload its backlog to the sink that lacks most.
+    ///
+    /// A chunk with a bad reading is halved until that reading is alone, which takes two sends for each halving. For
+    /// example, seed 926 has chunks of 8 readings, so each bad reading costs 6 more sends. Its survivor makes some
+    /// 4,900 sends to one sink, one at a time, which take a quarter of an hour without any pause.
+    private func sendsNeeded(by gateway: SimulatedGateway) -> Int {
+        let halvings = Int.bitWidth - (scenario.chunkReadings - 1).leadingZeroBitCount
+        let counts = (gateway.core?.sinks ?? []).map { sink in
+            var sends = 0
+            for book in reference.logs {
+                // Without a receipt, the gateway also uploads readings that the sink has.
+                let completed = OffsetRanges(sink.machine.completedRanges(book.log).map(\.range))
+                var lastChunk: Int?
+                for (offset, fate) in book.readings.enumerated() {
+                    guard let fate, fate.disks & gateway.bit != 0, !completed.contains(Offset(UInt64(offset))) else {
+                        continue
+                    }
+                    if lastChunk != offset / scenario.chunkReadings { sends += 1 }
+                    lastChunk = offset / scenario.chunkReadings
+                    if fate.flags.contains(.poison) { sends += 2 * halvings }
+                }
+            }
+            return sends
+        }
+        return counts.max() ?? 0
     }
 
     private func hasUploadedAll(_ gateway: SimulatedGateway) -> Bool { firstLacking(gateway) == nil }

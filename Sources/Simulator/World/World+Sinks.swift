@@ -29,7 +29,8 @@ extension World {
         checkRead(request, readings, of: gateway)
         let health = gateway.reaches[sink] ? sinks[sink].health : .gone
         let isSlow = health == .late || health == .storesAndTimesOut
-        let delay = isSlow ? streams.sinks.draw(5000, 30_000) : streams.sinks.draw(1, 300)
+        var delay = isSlow ? streams.sinks.draw(5000, 30_000) : streams.sinks.draw(1, 300)
+        if has(.slowSurvivor), gateways.contains(where: \.isGone) { delay = 50_000 }
         let shipment = Shipment(
             gateway: gateway.index, run: gateway.run, sink: sink, request: request, readings: readings, health: health
         )
