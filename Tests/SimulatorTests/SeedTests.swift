@@ -23,6 +23,13 @@ struct SeedTests {
     @Test("Sources that wait for two disks are answered although a holder is a clone of their gateway")
     func clonedHolder() { #expect(History.run(seed: 1810, options: RunOptions()).failures.isEmpty) }
 
+    @Test(
+        "Seeds that once failed break no property",
+        arguments: [926, 623_260_039, 623_260_388, 623_260_495, 623_261_915, 623_262_299] as [UInt64])
+    func onceFailed(seed: UInt64) {
+        #expect(History.run(seed: seed, options: RunOptions()).failures.isEmpty, "covey-sim replay \(seed)")
+    }
+
     /// These fail if the simulator's own checks are wrong: if they miscount copies or count them as durable too early,
     /// expect more copies than a cluster can know to need, or if the broker does not deliver its last message again.
     @Test(
