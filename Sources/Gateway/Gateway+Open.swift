@@ -109,7 +109,7 @@ private struct Assembly {
         outlets.pressure = { directory.pressure.percent = $0 }
         let (gateway, directives) = await makeCore(seed: seed, outlets: outlets, cluster: peerLink.map(clusterSetup))
 
-        let roster = DeviceRegistry()
+        let roster = DeviceRegistry(hasDerivedSeries: !monitoring.derived.isEmpty)
         let discovery = Discovery(store: storage.store, deferred: deferred, log: log)
         let sharing = peerLink.map { makeSharing($0, gateway, news) }
         let contact = FirstSubscription(filters: subscriptions)

@@ -82,9 +82,3 @@ package struct Observation: Sendable {
         self.origin = origin
     }
 }
-
-extension DeviceID {
-    /// Its flags are the states of the alarms.
-    package static let alarms = DeviceID("(alarms)")
-    package static let derived = DeviceID("derived")
-}

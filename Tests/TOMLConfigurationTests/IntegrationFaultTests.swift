@@ -16,6 +16,14 @@ import Testing
         #expect(found.count == 1 && found[0].contains(message), "\(found)")
     }
 
+    @Test(arguments: ["(alarms)", "(unrouted)", "(unattributed)", "(others)", "derived"])
+    func `a reserved name is no id, and derived is reserved only beside derived series`(name: String) {
+        let device = "[[device]]\nid = '\(name)'\ndriver = 'system'\n"
+        let found = faults(device + "[[derived]]\nname = 'total'\nfunction = 'sum'\nseries = ['a/b', 'a/c']")
+        #expect(found.count == 1 && found[0].contains("is reserved"), "\(found)")
+        #expect(faults(device).isEmpty == (name == "derived"))
+    }
+
     @Test(arguments: [
         ("postgres'\nurl = 'postgresql://u:secret@h/d'", "use `password_file`"),
         ("postgres'\nurl = 'postgresql://u@h:5432/d'\ntable = 'a;b'", "NAME or SCHEMA.NAME"),

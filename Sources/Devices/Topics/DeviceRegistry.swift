@@ -2,23 +2,33 @@ package import Model
 import Synchronization
 
 /// The configured and discovered devices of all brokers together. Its limit bounds the memory when a sender creates
-/// topics without end.
+/// topics without end. The devices of all drivers are admitted here, so this is also where reserved names are refused.
 package final class DeviceRegistry: Sendable {
     private let limit: Int
+    private let reserved: [DeviceID]
     private let known = Mutex<Set<DeviceID>>([])
 
-    package init(limit: Int = Limits.devices) {
+    package init(limit: Int = Limits.devices, hasDerivedSeries: Bool = false) {
         self.limit = limit
+        reserved = DeviceID.reserved(hasDerivedSeries: hasDerivedSeries)
     }
 
-    /// Adds the device if it is new; `false` if the limit is reached.
+    /// Adds the device if it is new; `false` if its name is reserved, or the limit is reached.
     package func admit(_ id: DeviceID) -> Bool {
         known.withLock { known in
             if known.contains(id) { return true }
-            guard known.count < limit else { return false }
+            guard known.count < limit, !reserved.contains(id) else { return false }
             known.insert(id)
             return true
         }
+    }
+
+    /// The reason why ``admit(_:)`` has refused a device.
+    package func rejection(of id: DeviceID) -> Rejection {
+        let name = excerpt(id.rawValue.utf8)
+        return reserved.contains(id)
+            ? Rejection(.badName, "the device name \(name) is reserved for the gateway's own data")
+            : Rejection(.tooManyDevices, "device limit reached: \(name) is not added")
     }
 
     /// Frees the place of a device that was removed from the configuration.

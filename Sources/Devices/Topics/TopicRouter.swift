@@ -101,10 +101,7 @@ package struct TopicRouter: Sendable {
             return routing.rejections.append(Rejection(.badName, fault))
         }
         if routing.targets.contains(where: { $0.device == device }) { return }
-        guard roster.admit(device) else {
-            let fault = "device limit reached: \(excerpt(device.rawValue.utf8)) is not added"
-            return routing.rejections.append(Rejection(.tooManyDevices, fault))
-        }
+        guard roster.admit(device) else { return routing.rejections.append(roster.rejection(of: device)) }
         routing.targets.append(Target(device: device, route: route))
     }
 }

@@ -88,9 +88,7 @@ extension Gateway.Parts {
         guard let id = configured.deviceID(named: name) else {
             throw Rejection(.badName, "\(excerpt((name ?? "").utf8)) does not give a valid device name")
         }
-        guard roster.admit(id) else {
-            throw Rejection(.tooManyDevices, "device limit reached: \(excerpt(id.rawValue.utf8)) is not added")
-        }
+        guard roster.admit(id) else { throw roster.rejection(of: id) }
         let (entry, isNew) = directory.findOrMake(id, configured, now: clock.now)
         if isNew { discovery.finds.offer(Discovery.Find(device: id, pattern: configured.id)) }
         guard entry.driver == configured.source.driver.rawValue else {

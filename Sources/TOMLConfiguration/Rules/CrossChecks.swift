@@ -1,7 +1,7 @@
 import Devices
 import Model
 
-/// Checks that need all sections: duplicates, and readings that would return to their gateway.
+/// Checks that need all sections: reserved names, duplicates, and readings that would return to their gateway.
 struct CrossChecks {
     let findings: Findings
     let gateway: String
@@ -9,8 +9,10 @@ struct CrossChecks {
     let devices: [Located<DeviceConfiguration>]
     let uploads: [Located<UploadConfiguration>]
     let cluster: ClusterConfiguration?
+    let hasDerivedSeries: Bool
 
     func run() {
+        reportReservedNames()
         reportDuplicates(of: devices, "two devices read") { device in
             guard let gpio = device.source.pin else { return [] }
             return switch gpio.line {
@@ -38,6 +40,16 @@ struct CrossChecks {
         for broker in brokers where cluster != nil { noteClientID(broker) }
         if uploads.isEmpty {
             findings.note(at: TextPosition(line: 1, column: 1), "there is no [[upload]]: readings stay on this gateway")
+        }
+    }
+
+    private func reportReservedNames() {
+        let reserved = DeviceID.reserved(hasDerivedSeries: hasDerivedSeries)
+        for device in devices where reserved.contains(DeviceID(device.value.id)) {
+            findings.fault(
+                at: device.position,
+                "the device name \(quoted(device.value.id)) is reserved for the gateway's own data",
+                suggestion: "choose another `id`")
         }
     }
 

@@ -44,7 +44,7 @@ struct RootReader {
         CrossChecks(
             findings: findings, gateway: gateway.name, brokers: brokers.compactMap(\.self),
             devices: devices.compactMap(\.self), uploads: uploads.compactMap(\.self),
-            cluster: configuration.cluster
+            cluster: configuration.cluster, hasDerivedSeries: !configuration.monitoring.derived.isEmpty
         ).run()
         return configuration
     }
