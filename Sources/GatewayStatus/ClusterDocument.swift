@@ -130,6 +130,10 @@ package final class ClusterDocument: Sendable {
         for member in missing.prefix(Self.reasonsForMembers) {
             let name = member.identity.name.isEmpty ? "\(member.node)" : member.identity.name
             let time = Duration.seconds(max(member.since.duration(to: now).components.seconds, 0)).text
+            if member.isAwaited {
+                reasons.append("gateway \(name) has not answered since this one started \(time) ago")
+                continue
+            }
             reasons.append(
                 member.state == .suspect
                     ? "gateway \(name) does not answer for \(time)"
@@ -139,7 +143,8 @@ package final class ClusterDocument: Sendable {
             reasons.append("\(missing.count - Self.reasonsForMembers) more gateways are suspect or dead: covey peers")
         }
         let lacking = cluster.replicator.lackingGateways.readings
-        if lacking > 0 {
+        // An awaited member probably has its copies.
+        if lacking > 0, !missing.contains(where: \.isAwaited) {
             reasons.append(
                 "\(lacking) readings are on fewer than \(cluster.replicator.targetCopies) disks, as only "
                     + "\(cluster.membership.presentMembers) gateways are alive")

@@ -73,8 +73,13 @@ package struct Member: Hashable, Sendable {
     package internal(set) var state: MemberState
     /// When it entered `state`, by this gateway's clock. Can be before that clock's zero if others reported it.
     package internal(set) var since: MonotonicInstant
+    /// `true` in the first seconds after this gateway's start for a member that was present before, and has not
+    /// answered yet. Its state is `dead`, but it may be starting too.
+    package internal(set) var isAwaited = false
     /// Fields of newer versions, which are forwarded unchanged.
     var extra: [UInt8] = []
 
     package var node: NodeID { identity.node }
+    /// `true` if the member is known only from a disk: no running gateway has reported any run of it.
+    var isUnconfirmed: Bool { incarnation.rawValue == 0 }
 }

@@ -35,7 +35,8 @@ extension Membership {
             }
             return false
         }
-        if record.start != known.identity.start {
+        // A tombstone has no profile, and needs none.
+        if record.start != known.identity.start, record.state != .forgotten {
             guard let profile = record.profile, !isResolved(record.start, now) else { return false }
             let isItself = source.sender == record.node && source.start == record.start
             if isItself, record.state == .alive, known.state.isPresent, profile.address != known.address {
@@ -43,7 +44,9 @@ extension Membership {
                 return false
             }
         }
-        update(record, at: index, now, &rng)
+        // A gateway that has restarted learns what all others know already.
+        let isNews = !known.isUnconfirmed || source.bringsNews || source.sender == record.node
+        update(record, at: index, isNews: isNews, now, &rng)
         // A dead member has returned and contacts this one: both sides of a partition may differ in many members. Those
         // that only get gossip about the return do not sync.
         if source.sender == record.node, !known.state.isPresent, record.state == .alive {
@@ -59,6 +62,13 @@ extension Membership {
         guard let profile = record.profile, record.state != .forgotten, !isResolved(record.start, now) else { return }
         if let tombstone = tombstones.first(where: { $0.node == record.node }) {
             let isNewer = (record.incarnation, record.start) > (tombstone.incarnation, tombstone.start)
+            if isNewer, !record.state.isPresent, tombstone.incarnation.rawValue == 0 {
+                // The member was forgotten while it was unconfirmed. Only a tombstone of this run overrules the sender.
+                let raised = Tombstone(
+                    node: record.node, start: record.start, incarnation: record.incarnation, since: tombstone.since)
+                addTombstone(raised, now)
+                gossip(self.record(of: raised, now), now)
+            }
             guard isNewer, record.state.isPresent else { return }
             tombstones.removeAll { $0.node == record.node }
         }
@@ -87,14 +97,18 @@ extension Membership {
         if source.bringsNews || source.sender == record.node { gossip(record, now) }
     }
 
-    /// Applies a newer record.
+    /// Applies a newer record, and gossips it if it is news to others.
     mutating func update(
-        _ record: MemberRecord, at index: Int, _ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator
+        _ record: MemberRecord, at index: Int, isNews: Bool = true, _ now: MonotonicInstant,
+        _ rng: inout some RandomNumberGenerator
     ) {
         guard record.state != .forgotten else {
             // A present member cannot be forgotten.
             guard !members[index].state.isPresent else { return }
-            forgetMember(at: index, since: now.advanced(by: .seconds(-Int64(record.age))), now)
+            let tombstone = Tombstone(
+                node: record.node, start: record.start, incarnation: record.incarnation,
+                since: now.advanced(by: .seconds(-Int64(record.age))))
+            forgetMember(at: index, tombstone, now)
             return
         }
         var member = members[index]
@@ -110,11 +124,12 @@ extension Membership {
         member.incarnation = record.incarnation
         if before != record.state || isAnotherRun { member.since = now.advanced(by: .seconds(-Int64(record.age))) }
         member.state = record.state
+        member.isAwaited = false
         endSuspicion(of: record.node)
         challenges.removeAll { $0.record.node == record.node }
         replace(at: index, with: member, now: now, using: &rng)
         if record.state == .suspect { suspect(record.node, by: record.accuser ?? record.node, now) }
         if isAnotherRun, probe?.node == record.node { probe = nil }
-        gossip(record, now)
+        if isNews { gossip(record, now) }
     }
 }

@@ -198,10 +198,17 @@ extension Membership {
 
     // MARK: Dead members
 
-    /// Pings one dead member after the other. Such a ping ends a partition.
+    /// Pings one dead member after the other. Such a ping ends a partition. After a start, the restored members lead to
+    /// the cluster as seeds do, and as many are pinged at once.
     mutating func probeDead(_ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator) {
-        nextDeadProbeAt = now.advanced(by: jittered(settings.deadProbeInterval, &rng))
-        guard deadCount > 0, phase == .running else { return }
+        let isRestoring = restoreEndsAt != .never
+        let interval = isRestoring ? settings.probeInterval : settings.deadProbeInterval
+        nextDeadProbeAt = now.advanced(by: jittered(interval, &rng))
+        guard phase == .running else { return }
+        for _ in 0..<min(deadCount, isRestoring ? MembershipLimits.seedsPerAttempt : 1) { pingNextDead(now) }
+    }
+
+    private mutating func pingNextDead(_ now: MonotonicInstant) {
         for _ in members.indices {
             deadCursor = (deadCursor + 1) % members.count
             guard members[deadCursor].state == .dead else { continue }

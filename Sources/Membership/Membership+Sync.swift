@@ -116,12 +116,12 @@ extension Membership {
             var page: [MemberRecord] = []
             var size = 0
             while position < total, size < MembershipLimits.pageBytes {
-                let record = stateRecord(at: position, now)
+                defer { position += 1 }
+                guard let record = stateRecord(at: position, now) else { continue }
                 // An upper estimate, which avoids encoding twice.
                 size +=
                     120 + (record.profile.map { $0.name.utf8.count + $0.address.text.utf8.count + $0.extra.count } ?? 0)
                 page.append(record)
-                position += 1
             }
             send(
                 .state(sequence: sequence, isLast: position >= total, wantsAnswer: wantsAnswer, page),
@@ -129,10 +129,12 @@ extension Membership {
         } while position < total
     }
 
-    private func stateRecord(at position: Int, _ now: MonotonicInstant) -> MemberRecord {
+    /// `nil` for an awaited member: a peer that does not know it would report it as dead at once.
+    private func stateRecord(at position: Int, _ now: MonotonicInstant) -> MemberRecord? {
         if position < 0 { return ownRecord(now) }
         if position < members.count {
             let member = members[position]
+            if member.isAwaited { return nil }
             return member.record(accuser: accuser(of: member.node), now: now, withProfile: true)
         }
         return record(of: tombstones[position - members.count], now)

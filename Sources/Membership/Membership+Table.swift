@@ -70,7 +70,9 @@ extension Membership {
             account(for: member, by: 1, now)
             if member.state.isPresent, !before.state.isPresent { enterProbeOrder(member.node, now, &rng) }
         }
-        if before.state != member.state || before.identity != member.identity || before.address != member.address {
+        if before.state != member.state || before.identity != member.identity || before.address != member.address
+            || before.isAwaited != member.isAwaited
+        {
             directives.append(.changed(member))
         }
     }
@@ -123,25 +125,33 @@ extension Membership {
         forgetAt = next
     }
 
-    /// `true` if the gateway is a member in any state, or is known to be forgotten.
-    package func hasHeard(of node: NodeID) -> Bool { index(of: node) != nil || tombstones.contains { $0.node == node } }
+    /// `true` if the gateway is a member in any state, or is known to be forgotten. A member that is known only from a
+    /// disk does not count.
+    package func hasHeard(of node: NodeID) -> Bool {
+        member(node).map { !$0.isUnconfirmed } ?? tombstones.contains { $0.node == node }
+    }
 
     mutating func forget(_ node: NodeID, _ now: MonotonicInstant) {
         guard let index = index(of: node), !members[index].state.isPresent else { return }
-        forgetMember(at: index, since: now, now)
+        let member = members[index]
+        let tombstone = Tombstone(
+            node: node, start: member.identity.start, incarnation: member.incarnation, since: now)
+        forgetMember(at: index, tombstone, now)
     }
 
     /// Removes a member, remembers it as forgotten, and gossips this.
-    mutating func forgetMember(at index: Int, since: MonotonicInstant, _ now: MonotonicInstant) {
-        let member = members[index]
+    mutating func forgetMember(at index: Int, _ tombstone: Tombstone, _ now: MonotonicInstant) {
         remove(at: index, now: now)
-        tombstones.removeAll { $0.node == member.node }
-        if tombstones.count == MembershipLimits.tombstones { tombstones.removeFirst() }
-        let tombstone = Tombstone(
-            node: member.node, start: member.identity.start, incarnation: member.incarnation, since: since)
-        tombstones.append(tombstone)
-        forgetAt = min(forgetAt, max(since.advanced(by: settings.forgetAfter), now))
+        addTombstone(tombstone, now)
         gossip(record(of: tombstone, now), now)
+    }
+
+    /// Replaces an earlier tombstone of the same node.
+    mutating func addTombstone(_ tombstone: Tombstone, _ now: MonotonicInstant) {
+        tombstones.removeAll { $0.node == tombstone.node }
+        if tombstones.count == MembershipLimits.tombstones { tombstones.removeFirst() }
+        tombstones.append(tombstone)
+        forgetAt = min(forgetAt, max(tombstone.since.advanced(by: settings.forgetAfter), now))
     }
 
     func record(of tombstone: Tombstone, _ now: MonotonicInstant) -> MemberRecord {

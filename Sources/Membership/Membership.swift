@@ -42,6 +42,8 @@ package struct Membership: Sendable {
     var scale: Scale
     var tombstones: [Tombstone] = []
     var forgetAt = MonotonicInstant.never
+    /// The end of ``MembershipSettings/restoreTime``; `never` outside of that time.
+    var restoreEndsAt = MonotonicInstant.never
 
     // Probing.
     var sequence: UInt64 = 0
@@ -105,6 +107,7 @@ package struct Membership: Sendable {
 
     /// N: the number of present members, this one included.
     package var presentMembers: Int { presentCount + 1 }
+    package var hasDeadMembers: Bool { deadCount > 0 }
 
     package mutating func step(
         _ event: MembershipEvent, now: MonotonicInstant, using rng: inout some RandomNumberGenerator
@@ -116,13 +119,17 @@ package struct Membership: Sendable {
             case .seeds(let addresses):
                 replaceSeeds(addresses)
                 return []
+            case .restore(let saved):
+                restore(saved, now, &rng)
+                defer { directives = [] }
+                return directives
             default: return []
             }
         } else {
             guard phase != .ended else { return [] }
             extendAfterPause(now)
             switch event {
-            case .started: break
+            case .started, .restore: break
             case .tick: isTick = true
             case .datagram(let bytes, let from): receive(bytes, from: from, by: .datagram, now, &rng)
             case .frame(let bytes, let from): receive(bytes, from: from, by: .frame, now, &rng)
@@ -145,6 +152,7 @@ package struct Membership: Sendable {
         nextPushPullAt = now.advanced(by: jittered(scale.pushPullInterval, &rng))
         nextDeadProbeAt = now.advanced(by: jittered(settings.deadProbeInterval, &rng))
         if !seeds.isEmpty { nextJoinAt = now }
+        beginRestoreTime(now)
     }
 }
 
@@ -155,7 +163,7 @@ extension Membership {
         guard phase == .running || phase == .leaving else { return .never }
         var earliest = min(nextProbeAt, nextDeadProbeAt, nextRelayAt, nextSuspicionAt)
         earliest = min(earliest, nextGossipAt, nextPushPullAt, nextJoinAt, syncByStreamAt)
-        earliest = min(earliest, leaveBy, nextChallengeAt, forgetAt)
+        earliest = min(earliest, leaveBy, nextChallengeAt, forgetAt, restoreEndsAt)
         if let probe, !probe.isIndirect { earliest = min(earliest, probe.indirectAt) }
         return earliest
     }
@@ -167,6 +175,7 @@ extension Membership {
         if now >= nextProbeAt { endProbe(now, &rng); startProbe(now, &rng) }
         if now >= nextSuspicionAt { endSuspicions(now, using: &rng) }
         if now >= nextChallengeAt { serveChallenges(now, &rng) }
+        if now >= restoreEndsAt { endRestoreTime(now, &rng) }
         if now >= nextDeadProbeAt { probeDead(now, &rng) }
         if now >= syncByStreamAt { syncByStream() }
         if now >= nextPushPullAt { pushPull(now, &rng) }

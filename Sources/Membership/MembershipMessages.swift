@@ -2,8 +2,10 @@ package import Environment
 package import Model
 
 package enum MembershipEvent: Sendable {
-    /// The first event. Earlier ones are ignored, except ``seeds(_:)``.
+    /// The first event. Earlier ones are ignored, except ``seeds(_:)`` and ``restore(_:)``.
     case started
+    /// Adds the members that the last run saved. Ignored after ``started``.
+    case restore([SavedMember])
     /// The time of the last ``MembershipDirective/wake(at:)`` has come. Early or additional ticks are harmless.
     case tick
     /// `from` is the address for an answer.
@@ -27,7 +29,8 @@ package enum MembershipDirective: Hashable, Sendable {
     case frame([UInt8], to: PeerAddress)
     /// Send a ``MembershipEvent/tick`` then. Replaces every earlier request.
     case wake(at: MonotonicInstant)
-    /// The state, address or identity of a member has changed. A new member is reported with its present state.
+    /// The state, address or identity of a member has changed, or it is no longer awaited. A new member is reported
+    /// with its present state.
     case changed(Member)
     /// The piggyback of a member's ping or ack, 1 to ``MembershipLimits/piggybackBytes`` bytes.
     case piggyback([UInt8], from: NodeID)

@@ -38,6 +38,9 @@ package struct MembershipSettings: Hashable, Sendable {
     package var deadProbeInterval: Duration = .seconds(5)
     /// One in this many of those pings uses a stream, for networks that block datagrams.
     package var deadProbesPerStream: UInt64 = 6
+    /// Time after a start in which the members of earlier runs are pinged once per ``probeInterval``, and are not
+    /// reported as dead yet. The boards of a site need different times to boot.
+    package var restoreTime: Duration = .seconds(30)
     /// First pause between attempts to reach seeds. Grows 1.5 times per attempt, ±20 %, up to ``maxJoinPause``.
     package var minJoinPause: Duration = .seconds(1)
     package var maxJoinPause: Duration = .seconds(30)

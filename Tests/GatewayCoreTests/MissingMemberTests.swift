@@ -23,7 +23,7 @@ struct MissingMemberTests {
         for index in 0..<2 { try start(index) }
         #expect(rotate() == [KeyWorld.key(1)])
         #expect(cluster.core(0).missingMembers.map(\.name) == ["gateway 2"])
-        if comesBack { try start(2) } else { cluster.step(.keys(.drop(ClusterBench.node(2))), 0) }
+        if comesBack { try start(2) } else { cluster.step(.forget(ClusterBench.node(2)), 0) }
         #expect(rotate() == [KeyWorld.key(2)])
     }
 

@@ -74,7 +74,7 @@ extension GatewayBackend {
         let members = core.cluster?.membership.members ?? []
         // A change of the key may wait for a gateway that is no member any more.
         let awaited = (core.cluster?.keyRotation?.state.rotation?.awaited ?? []).map { (node: $0, name: "") }
-        let strangers = core.missingMembers + awaited.filter { other in !members.contains { $0.node == other.node } }
+        let strangers = (core.missingMembers + awaited).filter { other in !members.contains { $0.node == other.node } }
         if let (node, name) = strangers.first(where: { $0.node.description == wanted.lowercased() }) {
             await parts.gateway.handle(.keys(.drop(node)))
             return Self.forgotten(name, node)

@@ -17,8 +17,9 @@ struct AnnouncedMembers: Sendable {
         return true
     }
 
-    /// The line for the log; `nil` if it has that state of the member already.
+    /// The line for the log; `nil` if it has that state of the member already, or if the member may still be starting.
     mutating func report(on member: Member) -> Report? {
+        guard !member.isAwaited else { return nil }
         let node = member.identity.node
         guard loggedStates.updateValue(member.state, forKey: node) != member.state else { return nil }
         let gateway = "gateway \(member.identity.name) at \(member.address.text)"

@@ -27,6 +27,8 @@ package struct Cluster: Sendable {
     package internal(set) var coordinator: UploadCoordinator
     /// `nil` if the cluster has no key of its own, or until the key is read.
     package internal(set) var keyRotation: KeyRotation?
+    /// The members that the ring has a ``SavedMemberRecord`` of, with their states in it.
+    var savedStates: [NodeID: MemberState] = [:]
     /// When each machine needs its next tick.
     var wakes = Timers()
 

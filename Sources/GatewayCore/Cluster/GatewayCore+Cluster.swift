@@ -25,6 +25,7 @@ extension GatewayCore {
         if isDue(wakes.membership) {
             cluster?.wakes.membership = nil
             stepMembership(.tick, now: now)
+            saveRunningTimeIfDue(now: now)
         }
         if isDue(wakes.gossip) {
             cluster?.wakes.gossip = nil

@@ -25,6 +25,7 @@ extension GatewayCore {
         cluster?.unannouncedLogs = unannounced
         announceLogs(now: now)
         joinKeys(now: now)
+        restoreMembers(now: now)
         serveAgain(now: now)
         publishConfigurationsAgain(now: now)
     }

@@ -55,11 +55,14 @@ extension GatewayCore {
             case .changed(let member):
                 hasChanged = true
                 storeMember(member, now: now)
+                saveMember(member.node, now: now)
                 if let report = cluster?.announcedMembers.report(on: member) { directives.append(.report(report)) }
             case .piggyback(let root, let node): stepGossip(.piggyback(root, from: node), now: now)
             case .storeIncarnation(let incarnation): storeIncarnation(incarnation, now: now)
             case .cloned(let address): changeNodeID(sharedWith: address, now: now)
-            case .left: directives.append(.left)
+            case .left:
+                removeSavedMembers(now: now)
+                directives.append(.left)
             case .alarm(let text): report(.warning, text)
             }
         }

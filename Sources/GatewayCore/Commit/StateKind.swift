@@ -30,4 +30,6 @@ enum StateKind {
     static let wear: UInt8 = 14
     /// Name: node id. Another member of a cluster with a key: its node id and name.
     static let member: UInt8 = 15
+    /// Name: node id. ``SavedMemberRecord``.
+    static let savedMember: UInt8 = 16
 }
