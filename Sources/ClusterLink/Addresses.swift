@@ -30,46 +30,8 @@ extension PeerAddress {
     /// `true` for the wildcard addresses, which stand for all addresses of a machine.
     package static func standsForAll(_ host: String) -> Bool { host == "0.0.0.0" || host == "::" }
 
-    /// The address at which peers reach a gateway that listens at `host`. For a wildcard address this is the source
-    /// address of packets to the peers, or the loopback address if there is no route.
-    ///
-    /// - Parameter peers: Some of the known peers.
-    package static func reachable(host: String, port: Int, towards peers: [PeerAddress] = []) -> PeerAddress? {
-        guard standsForAll(host) else {
-            return PeerAddress(host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)")
-        }
-        // Addresses for documentation, which nobody has, select the default route.
-        let far = ["192.0.2.1:9", "[2001:db8::1]:9"].compactMap { PeerAddress($0) }
-        for peer in peers + far {
-            guard let target = peer.socketAddress(onIPv6: false), host == "::" || target.protocol == .inet,
-                var source = source(towards: target)
-            else { continue }
-            source.port = port
-            return PeerAddress(source)
-        }
-        return PeerAddress(host == "::" ? "[::1]:\(port)" : "127.0.0.1:\(port)")
-    }
-
-    /// The source address of packets to `target`; `nil` if there is no route. Nothing is sent.
-    private static func source(towards target: SocketAddress) -> SocketAddress? {
-        let family = target.protocol == .inet6 ? AF_INET6 : AF_INET
-        let descriptor = socket(family, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        guard target.withSockAddr({ connect(descriptor, $0, socklen_t($1)) }) == 0 else { return nil }
-        var storage = sockaddr_storage()
-        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
-        let isKnown = withUnsafeMutablePointer(to: &storage) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) == 0 }
-        }
-        guard isKnown else { return nil }
-        return withUnsafePointer(to: &storage) { pointer in
-            if family == AF_INET6 {
-                return pointer.withMemoryRebound(to: sockaddr_in6.self, capacity: 1) { SocketAddress($0.pointee) }
-            }
-            return pointer.withMemoryRebound(to: sockaddr_in.self, capacity: 1) { SocketAddress($0.pointee) }
-        }
-    }
+    /// `true` for an address that leads to the sender's own machine.
+    package var isLoopback: Bool { text.hasPrefix("127.") || text.hasPrefix("[::1]:") }
 }
 
 /// The reason why a name could not be resolved.

@@ -84,13 +84,14 @@ private struct Assembly {
         let queues = configuration.uploads.map { _ in
             Mailbox<GatewayActor.SendOrder>(capacity: 2 * Limits.chunksInFlight, overflow: .refuse)
         }
-        let peerLink = try configuration.cluster.map { cluster throws(GatewayError) in
-            try PeerLink(
-                cluster, node: storage.node, dataDirectory: configuration.gateway.dataDirectory)
-        }
-        let departure = ClusterLeave()
         let joined = JoinedSeeds()
         await joined.load(from: storage.store, log: log)
+        let peerLink = try configuration.cluster.map { cluster throws(GatewayError) in
+            try PeerLink(
+                cluster, node: storage.node, dataDirectory: configuration.gateway.dataDirectory, joined: joined.seeds,
+                members: GatewayCore.savedAddresses(in: storage.ring))
+        }
+        let departure = ClusterLeave()
         let news = SharedBrokers.makeNews()
         let queries = RunningQueries()
         let deferred = DeferredWriter(store: storage.store, log: log)

@@ -20,8 +20,10 @@ import TOMLConfiguration
 /// The supervision tree. A configured part that keeps failing does not affect the others: it is quarantined, and started again after a while.
 extension Gateway {
     private static let coolDown = Exceeded.quarantine(coolDown: .seconds(600))
-    /// The time until peers can share a broker on the loopback address after this machine has got an address.
+    /// The time between two checks of the ids of shared brokers. A new address of this gateway causes one at once.
     private static let addressCheck = Duration.seconds(10)
+    /// Short, as a gateway is alone until it has noticed a new address, and stores the messages of shared brokers a second time.
+    private static let ownAddressCheck = Duration.seconds(1)
     /// Short, so that the link starts soon after a key file is corrected or the machine gets an address.
     private static let linkCoolDown = Exceeded.quarantine(coolDown: .seconds(20))
     private static let tries = Intensity(restarts: 5, period: .seconds(60))
@@ -178,8 +180,13 @@ extension Gateway {
         children.append(
             ChildSpec("addresses", backoff: Self.backoff, exceeded: Self.linkCoolDown, intensity: Self.tries) {
                 [clock = parts.clock] _ in
+                var checked = (address: link.address, at: clock.now)
                 while true {
-                    try await clock.sleep(for: Self.addressCheck)
+                    try await clock.sleep(for: Self.ownAddressCheck)
+                    await list.checkOwnAddress()
+                    guard link.address != checked.address || checked.at.duration(to: clock.now) >= Self.addressCheck
+                    else { continue }
+                    checked = (link.address, clock.now)
                     await self.reconnectRenamedBrokers()
                 }
             })

@@ -72,10 +72,6 @@ struct LateAddressTests {
         let other = try await start(1, in: lab, broker: "\(lab.address(0)):\(broker.port)", folder: folder)
 
         try await ip("add", "\(lab.address(0))/24")
-        // A join makes the gateway check its own address at once.
-        let join = try ChildProcess(
-            Site.program, ["join", "\(lab.address(1)):8472", "--socket", "\(folder)/gw0.sock"])
-        _ = await join.waitForExit()
         for number in 0..<2 {
             try await until("gateway \(number) shares the broker with the other") {
                 let sharing = try await sharing(number, folder)

@@ -3,6 +3,7 @@ import Environment
 import GatewayControl
 import GatewayCore
 import MDNS
+import Membership
 import Model
 import Synchronization
 package import TOMLConfiguration
@@ -11,6 +12,10 @@ package import TOMLConfiguration
 /// on any network.
 final class PeerLink: Sendable {
     private let current: Mutex<PeerAddress>
+    /// `true` while the core announces the loopback address only because this machine has no other.
+    private let lacksAddress: Atomic<Bool>
+    /// The seeds at the start. Those that are IP addresses show the right interface before any name is resolved.
+    private let firstSeeds: [PeerAddress]
     private let configuration: ClusterConfiguration
     private let node: NodeID
     private let link = Mutex<ClusterLink?>(nil)
@@ -19,38 +24,57 @@ final class PeerLink: Sendable {
     /// `nil` if the configuration has no key file.
     private let vault: KeyVault?
 
-    init(_ configuration: ClusterConfiguration, node: NodeID, dataDirectory: String) throws(GatewayError) {
+    /// - Parameters:
+    ///   - joined: The seeds of `covey join`.
+    ///   - members: The addresses of the members of earlier runs.
+    init(
+        _ configuration: ClusterConfiguration, node: NodeID, dataDirectory: String, joined: [HostPort] = [],
+        members: [PeerAddress] = []
+    ) throws(GatewayError) {
         self.configuration = configuration
         vault = configuration.keyFile.map { KeyVault(keyFile: $0, dataDirectory: dataDirectory) }
         self.node = node
         let listen = configuration.listen
         let fixed = configuration.advertise.flatMap { PeerAddress($0.description) }
-        guard let address = fixed ?? PeerAddress.reachable(host: listen.host, port: listen.port) else {
+        let seeds = (joined + configuration.seeds).compactMap { PeerAddress($0.description) }
+        firstSeeds = seeds
+        guard
+            let address = fixed
+                ?? PeerAddress.reachable(host: listen.host, port: listen.port, seeds: seeds, members: members)
+        else {
             throw .part("[cluster]", "\(listen) is no address that peers can be told")
         }
         current = Mutex(address)
+        lacksAddress = Atomic(fixed == nil && PeerAddress.standsForAll(listen.host) && address.isLoopback)
         watch = configuration.mdns ? DiscoveryStatus() : nil
     }
 
     /// The address at which peers reach this gateway.
     var address: PeerAddress { current.withLock(\.self) }
 
-    /// Finds out whether this gateway's address has changed. A board may get it late, or get another one with its next lease.
+    /// Finds out whether this gateway's address has changed, and passes a new one to the core. A board may get its address late, or get another one
+    /// with its next lease.
     ///
-    /// - Parameter peers: Addresses of peers, which show the right network interface.
-    /// - Returns: The new address; `nil` if it has not changed.
-    func moved(towards peers: [PeerAddress]) -> PeerAddress? {
+    /// - Parameter seeds: They show the right network interface, as the members do.
+    func updateAddress(of gateway: GatewayActor, seeds: [PeerAddress]) async {
         let listen = configuration.listen
-        guard configuration.advertise == nil, PeerAddress.standsForAll(listen.host),
-            let address = PeerAddress.reachable(host: listen.host, port: listen.port, towards: peers),
-            address != self.address,
-            // Without a network the earlier address stays.
-            let host = address.parts?.host, !HostPort(host: host, port: listen.port).isLoopback
-        else { return nil }
+        guard configuration.advertise == nil, PeerAddress.standsForAll(listen.host) else { return }
+        let members = await gateway.read { $0.peers }
+        let peers = members.filter(\.state.isPresent) + members.filter { $0.state == .dead }
+        guard
+            let address = PeerAddress.reachable(
+                host: listen.host, port: listen.port, seeds: seeds.isEmpty ? firstSeeds : seeds,
+                members: peers.map(\.address), current: self.address),
+            address != self.address
+        else { return }
         current.withLock { $0 = address }
         link.withLock(\.self)?.move(to: address)
-        return address
+        await gateway.handle(.moved(address))
+        lacksAddress.store(address.isLoopback, ordering: .releasing)
     }
+
+    /// A peer on another machine must not learn the loopback address: it would probe itself, and declare this gateway dead.
+    private func maySend(to peer: PeerAddress) -> Bool { !lacksAddress.load(ordering: .acquiring) || peer.isLoopback }
 
     /// `true` if the cluster has a key of its own, which can be rotated.
     var isKeyed: Bool { vault != nil }
@@ -115,11 +139,14 @@ final class PeerLink: Sendable {
     /// See ``GatewayDirective/peersWithPrimaryKey(_:)``.
     func setPeersWithPrimaryKey(to peers: [PeerAddress]) { link.withLock(\.self)?.setPeersWithPrimaryKey(to: peers) }
 
-    func send(datagram: [UInt8], to peer: PeerAddress) { link.withLock(\.self)?.send(datagram: datagram, to: peer) }
+    func send(datagram: [UInt8], to peer: PeerAddress) {
+        guard maySend(to: peer) else { return }
+        link.withLock(\.self)?.send(datagram: datagram, to: peer)
+    }
 
-    /// - Returns: `false` if there is no link.
+    /// - Returns: `false` if there is no link, or no address yet.
     func send(frame: [UInt8], to peer: PeerAddress) -> Bool {
-        guard let link = link.withLock(\.self) else { return false }
+        guard maySend(to: peer), let link = link.withLock(\.self) else { return false }
         link.send(frame: frame, to: peer)
         return true
     }
@@ -135,7 +162,9 @@ final class PeerLink: Sendable {
             withIPv6: configuration.listen.host.contains(":"))
     }
     /// The error of the last stream to that address; `nil` for success, or if there was no attempt.
-    func failure(to peer: PeerAddress) -> String? { link.withLock(\.self)?.failure(to: peer) }
+    func failure(to peer: PeerAddress) -> String? {
+        maySend(to: peer) ? link.withLock(\.self)?.failure(to: peer) : "this machine has no network address"
+    }
 
     /// `nil` while it does not run.
     var counts: LinkCounts? { link.withLock(\.self)?.counts }

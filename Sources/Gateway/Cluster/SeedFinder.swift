@@ -25,7 +25,6 @@ struct SeedFinder: Sendable {
         let thread = try ThreadExecutor(name: "covey-resolve")
         defer { thread.retire() }
         while true {
-            await list.checkOwnAddress()
             let version = joined.version
             await list.resolved(await find(thread))
             let next = clock.now.advanced(by: Self.pause)

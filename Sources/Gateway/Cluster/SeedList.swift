@@ -17,7 +17,7 @@ actor SeedList {
 
     /// Checks whether this gateway's own address has changed.
     func checkOwnAddress() async {
-        if let address = link.moved(towards: published) { await gateway.handle(.moved(address)) }
+        await link.updateAddress(of: gateway, seeds: published)
     }
 
     /// Sets the addresses of the configured seeds. An empty list changes nothing, as the name server may be away.
@@ -31,8 +31,6 @@ actor SeedList {
     func announced(_ addresses: [PeerAddress]) async {
         announced = addresses
         await publish()
-        // On a network without a default route, only a peer's address shows which network interface is the right one.
-        await checkOwnAddress()
     }
 
     /// Configured addresses come first, as the list has a limit, and anyone can announce addresses.
@@ -44,6 +42,8 @@ actor SeedList {
         // An empty list changes nothing, as when the mDNS daemon ends. A gateway that joins at that moment would otherwise stay alone.
         guard all != published, !all.isEmpty else { return }
         published = all
-        await gateway.handle(.seeds(all))
+        // First, so that the new seeds learn the address of the interface that leads to them.
+        await checkOwnAddress()
+        await gateway.handle(.seeds(published))
     }
 }
