@@ -96,7 +96,7 @@ package final class ClusterDocument: Sendable {
     var members: [(state: MemberState, count: Int)] {
         let members = core.cluster?.membership.members ?? []
         return [MemberState.alive, .suspect, .dead, .left].map { state in
-            (state, members.count { $0.state == state })
+            (state, members.count { $0.shownState == state })
         }
     }
 

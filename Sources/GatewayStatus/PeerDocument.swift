@@ -13,7 +13,7 @@ extension GatewayCore {
                     json.member("name", member.identity.name)
                     json.member("node", member.node.description)
                     json.member("address", member.address.text)
-                    json.member("state", member.state.word)
+                    json.member("state", member.shownState.word)
                     json.member("since_s", member.since.duration(to: now).components.seconds)
                     json.member("incarnation", Int64(clamping: member.incarnation.rawValue))
                     json.member("start", member.identity.start.description)
@@ -28,6 +28,11 @@ extension GatewayCore {
             }
         }
     }
+}
+
+extension Member {
+    /// An awaited member is shown as suspect. Otherwise each restart would set off monitors that look for dead gateways.
+    var shownState: MemberState { isAwaited ? .suspect : state }
 }
 
 extension MemberState {

@@ -93,7 +93,7 @@ struct NoRouterTests {
             for gateway in first { #expect(await gateway.terminate() == .exited(0)) }
             let one = try await pair.start(0)
             let status = try await pair.status(0)
-            try #require(status.peers == [Status.Peer(address: pair.address(1), state: "dead")])
+            try #require(status.peers == [Status.Peer(address: pair.address(1), state: "suspect")])
             #expect(status.health == "degraded")
             let other = try await pair.start(1)
             try await pair.waitUntilJoined()
