@@ -23,6 +23,8 @@ package struct InboundMessage: Sendable {
     package let oversize: Int
     /// When the message was read. Its batch is delivered up to a commit window later.
     package let arrival: MonotonicInstant
+    /// The broker has, or may have, sent it on an earlier connection, even if it was not delivered from there.
+    package var wasInFlight = false
 }
 
 /// Messages that are committed and then acknowledged together, in the order of arrival.
@@ -34,6 +36,8 @@ package struct LinkBatch: Sendable {
 /// Events of a link. Handlers run on the link's thread and must not block.
 package enum LinkEvent: Hashable, Sendable {
     case connecting(attempt: Int)
+    /// The IP addresses of the broker's host. A link that receives messages reports them before each ``connected(sessionPresent:version:)``.
+    case resolved([String])
     /// Without a session, the broker restarts the message ids, and stored marks of earlier messages do not apply.
     case connected(sessionPresent: Bool, version: MQTTVersion)
     case disconnected(LinkFailure, retryIn: Duration)

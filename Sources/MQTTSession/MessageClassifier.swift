@@ -26,6 +26,8 @@ package struct MessageClassifier: Sendable {
     package struct Kind: Hashable, Sendable {
         /// The broker has sent this message before, or may have.
         package let isResent: Bool
+        /// As ``isResent``, also if the connection ended before the message was passed on for storage.
+        package let wasInFlight: Bool
         /// The broker sent it before with the same message id.
         package let isRedelivery: Bool
         /// The message arrived before, for another subscription.
@@ -128,7 +130,7 @@ package struct MessageClassifier: Sendable {
             !packet.identifiers.isEmpty
             && overlaps.isFurtherCopy(topic: packet.topic, identifiers: packet.identifiers)
         return Kind(
-            isResent: isRedelivery || (isResent && hasRestartedIDs), isRedelivery: isRedelivery,
+            isResent: isRedelivery || (isResent && hasRestartedIDs), wasInFlight: isResent, isRedelivery: isRedelivery,
             isFurtherCopy: isFurtherCopy,
             isQueued: backlog.isQueued(now: now, roundTrip: roundTrip) || (isResent && hasRestartedIDs),
             hasRestartedID: hasRestartedIDs)

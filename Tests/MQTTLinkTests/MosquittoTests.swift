@@ -229,6 +229,24 @@ import Testing
         await broker.stop()
     }
 
+    @Test("A new filter does not wait for the end of the commit window", .timeLimit(.minutes(10)))
+    func urgentFilter() async throws {
+        let broker = try MosquittoBroker()
+        try await broker.start()
+        var settings = BrokerSettings.test(port: broker.port)
+        settings.keepAlive = .seconds(3600)
+        settings.commitWindow = .seconds(900)
+        let running = RunningLink(settings, filters: ["old"])
+        await running.events.waitForSubscription("old")
+        try await CountingPublisher(port: broker.port, clientID: "publisher").publish(count: 1) { _ in ("old", [1]) }
+        try await until("the batch is open") { running.link.status.waiting == 1 }
+        running.link.setFilters(["old", "new"])
+        await running.events.waitForSubscription("new")
+        #expect(running.messages.elements.count == 1)
+        try await running.stop()
+        await broker.stop()
+    }
+
     @Test("A retained message is marked, and arrives once and not on every reconnect", .timeLimit(.minutes(10)))
     func retained() async throws {
         let broker = try MosquittoBroker()

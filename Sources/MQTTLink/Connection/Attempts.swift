@@ -10,6 +10,8 @@ struct Attempts {
     private var random: SeededRandom
     /// Connections in a row that the broker accepted and soon closed without a reason.
     private var endedSoon = 0
+    /// The IP addresses of the broker's host at the last attempt.
+    private(set) var addresses: [String] = []
 
     /// A single one may be a coincidence or a restart of the broker.
     private static let endedSoonToDoubt = 2
@@ -30,7 +32,10 @@ struct Attempts {
         on thread: LinkThread, prepare: (MQTTVersion) throws(LinkEnd) -> Connection
     ) throws(LinkEnd) {
         let deadline = monotonicNow().advanced(by: settings.reconnect.connectTimeout)
-        let target = try Resolver(thread: thread, settings: settings).target(deadline: deadline)
+        let resolver = Resolver(thread: thread, settings: settings)
+        let resolved = try resolver.resolve()
+        addresses = resolved.map(\.text)
+        let target = try resolver.target(among: resolved, deadline: deadline)
         do {
             try prepare(choice.next).open(target, on: thread, deadline: deadline)
         } catch {

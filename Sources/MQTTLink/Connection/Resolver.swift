@@ -29,9 +29,9 @@ struct Resolver {
     let thread: LinkThread
     let settings: BrokerSettings
 
-    /// Blocks the thread in the system's resolver.
-    func target(deadline: MonotonicInstant) throws(LinkEnd) -> Target {
-        let addresses = try resolve()
+    func target(among addresses: [Address], deadline: MonotonicInstant) throws(LinkEnd) -> Target {
+        // Four are enough: a name with more addresses usually stands for several machines, and any of them will do.
+        let addresses = Array(addresses.prefix(4))
         guard addresses.count > 1 else {
             return Target(host: settings.tls == nil ? addresses[0].text : settings.host)
         }
@@ -57,7 +57,8 @@ struct Resolver {
         throw .failure(firstFailure ?? LinkFailure(.unreachable, "no address of \(settings.host) answers"))
     }
 
-    private func resolve() throws(LinkEnd) -> [Address] {
+    /// At least one address, and at most 16. Blocks the thread in the system's resolver.
+    func resolve() throws(LinkEnd) -> [Address] {
         var hints = addrinfo()
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var list: UnsafeMutablePointer<addrinfo>?
@@ -71,8 +72,7 @@ struct Resolver {
                 ))
         }
         defer { freeaddrinfo(list) }
-        // Four are enough: a name with more addresses usually stands for several machines, and any of them will do.
-        let addresses = sequence(first: list, next: { $0.pointee.ai_next }).prefix(4).compactMap(Self.address)
+        let addresses = sequence(first: list, next: { $0.pointee.ai_next }).prefix(16).compactMap(Self.address)
         guard !addresses.isEmpty else {
             throw .failure(LinkFailure(.unknownHost, "the name \(settings.host) has no address"))
         }

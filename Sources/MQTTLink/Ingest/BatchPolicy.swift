@@ -12,6 +12,8 @@ package enum CloseReason: String, Hashable, Sendable, CaseIterable {
     case stalled
     /// The batch reached the known in-flight limit of the sender.
     case inFlight = "in-flight"
+    /// A subscription waits, and cannot be sent without the acknowledgements of the batch.
+    case subscription
     /// The link is being stopped.
     case stop
 }

@@ -49,8 +49,8 @@ package final class IngestLink: Sendable {
         shared = Mutex(Shared(filters: filters))
     }
 
-    /// Subscribes to new filters and unsubscribes old ones, as soon as the link is between two batches. Can be called
-    /// on any thread and does not block.
+    /// Subscribes to new filters and unsubscribes old ones, at once. A batch with QoS 1 messages is committed
+    /// first. Can be called on any thread and does not block.
     package func setFilters(_ filters: [String]) {
         let wakeup = shared.withLock { shared in
             shared.filters = filters

@@ -23,11 +23,13 @@ extension IngestSession {
             let now = monotonicNow()
             thread.recordHeartbeat()
             if thread.isStopping { try finish(connection) }
-            if messages.isEmpty {
+            // Writing sends everything that is queued, including acknowledgements that must wait for the commit.
+            if acknowledgeable == 0 {
                 try subscribeChanges(connection)
-                // Write only between batches: writing sends everything that is queued, including acknowledgements that
-                // must wait for the commit.
                 if connection.wantsWrite { try connection.write() }
+            } else if hasNewFilters {
+                try commit(connection, reason: .subscription)
+                continue
             }
             let deadline: MonotonicInstant
             switch policy.decision(now: now) {
@@ -37,7 +39,7 @@ extension IngestSession {
                 try commit(connection, reason: reason)
                 continue
             }
-            let mustWrite = messages.isEmpty && connection.wantsWrite
+            let mustWrite = acknowledgeable == 0 && connection.wantsWrite
             let ready = thread.wait(socket: connection.socket, read: !mustWrite, write: mustWrite, until: deadline)
             if ready.isReadable || ready.isBroken { try drain(connection) }
             try tick(connection)
@@ -75,6 +77,11 @@ extension IngestSession {
         link.events(.connected(sessionPresent: answer.isSessionPresent, version: connection.version))
         if isForgotten { link.events(.sessionForgotten) }
         recordArrivals(now)
+    }
+
+    /// `true` if the filters have changed since they were requested on this connection.
+    private var hasNewFilters: Bool {
+        subscribedVersion >= 0 && link.shared.withLock { $0.filtersVersion } != subscribedVersion
     }
 
     private func subscribeChanges(_ connection: Connection) throws(LinkEnd) {

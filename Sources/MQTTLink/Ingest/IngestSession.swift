@@ -75,6 +75,7 @@ final class IngestSession: ConnectionOwner {
         }
         link.events(.connecting(attempt: attempts.next))
         try attempts.connect(on: thread, prepare: prepare)
+        link.events(.resolved(attempts.addresses))
     }
 
     private func prepare(_ version: MQTTVersion) throws(LinkEnd) -> Connection {
@@ -132,7 +133,7 @@ final class IngestSession: ConnectionOwner {
                 message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
                 qos: UInt8(message.qos), isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
                 isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
-                oversize: isOversize ? length : 0, arrival: arrival))
+                oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight))
         messageBytes += payload.count + topic.utf8.count
         if message.qos > 0 { acknowledgeable += 1 }
         if kind.isResent { redeliveries += 1 }
