@@ -139,7 +139,10 @@ let package = Package(
         module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Rules"], small),
         module(
             "GatewaySetup",
-            ["Devices", "GatewayCore", "Model", "Replication", "RingLog", "Sinks", "TOMLConfiguration"], small),
+            [
+                "Devices", "GatewayCore", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks",
+                "TOMLConfiguration",
+            ], small),
 
         // Layer 5: status documents, and wiring
         module(
@@ -186,8 +189,8 @@ let package = Package(
             "Simulator",
             [
                 "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
-                "Membership", "Model", "Replication", "RingLog", "Sinks", "TOMLConfiguration",
-            ]),
+                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks", "TOMLConfiguration",
+            ], fast),
         module("StateSimulator", ["Environment", "Model", "SharedState"]),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         program("covey-sim", ["CommandSimulator", "Model", "Simulator", "StateSimulator", argumentParser]),

@@ -72,7 +72,7 @@ extension PeerAddress {
 
     /// The IPv4 addresses of the interfaces that have a link, without the loopback interface. `getifaddrs` would need a
     /// netlink socket, which the service's sandbox refuses.
-    private static func interfaceHosts() -> [String] {
+    package static func interfaceHosts() -> [String] {
         let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return [] }
         defer { close(descriptor) }

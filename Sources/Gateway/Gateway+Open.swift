@@ -193,6 +193,8 @@ private struct Assembly {
         return SharedBrokers(gateway: gateway, clock: clock, news: news) {
             guard let host = link.address.parts?.host else { return nil }
             return isOnLoop || !HostPort(host: host, port: 1).isLoopback ? host : nil
+        } interfaces: {
+            PeerAddress.interfaceHosts()
         }
     }
 

@@ -31,7 +31,7 @@ package struct BrokerDocument: Sendable {
                 link.filters.prefix(3).joined(separator: ", ") + (link.filters.count > 3 ? ", …" : "")
             reasons.append("broker \(name) is connected, but there was no message for \(filters) in \(silence.text)")
         }
-        return reasons
+        return reasons + (shared?.reasons(broker: name) ?? [])
     }
 
     func write(to json: inout JSONWriter, now: MonotonicInstant) {
@@ -57,7 +57,7 @@ package struct BrokerDocument: Sendable {
                 }
             }
             json.key("shared")
-            if let shared { shared.write(to: &json) } else { json.null() }
+            if let shared { shared.write(to: &json, broker: name) } else { json.null() }
         }
     }
 }

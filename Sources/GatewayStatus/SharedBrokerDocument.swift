@@ -8,10 +8,38 @@ package struct SharedBrokerDocument: Sendable {
     let status: SharedFeedStatus
     /// Names of the gateways that share the messages now.
     let others: [String]
+    private let doubts: [(gateway: String, doubt: BrokerDoubt)]
 
     package init(_ status: SharedFeedStatus, core: GatewayCore) {
         self.status = status
         others = status.readingPeers.map { core.name(of: $0) }.sorted()
+        doubts = status.doubts.map { (core.name(of: $0.node), $0) }.sorted { $0.gateway < $1.gateway }
+    }
+
+    /// A sentence for each gateway that stores the messages of this broker a second time.
+    func reasons(broker: String) -> [String] {
+        doubts.filter { $0.doubt.finding != .unknown }.map { Self.sentence($0.doubt, gateway: $0.gateway, broker) }
+    }
+
+    /// A sentence for each gateway that may do so.
+    private func warnings(broker: String) -> [String] {
+        doubts.filter { $0.doubt.finding == .unknown }.map { Self.sentence($0.doubt, gateway: $0.gateway, broker) }
+    }
+
+    private static func sentence(_ doubt: BrokerDoubt, gateway: String, _ broker: String) -> String {
+        let address = doubt.address ?? "another address"
+        let remedy = "give both gateways the same url in [[broker]]"
+        switch doubt.finding {
+        case .unknown:
+            return "broker \(broker): cannot tell yet whether gateway \(gateway) reads the same broker at \(address). "
+                + "If it does, each message is stored twice: \(remedy)"
+        case .sameMessages:
+            return "broker \(broker): each message is stored twice, as gateway \(gateway) receives the same messages "
+                + "from \(address): \(remedy)"
+        case .legacyName:
+            return "broker \(broker): each message is stored twice, as gateway \(gateway) has an older version and "
+                + "reads this broker under another name: upgrade it, or \(remedy)"
+        }
     }
 
     /// | state | meaning |
@@ -30,10 +58,11 @@ package struct SharedBrokerDocument: Sendable {
         }
     }
 
-    func write(to json: inout JSONWriter) {
+    func write(to json: inout JSONWriter, broker: String) {
         json.object { json in
             json.member("state", state)
             json.list("others", others)
+            json.list("warnings", warnings(broker: broker))
             let counts = status.counts
             let members: [(String, UInt64)] = [
                 ("waiting", UInt64(status.waiting)), ("stood_by", counts.stoodBy), ("confirmed", counts.confirmed),

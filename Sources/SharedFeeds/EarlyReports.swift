@@ -2,34 +2,63 @@
 import Environment
 import Model
 
-/// Reports about messages that reached their owner earlier than this gateway. Kept only for messages that are certain
-/// to arrive here, and for as long as an owner can be ahead; bounded.
+/// Reports that have overtaken their messages. This is normal: each gateway collects messages for up to a commit window
+/// before it decides about them. Bounded.
 struct EarlyReports: Sendable {
-    /// Arrival times at the owner by message, oldest first.
-    private var arrivals: [MessageKey: [MonotonicInstant]] = [:]
-    /// In order of the reports; some are used already.
-    private var order: [MessageKey] = []
+    private typealias Entry = (number: Int, arrival: MonotonicInstant)
 
-    mutating func add(_ key: MessageKey, arrival: MonotonicInstant) {
-        if order.count >= 2 * SharedFeedLimits.earlyReports { forgetHalf() }
-        arrivals[key, default: []].append(arrival)
+    /// By message, oldest first.
+    private var entries: [MessageKey: [Entry]] = [:]
+    /// The keys in order of their reports; some are used already.
+    private var order: ArraySlice<MessageKey> = []
+    private var nextNumber = 0
+
+    mutating func add(_ report: Report) {
+        if order.count >= SharedFeedLimits.earlyReports { forgetOldest() }
+        let key = report.key ?? report.legacyKey
+        entries[key, default: []].append((nextNumber, report.arrival))
         order.append(key)
+        nextNumber += 1
     }
 
     /// Removes the oldest report of the message, and returns when the message reached its owner.
     ///
-    /// - Parameter since: Older reports are discarded, as their messages will never arrive here; `nil`: none is
-    ///   discarded.
-    mutating func use(_ message: SharedMessage<some Sendable>, since: MonotonicInstant?) -> MonotonicInstant? {
-        guard var known = arrivals[message.key] else { return nil }
-        defer { arrivals[message.key] = known.isEmpty ? nil : known }
-        if let since { known.removeAll { $0 < since } }
-        return known.isEmpty ? nil : known.removeFirst()
+    /// - Parameter applies: `false` for reports about earlier messages with the same content. These are discarded, as
+    ///   their messages will never arrive here.
+    mutating func use(
+        _ message: SharedMessage<some Sendable>, where applies: (MonotonicInstant) -> Bool = { _ in true }
+    ) -> MonotonicInstant? {
+        guard !entries.isEmpty else { return nil }
+        return use(message.key, where: applies) ?? use(message.legacyKey, where: applies)
     }
 
-    private mutating func forgetHalf() {
-        for key in order.prefix(SharedFeedLimits.earlyReports) { arrivals[key] = nil }
-        order.removeFirst(SharedFeedLimits.earlyReports)
+    private mutating func use(_ key: MessageKey, where applies: (MonotonicInstant) -> Bool) -> MonotonicInstant? {
+        guard var known = entries.removeValue(forKey: key) else { return nil }
+        defer { if !known.isEmpty { entries[key] = known } }
+        guard let first = known.firstIndex(where: { applies($0.arrival) }) else {
+            known = []
+            return nil
+        }
+        let arrival = known[first].arrival
+        known.removeFirst(first + 1)
+        return arrival
+    }
+
+    /// Removes the reports about messages that reached their owner before `moment`, as far as they came in order.
+    mutating func expire(before moment: MonotonicInstant) {
+        while let key = order.first {
+            if let first = entries[key]?.first, first.number == oldestNumber, first.arrival >= moment { return }
+            forgetOldest()
+        }
+    }
+
+    private var oldestNumber: Int { nextNumber - order.count }
+
+    private mutating func forgetOldest() {
+        let number = oldestNumber
+        guard let key = order.popFirst(), entries[key]?.first?.number == number else { return }
+        entries[key]?.removeFirst()
+        if entries[key]?.isEmpty ?? false { entries[key] = nil }
     }
 }
 

@@ -1,4 +1,5 @@
 // Pure.
+import Environment
 import Model
 
 /// Reports to another gateway about messages that are durable.
@@ -7,17 +8,20 @@ import Model
 /// |---|---|
 /// | to | 8 bytes: epoch of the recipient, inverted if it only listens; 0 in a request for reports |
 /// | reporter | 8 bytes: random for each process and broker |
-/// | flags | bit 0: complete; bit 1: covered; bit 2: listener; bit 3: progress |
+/// | flags | bit 0: complete; bit 1: covered; bit 2: listener; bit 3: progress; bit 4: keys; bit 5: revisions |
 /// | first, count | varint each: number of the first report, counted from 0; number of reports |
-/// | reports | 8 bytes of key, varint age in milliseconds |
+/// | reports | 8 bytes of legacy key, varint age in milliseconds |
 /// | listener | only with bit 2: 8 bytes: epoch of the listening gateway that requests reports |
 /// | progress | only with bit 3: varint count; for each gateway 16 bytes of node id, varint age in milliseconds |
+/// | keys | only with bit 4: 8 bytes of key for each report; 0 if unknown |
+/// | revisions | only with bit 5: 8 bytes: epoch of the sender; varint each: own, released, received |
 /// | more | ignored: fields of later versions |
 ///
 /// Arbitrary bytes give a frame or `nil`, and never trap.
 struct ReportFrame: Hashable {
     struct Report: Hashable {
-        let key: MessageKey
+        var key: MessageKey?
+        let legacyKey: MessageKey
         /// Milliseconds since the message reached the reporter.
         let age: UInt64
     }
@@ -27,6 +31,17 @@ struct ReportFrame: Hashable {
         let node: NodeID
         /// Milliseconds since that time.
         let age: UInt64
+    }
+
+    /// The revisions of the routes of sender and recipient. `SharedFeed+Routes.swift` explains their use.
+    struct Revisions: Hashable {
+        let epoch: UInt64
+        /// The sender's present revision.
+        let own: UInt64
+        /// The sender has reported all messages of routes that it gave up until this revision.
+        var released: UInt64
+        /// The recipient's revision that the sender has received.
+        let received: UInt64
     }
 
     let to: UInt64
@@ -40,34 +55,41 @@ struct ReportFrame: Hashable {
     var listener: UInt64?
     /// Earlier versions neither send nor read it.
     var progress: [Progress] = []
+    /// `nil` from legacy gateways, and in reports that are passed on.
+    var revisions: Revisions?
 
     var bytes: [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(40 + 12 * reports.count)
+        bytes.reserveCapacity(80 + 20 * reports.count)
         bytes.append(fixed: to)
         bytes.append(fixed: reporter)
-        bytes.append(
-            (isComplete ? 1 : 0) | (coversAbsence ? 2 : 0) | (listener == nil ? 0 : 4) | (progress.isEmpty ? 0 : 8))
+        let hasKeys = reports.contains { $0.key != nil }
+        let flags = [isComplete, coversAbsence, listener != nil, !progress.isEmpty, hasKeys, revisions != nil]
+        bytes.append(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
         bytes.append(varint: first)
         bytes.append(varint: UInt64(reports.count))
         for report in reports {
-            bytes.append(fixed: report.key.rawValue)
+            bytes.append(fixed: report.legacyKey.rawValue)
             bytes.append(varint: report.age)
         }
         if let listener { bytes.append(fixed: listener) }
-        guard !progress.isEmpty else { return bytes }
-        bytes.append(varint: UInt64(progress.count))
+        if !progress.isEmpty { bytes.append(varint: UInt64(progress.count)) }
         for item in progress {
             bytes.append(fixed: item.node.high)
             bytes.append(fixed: item.node.low)
             bytes.append(varint: item.age)
+        }
+        for report in reports where hasKeys { bytes.append(fixed: report.key?.rawValue ?? 0) }
+        if let revisions {
+            bytes.append(fixed: revisions.epoch)
+            for revision in [revisions.own, revisions.released, revisions.received] { bytes.append(varint: revision) }
         }
         return bytes
     }
 
     init(
         to: UInt64, reporter: UInt64, isComplete: Bool = false, covers: Bool = false, first: UInt64 = 0,
-        reports: [Report] = [], listener: UInt64? = nil, progress: [Progress] = []
+        reports: [Report] = [], listener: UInt64? = nil, progress: [Progress] = [], revisions: Revisions? = nil
     ) {
         self.to = to
         self.reporter = reporter
@@ -77,12 +99,21 @@ struct ReportFrame: Hashable {
         self.reports = reports
         self.listener = listener
         self.progress = progress
+        self.revisions = revisions
     }
 
     init?(_ bytes: [UInt8]) {
         var reader = ByteReader(bytes, 0..<bytes.count)
         guard let read = try? Self.read(&reader) else { return nil }
         self = read
+    }
+
+    /// The first reports that fit into one frame.
+    static func aged(_ reports: ArraySlice<SharedFeeds.Report>, now: MonotonicInstant) -> [Report] {
+        reports.prefix(SharedFeedLimits.frameReports).map {
+            let age = max(0, $0.arrival.duration(to: now).nanoseconds / 1_000_000)
+            return Report(key: $0.key, legacyKey: $0.legacyKey, age: UInt64(age))
+        }
     }
 
     /// One year in milliseconds, so that sums of times cannot overflow.
@@ -97,7 +128,7 @@ struct ReportFrame: Hashable {
         var reports: [Report] = []
         for _ in 0..<(try reader.count(limit: SharedFeedLimits.frameReports, "reports")) {
             let key = MessageKey(rawValue: try reader.fixed(UInt64.self))
-            reports.append(Report(key: key, age: min(try reader.varint(), maxAge)))
+            reports.append(Report(legacyKey: key, age: min(try reader.varint(), maxAge)))
         }
         let listener = flags & 4 == 0 ? nil : try reader.fixed(UInt64.self)
         var progress: [Progress] = []
@@ -105,8 +136,18 @@ struct ReportFrame: Hashable {
             let node = NodeID(high: try reader.fixed(UInt64.self), low: try reader.fixed(UInt64.self))
             progress.append(Progress(node: node, age: min(try reader.varint(), maxAge)))
         }
+        for index in reports.indices where flags & 16 != 0 {
+            let key = try reader.fixed(UInt64.self)
+            if key != 0 { reports[index].key = MessageKey(rawValue: key) }
+        }
+        var revisions: Revisions?
+        if flags & 32 != 0 {
+            revisions = try Revisions(
+                epoch: reader.fixed(UInt64.self), own: reader.varint(), released: reader.varint(),
+                received: reader.varint())
+        }
         return ReportFrame(
             to: to, reporter: reporter, isComplete: flags & 1 != 0, covers: flags & 2 != 0, first: first,
-            reports: reports, listener: listener, progress: progress)
+            reports: reports, listener: listener, progress: progress, revisions: revisions)
     }
 }

@@ -23,8 +23,8 @@ extension SharedFeed {
     }
 
     /// `true` once all peers that can answer have reported what they made durable while this gateway was away. A dead
-    /// peer may not be detected yet: one answer is enough after ``SharedFeedSettings/acquaintance``, and none is needed
-    /// after ``SharedFeedSettings/patience``.
+    /// peer may not be detected yet: one answer is enough after ``SharedFeedSettings/announcementTimeout``, and none is needed
+    /// after ``SharedFeedSettings/handOverTimeout``.
     var hasAllReports: Bool {
         guard case .joining(let since) = phase, let steppedAt else { return true }
         let asked = peers.filter { $0.entry.answers && readsSameRoutes($0) }
@@ -36,7 +36,7 @@ extension SharedFeed {
     /// `true` if others have the messages from this gateway's absence, and receive the present ones. Then it may
     /// acknowledge all messages that it does not process.
     var isBackedByPeers: Bool {
-        !hasSession || isCovered || peers.contains { readsSameRoutes($0) && !$0.entry.answers }
+        !hasSession || !coveringPeers.isEmpty || peers.contains { readsSameRoutes($0) && !$0.entry.answers }
     }
 
     // MARK: Answers
@@ -55,6 +55,7 @@ extension SharedFeed {
             // The gateway has restarted. Messages that it should have processed are processed here, and reported before
             // the answer is complete.
             receiveEntry(nil, of: node, now: now)
+            updateRoles(now: now, &out)
             review(&out)
         }
         let missedSince = missedSince(node)
@@ -62,7 +63,7 @@ extension SharedFeed {
             Listener(
                 node: node, epoch: epoch, since: now, missedSince: missedSince,
                 next: firstReport(since: neededSince(missedSince)), handOverEnd: nextTaken,
-                isAbsenceCovered: absentees.contains(node), askedAt: now))
+                isAbsenceCovered: coversAbsence(of: node), askedAt: now))
     }
 
     /// `true` if the answer is due: all messages from before the listener's arrival are durable, here or elsewhere.
@@ -114,7 +115,7 @@ extension SharedFeed {
             var rest = known.reports.suffix(new)
             if let needed { rest = rest.drop { $0.arrival < needed } }
             while !rest.isEmpty {
-                let part = Self.aged(rest, now: now)
+                let part = ReportFrame.aged(rest, now: now)
                 let frame = ReportFrame(
                     to: address, reporter: known.reporter, first: known.range.upperBound - UInt64(rest.count),
                     reports: part, progress: progress(for: (node, missedSince), now: now))

@@ -19,18 +19,9 @@ extension SharedFeed {
         needsReview = true
     }
 
-    mutating func setRoutes(
-        _ routes: [RouteID], now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
-    ) {
-        guard routes.sorted() != self.routes else { return }
-        self.routes = routes.sorted()
-        restart(now: now, &out)
-        needsReview = true
-    }
-
-    /// Announces the changed node or routes under a new epoch, and waits until the others hand over.
-    private mutating func restart(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        guard case .serving = phase else { return }
+    /// Announces all routes under a new epoch, and waits until the others hand over.
+    mutating func restart(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+        guard case .serving = phase else { return resetRoles() }
         epoch &+= 1
         announce(now: now, &out)
     }
@@ -39,17 +30,19 @@ extension SharedFeed {
         guard node != self.node else { return }
         let known = peers.firstIndex { $0.node == node }
         if let known, peers[known].entry.epoch == entry?.epoch {
-            if let entry { peers[known].entry = entry }
+            if let entry { revise(peerAt: known, to: entry, now: now) }
             needsReview = true
             return
         }
         if let known {
-            if peers[known].isUpToDate, !absentees.contains(node), absentees.count < SharedFeedLimits.absentees {
-                absentees.append(node)
+            if peers[known].isUpToDate, !coversAbsence(of: node), absentees.count < SharedFeedLimits.absentees {
+                absentees.append((node, peers[known].entry.routes))
             }
         }
         needsReview = true
         completeReporters.removeAll { $0 == node }
+        // An answer of a legacy gateway does not say in which epoch it was sent.
+        if entry == nil || answers[node]?.revisions == nil { answers[node] = nil }
         guard let entry else {
             if known != nil { gatewayStopped(node, now: now) }
             return peers.removeAll { $0.node == node }
@@ -64,7 +57,7 @@ extension SharedFeed {
             handOverEnd: nextTaken)
         peer.forwarded = listener?.forwarded ?? [:]
         listeners.removeAll { $0.node == node }
-        peer.isCovered = absentees.contains(node)
+        peer.isCovered = coversAbsence(of: node)
         if let known {
             // Only its routes have changed; it was not away.
             if entry.epoch == peers[known].entry.epoch &+ 1 {
@@ -87,8 +80,11 @@ extension SharedFeed {
         phase = .joining(since: now)
         self.epoch = epoch
         self.hasSession = hasSession
+        mayRememberBacklog = hasSession
         queuedAt = hasSession ? now : nil
-        isLive = false
+        isLive = (false, false)
+        isPastAbsence = false
+        addedAt = [:]
         // Reports from before the connection are discarded: peers send them again.
         earlyReports = EarlyReports()
         forwardedReports = []
@@ -96,7 +92,8 @@ extension SharedFeed {
         completeReporters = []
         connectedAt = now
         backlogReports = EarlyReports()
-        isCovered = false
+        redeliveryReports = EarlyReports()
+        coveringPeers = []
         needsReview = true
     }
 
@@ -119,22 +116,27 @@ extension SharedFeed {
             isDiscoveryComplete = true
             needsReview = true
         }
+        updateRoles(now: now, &out)
         if let lostAt, lostAt.advanced(by: settings.linger) <= now {
             report(now: now, &out)
             withdraw(&out)
         }
-        if case .joining = phase, isDiscoveryComplete,
-            !hasReadingPeers || isCaughtUp(now: now) || (hasAllReports && !isBackedByPeers)
-        {
-            announce(now: now, &out)
-        }
-        if case .serving(let since) = phase, !isConfirmed, mayBegin(since, now: now) { confirm(since) }
+        if case .joining = phase, isDiscoveryComplete, mayAnnounce(now: now) { announce(now: now, &out) }
+        if case .serving(let since) = phase, !isConfirmed, mayBegin(since, now: now) { confirm(since, now: now) }
         if case .serving = phase, !isCurrent, isCaughtUp(now: now) { publishEntry(now: now, &out) }
         markWitnessed()
         if needsReview { review(&out) }
         expire(now: now, &out)
         requestReports(now: now, &out)
         report(now: now, &out)
+    }
+
+    /// A gateway begins to read once it has caught up, or earlier if it has messages that others may lack.
+    private func mayAnnounce(now: MonotonicInstant) -> Bool {
+        if !hasReadingPeers || isCaughtUp(now: now) { return true }
+        // A peer may be about to announce a route that both have just added.
+        let hasUnowned = unownedSince.map { $0.advanced(by: settings.askEvery) <= now } ?? false
+        return hasAllReports && (!isBackedByPeers || hasUnowned)
     }
 
     /// `true` once the broker has delivered all queued messages, and the peers have had the time to receive them, too.
@@ -144,11 +146,23 @@ extension SharedFeed {
 
     /// Marks the peers that have received all messages so far: when they stop, they miss only later ones.
     private mutating func markWitnessed() {
-        guard isConfirmed, isCurrent else { return }
+        guard isConfirmed, isCurrent, !memory.isFull else { return }
         for index in peers.indices where peers[index].entry.isCurrent && isPresent(peers[index].node) {
+            guard hasConfirmed(peers[index], revision: additionRevision) else { continue }
             peers[index].isUpToDate = true
-            absentees.removeAll { $0 == peers[index].node }
+            absentees.removeAll { $0.node == peers[index].node }
         }
+    }
+
+    /// `true` if this gateway has read without interruption since before the other one went away.
+    func coversAbsence(of node: NodeID) -> Bool { absentees.contains { $0.node == node } }
+
+    /// This gateway lacks messages that the broker may keep for peers which are away, or die before they are marked again.
+    ///
+    /// - Parameter isAffected: Gets the routes of each peer; `nil` for a legacy gateway.
+    mutating func endCoverage(where isAffected: (SharedFeedEntry.Routes?) -> Bool) {
+        absentees.removeAll { isAffected($0.routes) }
+        for index in peers.indices where isAffected(peers[index].entry.routes) { peers[index].isUpToDate = false }
     }
 
     private var settledAt: MonotonicInstant? {
@@ -158,34 +172,41 @@ extension SharedFeed {
 
     private mutating func announce(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
         phase = .serving(since: now)
-        isConfirmed = false
+        confirmedAt = nil
+        resetRoles()
+        answers = [:]
         for index in peers.indices {
-            peers[index].hasHandedOver = false
             peers[index].coversLocalAbsence = false
+            // Peers wait for a hand-over from each epoch.
+            peers[index].isAnswered = false
+            peers[index].handOverEnd = nextTaken
         }
         publishEntry(now: now, &out)
         needsReview = true
     }
 
-    private mutating func publishEntry(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func publishEntry(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
         isCurrent = isCaughtUp(now: now)
-        out.append(.announce(SharedFeedEntry(epoch: epoch, routes: routes, isCurrent: isCurrent)))
+        let entry = SharedFeedEntry(
+            epoch: epoch, fingerprints: fingerprints, routes: routes, isCurrent: isCurrent, hasSession: hasSession)
+        out.append(.announce(entry))
     }
 
     private func mayBegin(_ since: MonotonicInstant, now: MonotonicInstant) -> Bool {
         guard since.advanced(by: settings.activationDelay) <= now else { return false }
         return since.advanced(by: settings.handOverTimeout) <= now
-            || peers.allSatisfy { $0.hasHandedOver || !readsSameRoutes($0) }
+            || peers.allSatisfy { answer(of: $0)?.hasHandedOver ?? false || !readsSameRoutes($0) }
     }
 
-    private mutating func confirm(_ since: MonotonicInstant) {
-        isConfirmed = true
+    private mutating func confirm(_ since: MonotonicInstant, now: MonotonicInstant) {
+        confirmedAt = now
         needsReview = true
+        guard exchange(&mayRememberBacklog, with: false), let connectedAt else { return }
         // Others have the messages from this gateway's absence. Only the latest may still be on their way to them.
         let end = MonotonicInstant(nanoseconds: since.nanoseconds - settings.handOverOverlap.nanoseconds)
         let past = claimFromStandby { feed, message in
             guard message.arrival < end else { return .stop }
-            return feed.wasReadByPeer(message.route) ? .take : .leave
+            return message.arrival >= connectedAt && feed.wasReadByPeer(message.route) ? .take : .leave
         }
         counts.confirmed += UInt64(past.count)
     }
@@ -193,9 +214,9 @@ extension SharedFeed {
     private mutating func withdraw(_ out: inout [SharedFeedDirective<Payload>]) {
         phase = .disconnected
         lostAt = nil
-        isConfirmed = false
-        absentees.removeAll()
-        for index in peers.indices { peers[index].isUpToDate = false }
+        confirmedAt = nil
+        resetRoles()
+        endCoverage { _ in true }
         out.append(.announce(nil))
         needsReview = true
     }
@@ -232,12 +253,12 @@ extension SharedFeed {
             }
             counts.rescued += UInt64(old.count)
             accept(old, &out)
-            // Messages that wait for their rank are checked again together.
-            nextExpiry = now.advanced(by: settings.rankStep)
+            // Further messages are checked together, but long before the next in rank would process them.
+            nextExpiry = now.advanced(by: settings.rankStep / 10)
         }
     }
 
-    private mutating func claimFromStandby(
+    mutating func claimFromStandby(
         _ choose: (Self, SharedMessage<Payload>) -> StandbyMemory<Payload>.Choice
     ) -> [SharedMessage<Payload>] {
         var memory = StandbyMemory<Payload>()
@@ -253,7 +274,7 @@ extension SharedFeed {
         while !rest.isEmpty {
             let part = Array(rest.prefix(SharedFeedLimits.takenAtOnce))
             rest = rest.dropFirst(part.count)
-            out.append(.process(begin(part.map { Report(key: $0.key, arrival: $0.arrival) }), part))
+            out.append(.process(begin(part.map(\.report)), part))
         }
     }
 }

@@ -21,7 +21,7 @@ extension SharedFeed {
             guard let other else { return nil }
             needed = min(needed, other)
         }
-        return needed
+        return needed.advanced(by: .zero - settings.unacknowledgedAge)
     }
 
     func firstReport(since: MonotonicInstant?) -> UInt64 {
@@ -89,7 +89,7 @@ extension SharedFeed {
                 .map { item($0.node, $0.until) }
             if let since = other.missedSince { progress.append(item(other.node, since)) }
         }
-        if let until = isConfirmed && isCurrent ? now : lastReadAt { progress.append(item(node, until)) }
+        if let until = isConfirmed && isCurrent ? lostAt ?? now : lastReadAt { progress.append(item(node, until)) }
         return progress
     }
 }

@@ -19,96 +19,142 @@ extension SharedFeed {
         guard verdict == .standBy, !seen.contains(message) else { return verdict }
         if isConfirmed { return mayBeUnread(message) ? .process : .standBy }
         guard hasAllReports else { return .wait }
-        // The message came here before and was not acknowledged. So this gateway was its owner, and others may have
+        // The message came here before and was not acknowledged. If this gateway was its owner, others may have
         // forgotten the message.
-        if message.isRedelivery { return .process }
+        if message.isRedelivery, !hasCoveringPeer(message.route), !isKeptForBetterRank(message) { return .process }
         return isBackedByPeers ? .standBy : .wait
     }
 
-    /// `true` if the message is from this gateway's absence and no gateway is left that was reading then, so that no
-    /// other may have it.
+    /// `true` if the message is from this gateway's absence, and perhaps no other gateway has it.
     private func mayBeUnread(_ message: SharedMessage<Payload>) -> Bool {
-        isFromQueue(message) && !isBackedByPeers && !wasReadByPeer(message.route)
+        guard isFromQueue(message), !isPastAbsence else { return false }
+        return !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
+    }
+
+    /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of the
+    /// whole site, each gateway has all messages in its queue.
+    private func isKeptForBetterRank(_ message: SharedMessage<Payload>) -> Bool {
+        let own = ownRank(message.route, message.topic)
+        return ranks(message.route, message.topic).contains { rank in
+            rank > own && peers.contains { $0.node == rank.node && $0.entry.hasSession }
+        }
+    }
+
+    private func hasCoveringPeer(_ route: SharedRoute) -> Bool {
+        peers.contains { coveringPeers.contains($0.node) && role(of: $0, route) != nil }
     }
 
     /// - Parameter keptAt: The time since which the message is in memory; `nil` if it has just arrived.
-    func verdict(_ route: RouteID, _ topic: UInt64, keptAt: MonotonicInstant? = nil) -> Verdict {
+    func verdict(_ route: SharedRoute, _ topic: UInt64, keptAt: MonotonicInstant? = nil) -> Verdict {
         guard isDiscoveryComplete else { return .wait }
-        let others = servers(of: route, at: keptAt)
+        let others = ranks(route, topic, at: keptAt)
         switch phase {
         case .disconnected: return others.isEmpty ? .process : .standBy
         case .joining:
             guard others.isEmpty else { return .standBy }
-            if let keptAt, !isFirst(route, topic, amongListenersSince: keptAt) { return .standBy }
+            // Others that only listen may have the route too, and their routes are not known until they announce them.
+            guard let keptAt else { return .wait }
+            guard isFirst(route, topic, amongListenersSince: keptAt) else { return .standBy }
             // Without companions this gateway announces itself in this very step.
             return hasReadingPeers ? .process : .wait
         case .serving:
-            let own = weight(node, route, topic)
-            let isOurs = others.allSatisfy { own > weight($0, route, topic) }
-            return !isOurs ? .standBy : isConfirmed ? .process : .wait
+            let own = ownRank(route, topic)
+            guard others.allSatisfy({ own > $0 }) else { return .standBy }
+            return isConfirmed && !isClaiming(route.id) ? .process : .wait
         }
     }
 
     /// `true` if this gateway is the first in rank for a message that no reading gateway has. Other listening ones may
     /// have it, too.
-    private func isFirst(_ route: RouteID, _ topic: UInt64, amongListenersSince keptAt: MonotonicInstant) -> Bool {
-        let own = weight(node, route, topic)
+    private func isFirst(_ route: SharedRoute, _ topic: UInt64, amongListenersSince keptAt: MonotonicInstant) -> Bool {
+        let own = rank(of: node, .primary, route, topic)
         return listeners.allSatisfy {
-            $0.since > keptAt || !isPresent($0.node) || weight($0.node, route, topic) < own
+            $0.since > keptAt || !isPresent($0.node) || rank(of: $0.node, .primary, route, topic) < own
         }
     }
 
     /// Number of gateways that read the route and rank before this one; 0 for the owner.
     func rank(_ message: SharedMessage<Payload>) -> Int {
-        let own = weight(node, message.route, message.topic)
-        return servers(of: message.route).count { weight($0, message.route, message.topic) > own }
+        let own = ownRank(message.route, message.topic)
+        return ranks(message.route, message.topic).count { $0 > own }
     }
 
     /// The present owner of a topic, as far as this gateway can see; `nil` if there is none.
-    package func owner(_ route: RouteID, _ topic: UInt64) -> NodeID? {
-        var candidates = servers(of: route)
-        if case .serving = phase { candidates.append(node) }
-        return candidates.max { weight($0, route, topic) < weight($1, route, topic) }
+    package func owner(_ route: SharedRoute, _ topic: UInt64) -> NodeID? {
+        var candidates = ranks(route, topic)
+        if case .serving = phase { candidates.append(ownRank(route, topic)) }
+        return candidates.max()?.node
     }
 
-    /// Ties are broken by node, so that the order is total.
-    private func weight(_ node: NodeID, _ route: RouteID, _ topic: UInt64) -> (UInt64, UInt64, UInt64) {
-        (rendezvous(route.rawValue, topic, node: node), node.high, node.low)
+    private enum Role: Comparable {
+        /// The gateway has removed the route, and still has messages of it.
+        case former
+        case backup
+        case primary
     }
 
-    /// Present peers that have announced the route, and had done so at `moment` already.
-    private func servers(of route: RouteID, at moment: MonotonicInstant? = nil) -> [NodeID] {
-        peers.filter { peer in
-            isPresent(peer.node) && moment.map { peer.since <= $0 } ?? true && peer.entry.routes.holds(route)
-        }.map(\.node)
+    /// The place of a gateway in the order for one topic; the greatest is the owner.
+    private struct Rank: Comparable {
+        let role: Role
+        let weight: UInt64
+        /// Breaks ties, so that the order is total.
+        let node: NodeID
+
+        static func < (left: Rank, right: Rank) -> Bool {
+            (left.role, left.weight, left.node) < (right.role, right.weight, right.node)
+        }
     }
+
+    private func rank(of node: NodeID, _ role: Role, _ route: SharedRoute, _ topic: UInt64) -> Rank {
+        let seed = usesFingerprints ? route.fingerprint : route.id
+        return Rank(role: role, weight: rendezvous(seed.rawValue, topic, node: node), node: node)
+    }
+
+    private func ownRank(_ route: SharedRoute, _ topic: UInt64) -> Rank {
+        rank(of: node, !reads(route) ? .former : routes.backup.holds(route.id) ? .backup : .primary, route, topic)
+    }
+
+    /// The ranks of present peers that read the route, and had announced themselves at `moment` already.
+    private func ranks(_ route: SharedRoute, _ topic: UInt64, at moment: MonotonicInstant? = nil) -> [Rank] {
+        peers.compactMap { peer in
+            guard moment.map({ peer.since <= $0 }) ?? true, let role = role(of: peer, route) else { return nil }
+            return rank(of: peer.node, role, route, topic)
+        }
+    }
+
+    /// `nil` if the peer is not present, or does not read the route.
+    private func role(of peer: Peer, _ route: SharedRoute) -> Role? {
+        guard isPresent(peer.node) else { return nil }
+        if usesFingerprints { return peer.entry.fingerprints.holds(route.fingerprint) ? .primary : nil }
+        return peer.isPrimary(for: route.id)
+            ? .primary : peer.entry.routes?.backup.holds(route.id) ?? false ? .backup : nil
+    }
+
+    func reads(_ route: SharedRoute) -> Bool {
+        usesFingerprints ? fingerprints.holds(route.fingerprint) : routes.contains(route.id)
+    }
+
+    /// `true` if a present peer reads the route.
+    func hasServer(of route: SharedRoute) -> Bool { peers.contains { role(of: $0, route) != nil } }
 
     /// `true` if a present peer read the route during the whole absence of this gateway.
-    func wasReadByPeer(_ route: RouteID) -> Bool {
-        peers.contains { $0.coversLocalAbsence && isPresent($0.node) && $0.entry.routes.holds(route) }
+    func wasReadByPeer(_ route: SharedRoute) -> Bool {
+        peers.contains { $0.coversLocalAbsence && role(of: $0, route) != nil }
     }
 
     func isPresent(_ node: NodeID) -> Bool { present.contains(node) }
 
     /// `true` for present peers that read at least one of this gateway's routes.
     func readsSameRoutes(_ peer: Peer) -> Bool {
-        isPresent(peer.node) && routes.contains { peer.entry.routes.holds($0) }
+        guard isPresent(peer.node) else { return false }
+        guard !usesFingerprints, let theirs = peer.entry.routes else {
+            return fingerprints.contains { peer.entry.fingerprints.holds($0) }
+        }
+        return routes.primary.contains(where: theirs.contains) || routes.backup.contains(where: theirs.contains)
     }
 
     var hasReadingPeers: Bool { peers.contains { readsSameRoutes($0) } }
 
     /// Present peers that read at least one of this gateway's routes.
     package var readingPeers: [NodeID] { peers.filter { readsSameRoutes($0) }.map(\.node) }
-}
-
-extension [RouteID] {
-    /// The array must be ascending.
-    fileprivate func holds(_ route: RouteID) -> Bool {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle] < route { low = middle + 1 } else { high = middle }
-        }
-        return low < count && self[low] == route
-    }
 }

@@ -2,7 +2,7 @@
 import Environment
 import Model
 
-/// Reports about durable messages. They go to each gateway that reads the same routes, in order and numbered, so that a
+/// Reports about durable messages. They go to each gateway that reads the broker, in order and numbered, so that a
 /// repeated report counts once. A lost report causes a duplicate at worst.
 extension SharedFeed {
     // MARK: Sending
@@ -27,6 +27,7 @@ extension SharedFeed {
         let first = reports.firstIndex { $0.arrival >= young } ?? reports.count
         peers[index].next = min(peers[index].next, reportsBase + UInt64(first))
         peers[index].isAnswered = false
+        peers[index].sentRevisions = nil
         peers[index].pausedUntil = now.advanced(by: settings.activationDelay)
     }
 
@@ -48,8 +49,13 @@ extension SharedFeed {
 
     private func mustReport(_ index: Int, isDue: Bool) -> Bool {
         let peer = peers[index]
-        guard peer.pausedUntil == nil, readsSameRoutes(peer) else { return false }
-        return isAnswerComplete(peer) || (isDue && peer.next < reportsEnd)
+        guard peer.pausedUntil == nil, getsReports(peer) else { return false }
+        return isAnswerComplete(peer) || (isDue && peer.next < reportsEnd) || revisions(for: peer) != peer.sentRevisions
+    }
+
+    /// A peer without common routes gets reports too: it may have messages of routes that it read a moment ago.
+    func getsReports(_ peer: Peer) -> Bool {
+        peer.entry.routes == nil ? readsSameRoutes(peer) : isPresent(peer.node)
     }
 
     /// `true` if the answer is due: all messages that were processed before the peer's arrival are durable.
@@ -73,24 +79,19 @@ extension SharedFeed {
             let frame = ReportFrame(
                 to: peer.entry.epoch, reporter: reporter, isComplete: answers && isLast, covers: peer.isCovered,
                 first: next, reports: part,
-                progress: progress(for: answers ? (peer.node, peer.missedSince) : nil, now: now))
+                progress: progress(for: answers ? (peer.node, peer.missedSince) : nil, now: now),
+                revisions: isLast ? revisions(for: peer) : nil)
             out.append(.frame(frame.bytes, to: peer.node))
             next += UInt64(part.count)
         } while next < reportsEnd
         peers[index].next = next
+        peers[index].sentRevisions = revisions(for: peer)
         if answers { peers[index].isAnswered = true }
     }
 
     /// The reports from `next` on that fit into one frame.
     func reports(from next: UInt64, now: MonotonicInstant) -> [ReportFrame.Report] {
-        Self.aged(reports.dropFirst(Int(next - reportsBase)), now: now)
-    }
-
-    static func aged(_ reports: ArraySlice<Report>, now: MonotonicInstant) -> [ReportFrame.Report] {
-        reports.prefix(SharedFeedLimits.frameReports).map {
-            let age = max(0, $0.arrival.duration(to: now).nanoseconds / 1_000_000)
-            return ReportFrame.Report(key: $0.key, age: UInt64(age))
-        }
+        ReportFrame.aged(reports.dropFirst(Int(next - reportsBase)), now: now)
     }
 
     // MARK: Receiving
@@ -108,19 +109,26 @@ extension SharedFeed {
         guard frame.reporter != reporter else { return }
         let isForListener = frame.to == Self.listenerAddress(epoch)
         guard phase != .disconnected, frame.to == epoch || isForListener else { return }
-        // This gateway has received the earlier messages, and keeps their reports only to pass them on.
         let missedSince = frame.progress.first { $0.node == self.node }.map { moment(of: $0.age, now: now) }
-        for report in note(frame, now: now) where missedSince.map({ $0 <= report.arrival }) ?? true {
-            applyReport(report, now: now)
+        for report in note(frame, now: now) {
+            if missedSince.map({ $0 <= report.arrival }) ?? true {
+                applyReport(report)
+            } else {
+                applyEarlierReport(report)
+            }
         }
         forgetHeard()
         if isForListener {
             if frame.isComplete, !completeReporters.contains(node) { completeReporters.append(node) }
-            if frame.isComplete, frame.coversAbsence { isCovered = true }
+            if frame.isComplete, frame.coversAbsence, !coveringPeers.contains(node) { coveringPeers.append(node) }
             return
         }
+        if let revisions = frame.revisions {
+            if answers[node]?.revisions?.epoch != revisions.epoch { answers[node] = Answer() }
+            answers[node]?.revisions = revisions
+        }
+        if frame.isComplete { answers[node, default: Answer()].hasHandedOver = true }
         guard let index = peers.firstIndex(where: { $0.node == node }) else { return }
-        if frame.isComplete { peers[index].hasHandedOver = true }
         if frame.coversAbsence { peers[index].coversLocalAbsence = true }
     }
 
@@ -133,7 +141,7 @@ extension SharedFeed {
     /// older ones.
     private mutating func note(_ frame: ReportFrame, now: MonotonicInstant) -> [Report] {
         let reports = frame.reports.map {
-            Report(key: $0.key, arrival: moment(of: $0.age, now: now))
+            Report(key: $0.key, legacyKey: $0.legacyKey, arrival: moment(of: $0.age, now: now))
         }
         let range = frame.first..<frame.first + UInt64(reports.count)
         guard let index = forwardedReports.firstIndex(where: { $0.reporter == frame.reporter }) else {
@@ -164,56 +172,6 @@ extension SharedFeed {
             let count = min(surplus, forwardedReports[index].reports.count)
             forwardedReports[index].reports.removeFirst(count)
             surplus -= count
-        }
-    }
-
-    /// Uses up a report that the message is durable elsewhere. Returns `false` if there is none. Each report is for one
-    /// message.
-    mutating func consumeReport(_ message: SharedMessage<Payload>) -> Bool {
-        if isFromQueue(message), backlogReports.use(message, since: nil) != nil { return true }
-        guard
-            let arrival = earlyReports.use(
-                message, since: slack(of: message).map { message.arrival.advanced(by: .zero - $0) })
-        else { return false }
-        if arrival.advanced(by: settings.simultaneousArrivalSkew) >= message.arrival { isLive = true }
-        return true
-    }
-
-    /// `true` if the broker had queued the message. At a high rate live messages are flagged like queued ones.
-    func isFromQueue(_ message: SharedMessage<Payload>) -> Bool {
-        (message.isQueued || message.isRedelivery) && !isLive
-    }
-
-    /// The time by which a message may have reached its reporter earlier than this gateway; `nil`: no limit.
-    func slack(of message: SharedMessage<Payload>) -> Duration? {
-        isConfirmed && !isFromQueue(message) ? settings.maxArrivalSkew : nil
-    }
-
-    /// Removes a message that is durable elsewhere from the memory. Of messages with the same content the oldest is
-    /// removed, so that as many remain as were not reported.
-    private mutating func applyReport(_ report: Report, now: MonotonicInstant) {
-        if let connectedAt, report.arrival <= connectedAt {
-            if memory.removeFirst(report.key, where: \.isQueued) {
-                counts.confirmed += 1
-            } else if report.key.isQueuedOffline {
-                backlogReports.add(report.key, arrival: report.arrival)
-            }
-            return
-        }
-        let slack = settings.maxArrivalSkew
-        // Messages from before this gateway began to read may be from its absence.
-        let since = if case .serving(let since) = phase { since } else { now }
-        let simultaneity = settings.simultaneousArrivalSkew
-        var isSimultaneous = false
-        let isFound = memory.removeFirst(report.key) { message in
-            isSimultaneous = report.arrival.advanced(by: simultaneity) >= message.arrival
-            return message.arrival < since || report.arrival.advanced(by: slack) >= message.arrival
-        }
-        if isFound {
-            counts.confirmed += 1
-            if isSimultaneous { isLive = true }
-        } else if report.key.isQueuedOffline, !isConfirmed || report.arrival.advanced(by: slack) >= now {
-            earlyReports.add(report.key, arrival: report.arrival)
         }
     }
 }

@@ -28,12 +28,17 @@ extension SharedFeed {
                 want(since.advanced(by: settings.handOverTimeout))
             }
         }
-        if peers.contains(where: { readsSameRoutes($0) && $0.next < reportsEnd })
+        if peers.contains(where: { getsReports($0) && $0.next < reportsEnd })
             || listeners.contains(where: { $0.next < reportsEnd })
         {
             want(lastReportAt?.advanced(by: settings.reportEvery))
         }
-        for peer in peers { want(peer.pausedUntil) }
+        if deferredRoutes != nil, undecidedRoutes.isEmpty { want(steppedAt?.advanced(by: .nanoseconds(1))) }
+        want(claims.first?.deadline)
+        for peer in peers {
+            want(peer.pausedUntil)
+            want(peer.releases.first?.deadline)
+        }
         if let oldest = memory.oldest {
             want(nextExpiry)
             want(oldest.arrival.advanced(by: settings.takeoverAge))
@@ -45,7 +50,7 @@ extension SharedFeed {
         SharedFeedStatus(stage: stage, readingPeers: readingPeers, waiting: memory.count, counts: counts)
     }
 
-    private var stage: SharedFeedStatus.Stage {
+    var stage: SharedFeedStatus.Stage {
         switch phase {
         case .disconnected: .away
         case .joining: isDiscoveryComplete ? .listens : .waits

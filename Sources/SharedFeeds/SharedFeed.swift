@@ -18,12 +18,17 @@ import Replication
 /// | the owner is dead, has left, or has lost the broker | the next in rank: remembered ones that were not reported |
 /// | a gateway only listens | the others; by itself only unacknowledged ones that come again and are durable nowhere |
 /// | a gateway begins to read | the others; later ones by itself, once the others have handed over |
+/// | a gateway adds a route that others read | the others; it stands by until they are gone |
+/// | a gateway adds a route that nobody reads | itself and others that add it at the same time, once all know of it |
+/// | a gateway removes a route | the others, once it has reported all messages that it processed |
 /// | a gateway has just started and has not found others | nobody; the broker keeps them |
 /// | nobody reports a message for a minute | the next in rank |
 ///
 /// - Owners of topics: `SharedFeed+Ranks.swift`
 /// - Begin and end of reading: `SharedFeed+Phases.swift`
+/// - Routes that come and go: `SharedFeed+Routes.swift`
 /// - Reports: `SharedFeed+Reports.swift`, and `SharedFeed+Listening.swift` for gateways that only listen
+/// - The message that a report is about: `SharedFeed+Matching.swift`
 /// - Progress of each gateway: `SharedFeed+Progress.swift`
 package struct SharedFeed<Payload: Sendable>: Sendable {
     /// The state of this gateway at the broker.
@@ -47,8 +52,6 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         var missedSince: MonotonicInstant?
         /// `false` once the peer is known to be gone.
         var isActive = true
-        /// The peer has reported all messages that it processed before it received this gateway's epoch.
-        var hasHandedOver = false
         /// Both gateways were reading at the same time and had received all queued messages, and neither has stopped
         /// since.
         var isUpToDate = false
@@ -65,6 +68,19 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         var isAnswered = false
         /// No reports are sent until then, as frames were lost.
         var pausedUntil: MonotonicInstant?
+        /// Routes that the peer has given up, and of which it may still report messages.
+        var releases: [RouteChange] = []
+        /// The revisions in the last frame to the peer.
+        var sentRevisions: ReportFrame.Revisions?
+    }
+
+    /// What a peer has sent to this gateway's present epoch. It is not part of ``Peer``, as it may arrive before the
+    /// peer's announcement.
+    struct Answer: Sendable {
+        /// `nil` from a legacy gateway.
+        var revisions: ReportFrame.Revisions?
+        /// The peer has reported all messages that it processed before it received this gateway's epoch.
+        var hasHandedOver = false
     }
 
     /// Another gateway that is connected and only listens.
@@ -105,7 +121,26 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// Other members that are alive or suspect, ascending.
     var present: [NodeID] = []
     var peers: [Peer] = []
-    var routes: [RouteID] = []
+    var answers: [NodeID: Answer] = [:]
+
+    // Routes
+    var routes = SharedFeedEntry.Routes()
+    /// Ascending.
+    var fingerprints: [RouteID] = []
+    /// A legacy gateway reads the broker, so routes are compared by their fingerprints.
+    var usesFingerprints = false
+    /// Primary routes that not all peers are known to have received.
+    var claims: [RouteChange] = []
+    /// The routes of the batch that waits for a decision.
+    var undecidedRoutes: [SharedRoute] = []
+    /// The routes to read once that batch is decided.
+    var deferredRoutes: [SharedRoute]?
+    /// When routes were added to a connection.
+    var addedAt: [RouteID: MonotonicInstant] = [:]
+    /// The revision that added a route last.
+    var additionRevision: UInt64 = 0
+    /// Batches before this one may have messages of routes that this gateway has given up.
+    var releaseEnd: UInt64 = 0
 
     // Phases
     var startedAt: MonotonicInstant?
@@ -118,9 +153,10 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// This gateway has received all messages that the broker had queued for it.
     var isCurrent = false
     /// All earlier owners have handed over.
-    var isConfirmed = false
+    var isConfirmed: Bool { confirmedAt != nil }
+    var confirmedAt: MonotonicInstant?
     /// Gateways that stopped while this one was reading. It has read without interruption since.
-    var absentees: [NodeID] = []
+    var absentees: [(node: NodeID, routes: SharedFeedEntry.Routes?)] = []
     /// The owners of messages in memory may have changed.
     var needsReview = false
 
@@ -133,13 +169,9 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var nextTaken: UInt64 = 0
     var earlyReports = EarlyReports()
     var seen = SeenMessages()
+    var stalls = LinkStalls()
 
     // Reports
-    struct Report: Sendable {
-        let key: MessageKey
-        let arrival: MonotonicInstant
-    }
-
     /// Reports that may still be needed; the first has number ``reportsBase``.
     var reports: [Report] = []
     var reportsBase: UInt64 = 0
@@ -158,10 +190,17 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var lastReadAt: MonotonicInstant?
     /// The broker may have queued messages for this gateway.
     var hasSession = false
+    /// The memory may have messages from this gateway's absence, for which there are no reports any more.
+    var mayRememberBacklog = false
     /// Arrival of the last queued message, or the time of the connection.
     var queuedAt: MonotonicInstant?
     /// A message reached this gateway and its owner at the same time, so the broker has delivered all queued messages.
-    var isLive = false
+    /// One flag for each QoS, as QoS 0 overtakes the queue of QoS 1.
+    var isLive = (atMostOnce: false, atLeastOnce: false)
+    /// A message with QoS 1 had reached its owner after this gateway connected, so later ones are not from its absence.
+    var isPastAbsence = false
+    /// The time since which a batch waits while this gateway listens, as no peer reads one of its routes.
+    var unownedSince: MonotonicInstant?
     /// Time of the last request for reports while this gateway listens.
     var askedAt: MonotonicInstant?
     /// Time of the connection to the broker.
@@ -169,8 +208,11 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// Reports about messages that reached others before ``connectedAt``. They apply to queued messages only, not to
     /// later ones with the same content.
     var backlogReports = EarlyReports()
-    /// All messages from before ``connectedAt`` are durable on other gateways.
-    var isCovered = false
+    /// Reports about messages from before this gateway went away. It may not have acknowledged these, so the reports
+    /// apply to redeliveries only.
+    var redeliveryReports = EarlyReports()
+    /// Gateways that have all messages of their routes from before ``connectedAt``, and have reported them.
+    var coveringPeers: [NodeID] = []
     /// Gateways that have reported completely since ``connectedAt``.
     var completeReporters: [NodeID] = []
 
@@ -196,7 +238,9 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         case .linkDown: linkDown(now: now)
         case .frame(let bytes, let node): receive(bytes, from: node, now: now, &out)
         case .lost(let node): lost(node, now: now)
-        case .durable(let id): finish(id)
+        case .durable(let id):
+            stalls.finished(id, now: now, settings)
+            finish(id)
         case .tick: break
         }
         proceed(now: now, &out)
@@ -211,29 +255,47 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     package mutating func admit(
         _ messages: [SharedMessage<Payload>], now: MonotonicInstant
     ) -> (decisions: [SharedDecision], taken: BatchID?)? {
+        stalls.begin(now: now)
         if messages.contains(where: isFromQueue) { queuedAt = now }
         if queuedAt.map({ $0.advanced(by: settings.handOverOverlap) <= now }) ?? true {
             backlogReports = EarlyReports()
+            redeliveryReports = EarlyReports()
         }
         let verdicts = messages.map { verdict($0) }
-        if verdicts.contains(.wait) { return nil }
+        if verdicts.contains(.wait) {
+            if isDiscoveryComplete, messages.contains(where: { !hasServer(of: $0.route) }) {
+                unownedSince = unownedSince ?? now
+            }
+            undecidedRoutes = messages.map(\.route)
+            return nil
+        }
+        unownedSince = nil
+        undecidedRoutes = []
         lastReadAt = messages.last { !isFromQueue($0) }?.arrival ?? lastReadAt
         var decisions: [SharedDecision] = []
         var taken: [Report] = []
-        for (message, verdict) in zip(messages, verdicts) {
+        for (var message, verdict) in zip(messages, verdicts) {
+            message.earliestArrival = stalls.earliestArrival(message.arrival, settings)
             if message.isRedelivery, seen.contains(message) {
                 decisions.append(.duplicate)
             } else if verdict == .process {
                 let isKnown = consumeReport(message)
                 if isKnown { counts.known += 1 }
                 decisions.append(isKnown ? .duplicate : .process)
-                if !isKnown { taken.append(Report(key: message.key, arrival: message.arrival)) }
+                if !isKnown { taken.append(message.report) }
             } else {
                 remember(message, now: now)
                 decisions.append(.standBy)
             }
         }
-        return (decisions, taken.isEmpty ? nil : begin(taken))
+        let batch = taken.isEmpty ? nil : begin(taken)
+        stalls.admitted(batch, now: now, settings)
+        // Batches come in order, so no message is left to which much older reports could apply.
+        if let last = messages.last, isConfirmed, !isFromQueue(last) {
+            let earliest = stalls.earliestArrival(last.arrival, settings)
+            earlyReports.expire(before: earliest.advanced(by: .zero - settings.takeoverAge))
+        }
+        return (decisions, batch)
     }
 
     private mutating func remember(_ message: SharedMessage<Payload>, now: MonotonicInstant) {
@@ -244,7 +306,9 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         } else {
             var message = message
             message.keptAt = now
-            counts.dropped += UInt64(memory.append(message))
+            let dropped = memory.append(message)
+            counts.dropped += UInt64(dropped)
+            if dropped > 0 { endCoverage { _ in true } }
         }
     }
 

@@ -2,33 +2,72 @@
 import Model
 
 /// The announcement of a gateway that it is connected to a broker and reads these routes.
+///
+/// It has two lists of pages. A *legacy gateway* is one of a version that knows only the first list, and so compares
+/// routes by their fingerprints.
 package struct SharedFeedEntry: Hashable, Sendable {
+    /// The routes by their ids, each list ascending.
+    package struct Routes: Hashable, Sendable {
+        /// Grows with every change of ids, roles or fingerprints.
+        var revision: UInt64 = 0
+        /// The gateway processes its share of these.
+        package internal(set) var primary: [RouteID] = []
+        /// The gateway only stands by for these, as others read them before it did.
+        package internal(set) var backup: [RouteID] = []
+
+        func contains(_ route: RouteID) -> Bool { primary.holds(route) || backup.holds(route) }
+    }
+
     /// A new one each time the gateway begins to read.
     package let epoch: UInt64
     /// Ascending.
-    package let routes: [RouteID]
-    /// `true` if the gateway answers those that only listen. Earlier versions do not.
-    package let answers: Bool
+    package let fingerprints: [RouteID]
+    /// `nil` from a legacy gateway.
+    package var routes: Routes?
+    /// `true` if the gateway answers those that only listen. The first versions do not.
+    let answers: Bool
     /// `true` if the gateway has received all messages that the broker had queued for it.
-    package let isCurrent: Bool
+    let isCurrent: Bool
+    /// `true` if the broker had kept the gateway's session, and so its messages from the time before the connection.
+    let hasSession: Bool
 
-    package init(epoch: UInt64, routes: [RouteID], answers: Bool = true, isCurrent: Bool = true) {
+    init(
+        epoch: UInt64, fingerprints: [RouteID], routes: Routes?, answers: Bool = true, isCurrent: Bool = true,
+        hasSession: Bool = false
+    ) {
+        self.hasSession = hasSession
         self.epoch = epoch
+        self.fingerprints = fingerprints
         self.routes = routes
         self.answers = answers
         self.isCurrent = isCurrent
     }
 
-    /// The encoded entry in parts that fit into the gossiped state; at least one.
+    /// The fingerprints in parts that fit into the gossiped state; at least one.
     ///
     /// | field | form |
     /// |---|---|
     /// | epoch | 8 bytes |
     /// | pages | varint: number of pages |
     /// | count, routes | varint; 8 bytes each |
-    /// | flags | varint, may be missing; bit 0: answers gateways that only listen; bit 1: lacks queued messages |
+    /// | flags | varint, may be missing; bit 0: answers; bit 1: not current; bit 2: revision; bit 3: has a session |
+    /// | revision | only with bit 2: varint. There are ``routePages`` of this revision |
     /// | more | ignored: fields of later versions |
     package var pages: [[UInt8]] {
+        let flags: UInt64 = (answers ? 1 : 0) | (isCurrent ? 0 : 2) | (routes == nil ? 0 : 4) | (hasSession ? 8 : 0)
+        return paginate(fingerprints) { _ in [flags] + (routes.map { [$0.revision] } ?? []) }
+    }
+
+    /// The ids, primary ones first. The pages have the same form, with the number of their primary routes in place of
+    /// the flags.
+    var routePages: [[UInt8]] {
+        guard let routes else { return [] }
+        return paginate(routes.primary + routes.backup) { part in
+            [UInt64(part.clamped(to: routes.primary.indices).count), routes.revision]
+        }
+    }
+
+    private func paginate(_ routes: [RouteID], trailer: (Range<Int>) -> [UInt64]) -> [[UInt8]] {
         let size = SharedFeedLimits.routesPerPage
         let count = min(max(1, (routes.count + size - 1) / size), SharedFeedLimits.pages)
         return (0..<count).map { page in
@@ -38,39 +77,54 @@ package struct SharedFeedEntry: Hashable, Sendable {
             bytes.append(varint: UInt64(count))
             bytes.append(varint: UInt64(part.count))
             for route in part { bytes.append(fixed: route.rawValue) }
-            bytes.append(varint: UInt64((answers ? 1 : 0) | (isCurrent ? 0 : 2)))
+            for number in trailer(part.indices) { bytes.append(varint: number) }
             return bytes
         }
     }
 
-    /// `nil` if a page is missing, invalid, or of another epoch: pages arrive one by one.
-    package init?(pages: [[UInt8]]) {
-        var epoch: UInt64?
-        var routes: [RouteID] = []
-        var (answers, isCurrent) = (true, true)
-        for page in pages {
-            guard let part = try? Self.read(page), part.count == pages.count, epoch ?? part.epoch == part.epoch
+    /// `nil` if a page is missing, invalid, or of another epoch or revision: pages arrive one by one.
+    init?(pages: [[UInt8]], routePages: [[UInt8]]) {
+        guard let parts = Page.all(pages, hasRevision: { $0 & 4 != 0 }), let first = parts.first else { return nil }
+        var routes: Routes?
+        if let revision = first.revision {
+            guard let lists = Page.all(routePages, hasRevision: { _ in true }), lists.first?.epoch == first.epoch,
+                lists.first?.revision == revision
             else { return nil }
-            epoch = part.epoch
-            routes += part.routes
-            answers = answers && part.flags & 1 != 0
-            isCurrent = isCurrent && part.flags & 2 == 0
+            routes = Routes(
+                revision: revision, primary: lists.flatMap { $0.routes.prefix(Int(clamping: $0.flags)) }.sorted(),
+                backup: lists.flatMap { $0.routes.dropFirst(Int(clamping: $0.flags)) }.sorted())
         }
-        guard let epoch else { return nil }
-        self.init(epoch: epoch, routes: routes.sorted(), answers: answers, isCurrent: isCurrent)
+        self.init(
+            epoch: first.epoch, fingerprints: parts.flatMap(\.routes).sorted(), routes: routes,
+            answers: parts.allSatisfy { $0.flags & 1 != 0 }, isCurrent: parts.allSatisfy { $0.flags & 2 == 0 },
+            hasSession: first.flags & 8 != 0)
     }
 
-    private static func read(
-        _ page: [UInt8]
-    ) throws(FormatError) -> (epoch: UInt64, count: Int, routes: [RouteID], flags: UInt64) {
-        var reader = ByteReader(page, 0..<page.count)
-        let epoch = try reader.fixed(UInt64.self)
-        let count = try reader.count(limit: SharedFeedLimits.pages, "pages")
+    private struct Page {
+        let epoch: UInt64
+        let count: Int
         var routes: [RouteID] = []
-        for _ in 0..<(try reader.count(limit: SharedFeedLimits.routesPerPage, "routes")) {
-            routes.append(RouteID(try reader.fixed(UInt64.self)))
+        let flags: UInt64
+        let revision: UInt64?
+
+        /// `nil` unless the pages are complete and belong together.
+        static func all(_ pages: [[UInt8]], hasRevision: (_ flags: UInt64) -> Bool) -> [Page]? {
+            let parts = pages.compactMap { try? Page($0, hasRevision: hasRevision) }
+            let belongTogether = parts.allSatisfy {
+                $0.count == pages.count && $0.epoch == parts[0].epoch && $0.revision == parts[0].revision
+            }
+            return parts.count == pages.count && belongTogether ? parts : nil
         }
-        let flags = reader.isAtEnd ? 0 : try reader.varint()
-        return (epoch, count, routes, flags)
+
+        init(_ page: [UInt8], hasRevision: (_ flags: UInt64) -> Bool) throws(FormatError) {
+            var reader = ByteReader(page, 0..<page.count)
+            epoch = try reader.fixed(UInt64.self)
+            count = try reader.count(limit: SharedFeedLimits.pages, "pages")
+            for _ in 0..<(try reader.count(limit: SharedFeedLimits.routesPerPage, "routes")) {
+                routes.append(RouteID(try reader.fixed(UInt64.self)))
+            }
+            flags = reader.isAtEnd ? 0 : try reader.varint()
+            revision = hasRevision(flags) ? try reader.varint() : nil
+        }
     }
 }

@@ -7,7 +7,7 @@ package enum SharedFeedLimits {
     /// Bytes of their topics and payloads, acceptable on a board with 512 MiB. At 100 B per message and 4,000
     /// messages/s the memory lasts for the 10 s in which a death is detected.
     package static let bytes = 4 << 20
-    /// Reports that are kept for returning gateways: 256 KiB. More than most brokers queue for an absent client
+    /// Reports that are kept for returning gateways: 512 KiB. More than most brokers queue for an absent client
     /// (mosquitto: 1,000 messages).
     package static let reports = 16_384
     /// Ids of messages that may be sent again after this gateway stood by for them: as many as a broker may have
@@ -16,17 +16,14 @@ package enum SharedFeedLimits {
     /// Number of new reports that are sent without waiting for the interval. A gateway that has just begun to read may
     /// process the messages of many seconds at once, and die then.
     static let unreported: UInt64 = 64
-    /// Reports in one frame: about 24 KiB.
+    /// Reports in one frame: 52 KiB at most, well below the limit of the cluster's frames.
     static let frameReports = 2048
     /// Gateways whose progress is in one frame.
     static let frameProgress = 64
-    /// Bytes of a frame: 2,048 reports of at most 18 bytes, 64 gateways of 26 bytes, and the header. Well below the
-    /// limit of the cluster's frames.
-    package static let frameBytes = 40 << 10
-    /// Messages in one ``SharedFeedDirective/take(_:_:)``: a batch for one commit.
+    /// Messages in one ``SharedFeedDirective/process(_:_:)``: a batch for one commit.
     static let takenAtOnce = 512
     /// Reports about messages that have not arrived yet: as many as an owner can be ahead in
-    /// ``SharedFeedSettings/slack``.
+    /// ``SharedFeedSettings/maxArrivalSkew``.
     static let earlyReports = 32_768
     /// Gateways whose progress is known; a cluster is smaller.
     static let absentees = 256
@@ -63,8 +60,14 @@ package struct SharedFeedSettings: Sendable {
     /// Time by which a message may reach its owner earlier than this gateway. An older report is about another message
     /// with the same content.
     package var maxArrivalSkew: Duration = .seconds(10)
+    /// Age that a message may have while it waits for its acknowledgement: the longest commit window with the default
+    /// keep-alive, and a commit. It comes again if the gateway dies meanwhile.
+    package var unacknowledgedAge: Duration = .seconds(20)
     /// A message that reached two gateways within this time was delivered to both when it was published.
     package var simultaneousArrivalSkew: Duration = .seconds(1)
+    /// The link does not read while a batch waits. A longer wait than this distorts the arrival times of the messages
+    /// that follow.
+    package var stallThreshold: Duration = .milliseconds(500)
     /// Messages that arrived here less than this time before the hand-over may not have reached the earlier owners yet.
     package var handOverOverlap: Duration = .seconds(5)
 

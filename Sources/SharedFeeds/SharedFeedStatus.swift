@@ -20,4 +20,6 @@ package struct SharedFeedStatus: Hashable, Sendable {
     /// Messages in memory.
     package let waiting: Int
     package let counts: SharedFeedCounts
+    /// Gateways that may read the same broker under another address, and so store its messages a second time.
+    package var doubts: [BrokerDoubt] = []
 }

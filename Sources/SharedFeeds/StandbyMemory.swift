@@ -11,14 +11,20 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
     private var head = 0
     /// Numbers of the filled slots of each key, ascending.
     private var places: [MessageKey: [Int]] = [:]
+    /// The same by legacy key; `nil` until a report needs it.
+    private var legacyPlaces: [MessageKey: [Int]]?
     private(set) var count = 0
     private(set) var bytes = 0
 
     var oldest: SharedMessage<Payload>? { head < slots.count ? slots[head] : nil }
 
+    /// `true` if messages may have been removed lately to make room.
+    var isFull: Bool { count >= SharedFeedLimits.messages / 8 * 7 || bytes >= SharedFeedLimits.bytes / 8 * 7 }
+
     /// - Returns: Number of older messages that were removed to make room.
     mutating func append(_ message: SharedMessage<Payload>) -> Int {
         places[message.key, default: []].append(base + slots.count)
+        legacyPlaces?[message.legacyKey, default: []].append(base + slots.count)
         slots.append(message)
         count += 1
         bytes += message.bytes
@@ -32,16 +38,20 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
         return evicted
     }
 
-    /// Removes the oldest message with that key for which `isMatch` returns `true`.
-    mutating func removeFirst(_ key: MessageKey, where isMatch: (SharedMessage<Payload>) -> Bool) -> Bool {
-        for number in places[key] ?? [] {
+    /// Removes the oldest message with the content of the report for which `isMatch` returns `true`.
+    mutating func removeFirst(_ report: Report, where isMatch: (SharedMessage<Payload>) -> Bool) -> SharedMessage<
+        Payload
+    >? {
+        if report.key == nil, legacyPlaces == nil { legacyPlaces = index(by: \.legacyKey) }
+        let numbers = if let key = report.key { places[key] } else { legacyPlaces?[report.legacyKey] }
+        for number in numbers ?? [] {
             guard let message = slots[number - base], isMatch(message) else { continue }
             empty(number - base)
             advance()
             compact()
-            return true
+            return message
         }
-        return false
+        return nil
     }
 
     enum Choice { case leave, take, stop }
@@ -71,8 +81,8 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
         slots[index] = nil
         count -= 1
         bytes -= message.bytes
-        if let place = places[message.key]?.firstIndex(of: base + index) { places[message.key]?.remove(at: place) }
-        if places[message.key]?.isEmpty ?? false { places[message.key] = nil }
+        places.remove(base + index, of: message.key)
+        legacyPlaces?.remove(base + index, of: message.legacyKey)
     }
 
     private mutating func advance() {
@@ -84,9 +94,22 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
         base += slots.count
         slots = slots.filter { $0 != nil }
         head = 0
-        places.removeAll(keepingCapacity: true)
-        for (index, slot) in slots.enumerated() {
-            if let key = slot?.key { places[key, default: []].append(base + index) }
+        places = index(by: \.key)
+        legacyPlaces = nil
+    }
+
+    private func index(by key: (SharedMessage<Payload>) -> MessageKey) -> [MessageKey: [Int]] {
+        var places: [MessageKey: [Int]] = [:]
+        for case (let index, let message?) in slots.enumerated() {
+            places[key(message), default: []].append(base + index)
         }
+        return places
+    }
+}
+
+extension [MessageKey: [Int]] {
+    fileprivate mutating func remove(_ number: Int, of key: MessageKey) {
+        if let place = self[key]?.firstIndex(of: number) { self[key]?.remove(at: place) }
+        if self[key]?.isEmpty ?? false { self[key] = nil }
     }
 }

@@ -58,6 +58,49 @@ struct SharedBrokerTests {
         await site.end()
     }
 
+    @Test("QoS 0 is stored once, although the gateways name the broker differently and change their rules one by one")
+    func namesAndReloads() async throws {
+        // The resolver reads this number as 127.0.0.1, and Covey takes it for a name.
+        let site = try await SharedSite(3) { "\($0 == 0 ? "127.0.0.1" : "2130706433"):\($1)" }
+        try await site.start()
+        for member in site.members {
+            let loading = Task { try await site.publish(400, rate: Self.rate, qos: 0) }
+            try await member.reload {
+                $0.replacing(#"decoder = "number""#, with: #"decoder = "number"\#nrules.value = { min = -1 }"#)
+            }
+            try await loading.value
+        }
+        try await site.waitForNumbers(1200)
+        for member in site.members {
+            try await until("\(member.name) has all reports") { try await member.sharing()?.waiting == 0 }
+            try await until("\(member.name) has nothing to send") { try await member.status().pendingUploads == 0 }
+            #expect(try await member.sharing().map { [$0.rescued, $0.takenOver] } == [0, 0])
+        }
+        #expect(site.doubledNumbers() == [])
+        await site.end()
+    }
+
+    @Test("Gateways that cannot recognize their broker behind a proxy say so")
+    func proxy() async throws {
+        var relay: Relay?
+        let site = try await SharedSite(2) { gateway, port in
+            if gateway == 1 { relay = Relay(to: port) }
+            return "127.0.0.1:\(relay?.port ?? port)"
+        }
+        for member in site.members { try await member.start() }
+        for member in site.members {
+            try await until("\(member.name) reads") { try await member.sharing()?.state == "alone" }
+        }
+        try await site.publish(20, rate: Self.rate)
+        try await until("the duplicates are a reason") {
+            try await site.members[0].status().reasons.contains {
+                $0.contains("each message is stored twice, as gateway covey-s1") && $0.contains("the same url")
+            }
+        }
+        await site.end()
+        withExtendedLifetime(relay) {}
+    }
+
     @Test("Deaths within seconds of each other cause no more duplicates than each one alone")
     func rapidDeaths() async throws {
         let site = try await SharedSite(3)

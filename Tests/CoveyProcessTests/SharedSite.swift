@@ -15,7 +15,8 @@ final class SharedSite: Sendable {
     /// Number of devices in the load, enough for each gateway to get some.
     static let topics = 60
 
-    init(_ count: Int) async throws {
+    /// - Parameter url: The broker's address in the configuration of each gateway, given the broker's port.
+    init(_ count: Int, url: (_ gateway: Int, _ port: Int) -> String = { "127.0.0.1:\($1)" }) async throws {
         var template = Array("/tmp/covey-shared-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw ChildFailure(description: "no folder in /tmp can be made") }
         let directory = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
@@ -28,9 +29,6 @@ final class SharedSite: Sendable {
         while ports.count < count { ports.insert(try MosquittoBroker.freePort()) }
         let seeds = ports.sorted()
         let shared = """
-            [[broker]]
-            name = "site"
-            url  = "mqtt://127.0.0.1:\(broker.port)"
             [[device]]
             id      = "{device}"
             driver  = "mqtt"
@@ -44,6 +42,7 @@ final class SharedSite: Sendable {
             linger = "50 ms"
 
             """
+        let brokerPort = broker.port
         members = try seeds.enumerated().map { index, port in
             let member = SharedMember(index, directory: directory)
             let own = """
@@ -60,6 +59,9 @@ final class SharedSite: Sendable {
                 listen   = "127.0.0.1:\(port)"
                 seeds    = [\(seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", "))]
                 key_file = "\(directory)/key"
+                [[broker]]
+                name = "site"
+                url  = "mqtt://\(url(index, brokerPort))"
 
                 """
             try MosquittoBroker.write(own + shared, to: member.configuration)
@@ -91,8 +93,8 @@ final class SharedSite: Sendable {
     }
 
     /// Publishes the next `count` numbers, from one device after the other. Returns when all are acknowledged.
-    func publish(_ count: Int, rate: Double) async throws {
-        try await publisher.publish(count: count, rate: rate) {
+    func publish(_ count: Int, rate: Double, qos: Int32 = 1) async throws {
+        try await publisher.publish(count: count, rate: rate, qos: qos) {
             ("load/room\($0 % Self.topics)", Array(String($0).utf8))
         }
     }
@@ -157,6 +159,15 @@ final class SharedMember: Sendable {
     }
 
     func kill() async { await process?.kill() }
+
+    /// Changes the configuration, and returns when the gateway has applied it.
+    func reload(_ edit: (String) -> String) async throws {
+        func reloads() -> Int { process?.log.count { $0.contains("reload: done") } ?? 0 }
+        let before = reloads()
+        try MosquittoBroker.write(edit(String(contentsOfFile: configuration, encoding: .utf8)), to: configuration)
+        process?.send(SIGHUP)
+        try await until("\(name) has reloaded") { reloads() > before }
+    }
 
     struct Sharing: Decodable {
         private enum CodingKeys: String, CodingKey {

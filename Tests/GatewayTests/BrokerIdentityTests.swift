@@ -42,26 +42,22 @@ struct BrokerIdentityTests {
         #expect(file[0] != file[1])
     }
 
-    private func route(_ text: String) throws -> RouteID {
+    private func route(_ text: String) throws -> SharedRoute {
         let broker = "[[broker]]\nname = \"b\"\nurl = \"mqtt://b\"\n[[device]]\ndriver = \"mqtt\"\nbroker = \"b\"\n"
         let loaded = try GatewayConfiguration.load(text: broker + text, path: "covey.toml", files: .none).get()
         return try #require(loaded.routes(from: "b").first?.shared)
     }
 
-    @Test("The id of a route depends on filter, device and decoder, and not on limits and windows")
+    @Test("The id of a route depends on filter and device; only its fingerprint depends on the decoding")
     func routes() throws {
-        let one = try route("id = \"d\"\ntopic = \"t/1\"\ndecoder = \"json\"\nunits = { a = \"V\", b = \"A\" }\n")
-        #expect(
-            one == (try route("id = \"d\"\ntopic = \"t/1\"\ndecoder = \"json\"\nunits = { b = \"A\", a = \"V\" }\n")))
-        #expect(
-            one
-                == (try route(
-                    "id = \"d\"\ntopic = \"t/1\"\ndecoder = \"json\"\nunits = { a = \"V\", b = \"A\" }\nmax_rate = \"9/s\"\n"
-                )))
-        #expect(
-            one != (try route("id = \"e\"\ntopic = \"t/1\"\ndecoder = \"json\"\nunits = { a = \"V\", b = \"A\" }\n")))
-        #expect(
-            one != (try route("id = \"d\"\ntopic = \"t/+\"\ndecoder = \"json\"\nunits = { a = \"V\", b = \"A\" }\n")))
-        #expect(one != (try route("id = \"d\"\ntopic = \"t/1\"\ndecoder = \"json\"\n")))
+        let device = "id = \"d\"\ntopic = \"t/1\"\ndecoder = \"json\"\n"
+        let one = try route(device + "units = { a = \"V\", b = \"A\" }\n")
+        #expect(one == (try route(device + "units = { b = \"A\", a = \"V\" }\nmax_rate = \"9/s\"\n")))
+        for other in [device, device + "rules.a = { scale = 2 }\n", device.replacing("json", with: "number")] {
+            #expect(try route(other).id == one.id)
+            #expect(try route(other).fingerprint != one.fingerprint)
+        }
+        #expect(try route(device.replacing("\"d\"", with: "\"e\"")).id != one.id)
+        #expect(try route(device.replacing("t/1", with: "t/+")).id != one.id)
     }
 }

@@ -1,6 +1,7 @@
 import Devices
 import Environment
 import GatewayCore
+import GatewaySetup
 import Glibc
 import KeyValue
 import LogFormat
@@ -82,10 +83,10 @@ struct PartsTests {
                 message: message, messageID: 7, qos: 1, isRedelivery: false, isFurtherCopy: false,
                 isQueued: false, hasRestartedID: false, oversize: 0, arrival: parts.clock.now)
             let shared = SharedReader.Shared(
-                route: old[0].shared, topic: 1, key: MessageKey(hash: 1, route: old[0].shared, isQueuedOffline: true),
+                route: old[0].shared, topic: 1, hash: 1,
                 bytes: 15,
                 arrival: parts.clock.now, messageID: 7, isRedelivery: false,
-                payload: StandbyMessage(inbound: inbound, device: DeviceID("boiler")))
+                payload: StandbyMessage(inbound: inbound, device: DeviceID("boiler"), route: old[0]))
             await feed.setRoutes(new)
             await feed.takeOver(BatchID(rawValue: 1), [shared])
             let core = await parts.gateway.read { $0 }

@@ -1,7 +1,7 @@
+import GatewaySetup
 import KeyValue
 import Logging
 import Model
-import SharedFeeds
 import Synchronization
 import TestKit
 import Testing
@@ -9,6 +9,7 @@ import Testing
 @testable import Gateway
 @testable import GatewayCore
 @testable import MQTTLink
+@testable import SharedFeeds
 @testable import TOMLConfiguration
 
 /// Links to a shared broker. The test provides the broker's events and the time.
@@ -50,8 +51,10 @@ struct SharedLinkTests {
 
     /// The routes that this gateway publishes to others.
     private func told(by gateway: Gateway) async -> Set<RouteID>? {
-        let pages = await gateway.parts.gateway.read { $0.cluster?.servedBrokers.pages.first?.pages }
-        return pages.flatMap { SharedFeedEntry(pages: $0) }.map { Set($0.routes) }
+        let served = await gateway.parts.gateway.read { $0.cluster?.servedBrokers.pages ?? [] }
+        func pages(_ key: UInt64) -> [[UInt8]] { served.first { $0.broker == key }?.pages ?? [] }
+        let id = BrokerID(host: "127.0.0.1", port: 1883)
+        return SharedFeedEntry(pages: pages(id.rawValue), routePages: pages(id.routesKey)).map { Set($0.fingerprints) }
     }
 
     @Test("A filter that the broker refuses after a reload is not published as read")
@@ -62,7 +65,7 @@ struct SharedLinkTests {
             let links = try await links(of: gateway, clock: clock) { "127.0.0.1" }
             let link = try #require(links["site"])
             let new = try folder.configuration(Self.head + Self.device("old") + Self.device("new"))
-            let routes = try new.routes(from: "site").map(\.shared)
+            let routes = try new.routes(from: "site").map(\.shared.fingerprint)
             link.events(.connected(sessionPresent: true, version: .version5))
             // Until it decides that no other gateway reads the broker.
             try await until("the old route is told") {

@@ -8,7 +8,7 @@ struct FeedWorld {
     struct Message {
         let number: Int
         let topic: Int
-        let key: MessageKey
+        let hash: UInt64
     }
 
     /// One gateway, and its session at the broker.
@@ -58,7 +58,7 @@ struct FeedWorld {
         case heal
     }
 
-    static let route = RouteID(77)
+    static let route = SharedRoute(id: RouteID(77), fingerprint: RouteID(78))
     var random: SeededRandom
     var time: Int64 = 1_000_000_000
     var gateways: [Gateway]
@@ -162,9 +162,7 @@ struct FeedWorld {
     private mutating func publish(_ topic: Int, _ value: Int) {
         let number = messages.count
         let hash = UInt64(topic) &* 1_000_003 &+ UInt64(value) &* 0x9E37_79B9_7F4A_7C15
-        messages.append(
-            Message(number: number, topic: topic, key: MessageKey(hash: hash, route: Self.route, isQueuedOffline: true))
-        )
+        messages.append(Message(number: number, topic: topic, hash: hash))
         for index in gateways.indices {
             gateways[index].session.insert(number)
             guard gateways[index].isConnected else { continue }
@@ -194,7 +192,7 @@ struct FeedWorld {
         if isRedelivery, gateways[index].durable[number] != nil { return acknowledge(number, at: index) }
         let message = messages[number]
         let shared = SharedMessage(
-            route: Self.route, topic: UInt64(message.topic), key: message.key, bytes: 40, arrival: now,
+            route: Self.route, topic: UInt64(message.topic), hash: message.hash, bytes: 40, arrival: now,
             messageID: UInt16(number % 60_000 + 1), isRedelivery: isRedelivery,
             isQueued: gateways[index].catchesUp, payload: number)
         let moment = now
@@ -374,10 +372,10 @@ struct FeedWorld {
 
     /// Copies on all disks minus published messages, for each content.
     private var balances: [Int] {
-        var balances: [MessageKey: Int] = [:]
-        for message in messages { balances[message.key, default: 0] -= 1 }
+        var balances: [UInt64: Int] = [:]
+        for message in messages { balances[message.hash, default: 0] -= 1 }
         for gateway in gateways {
-            for (number, count) in gateway.durable { balances[messages[number].key, default: 0] += count }
+            for (number, count) in gateway.durable { balances[messages[number].hash, default: 0] += count }
         }
         return Array(balances.values)
     }

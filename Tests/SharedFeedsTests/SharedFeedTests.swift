@@ -1,7 +1,8 @@
 import Environment
 import Model
-import SharedFeeds
 import Testing
+
+@testable import SharedFeeds
 
 @Suite("Several gateways on one broker, in simulated time")
 struct SharedFeedTests {
@@ -247,32 +248,52 @@ struct SharedFeedTests {
 
     @Test("An announcement consists of pages, of which none may be missing", arguments: [0, 1, 100, 101, 3200])
     func pages(count: Int) {
-        let entry = SharedFeedEntry(epoch: 7, routes: (0..<count).map { RouteID(UInt64($0)) })
-        let pages = entry.pages
-        #expect(pages.allSatisfy { $0.count <= 900 })
-        #expect(SharedFeedEntry(pages: pages) == entry)
-        #expect(SharedFeedEntry(pages: []) == nil)
-        if pages.count > 1 { #expect(SharedFeedEntry(pages: Array(pages.dropLast())) == nil) }
-        let later = SharedFeedEntry(epoch: 8, routes: entry.routes).pages
-        if pages.count > 1 { #expect(SharedFeedEntry(pages: [later[0]] + pages.dropFirst()) == nil) }
-        #expect(SharedFeedEntry(pages: [Array(pages[0].dropLast(2))]) == nil)
+        let ids = (0..<count).map { RouteID(UInt64($0)) }
+        func entry(epoch: UInt64 = 7, revision: UInt64 = 2) -> SharedFeedEntry {
+            let routes = SharedFeedEntry.Routes(
+                revision: revision, primary: Array(ids.dropFirst(count / 3)), backup: Array(ids.prefix(count / 3)))
+            return SharedFeedEntry(epoch: epoch, fingerprints: ids, routes: routes)
+        }
+        let (pages, routePages) = (entry().pages, entry().routePages)
+        #expect((pages + routePages).allSatisfy { $0.count <= 900 })
+        #expect(SharedFeedEntry(pages: pages, routePages: routePages) == entry())
+        var broken = [[], Array(pages.dropLast()), [Array(pages[0].dropLast(1))] + pages.dropFirst()]
+        for other in [entry(epoch: 8), entry(revision: 3)] { broken.append([other.pages[0]] + pages.dropFirst()) }
+        for pages in broken { #expect(SharedFeedEntry(pages: pages, routePages: routePages) == nil) }
+        #expect(SharedFeedEntry(pages: pages, routePages: Array(routePages.dropLast())) == nil)
+    }
+
+    @Test("After a power cut of the whole site, each message of the backlog is processed once", arguments: 1...3)
+    func siteReturns(seed: Int) {
+        var world = world(seed: UInt64(seed))
+        for index in 0..<3 {
+            world.later(0, .kill(index))
+            world.later(30_000 + Int64(index) * 300, .start(index))
+        }
+        world.run(1000)
+        world.load(every: 50, for: 25_000)
+        world.run(200_000)
+        #expect(world.missing.isEmpty)
+        #expect(world.doubled == 0)
     }
 
     @Test("When the memory is full, the oldest messages are dropped and counted")
     func fullMemory() {
         var feed = SharedFeed<Int>(node: NodeID(high: 0, low: 1), reporter: 1)
-        let (route, other) = (RouteID(1), NodeID(high: 0, low: 2))
+        // The other gateway owns topic 5 of this route.
+        let (route, other) = (SharedRoute(id: RouteID(1), fingerprint: RouteID(1)), NodeID(high: 0, low: 2))
         var now = MonotonicInstant(nanoseconds: 0)
         _ = feed.step(.routes([route]), now: now)
         _ = feed.step(.members(own: NodeID(high: 0, low: 1), present: [other]), now: now)
-        _ = feed.step(.entry(SharedFeedEntry(epoch: 3, routes: [route]), of: other), now: now)
+        let entry = SharedFeedEntry(epoch: 3, fingerprints: [route.fingerprint], routes: .init(primary: [route.id]))
+        _ = feed.step(.entry(entry, of: other), now: now)
         _ = feed.step(.linkUp(epoch: 2, hasSession: false), now: now)
         now = now.advanced(by: .seconds(4))
         _ = feed.step(.tick, now: now)
         for number in 0..<(SharedFeedLimits.messages + 10) {
-            let key = MessageKey(hash: UInt64(number), route: route, isQueuedOffline: true)
             let message = SharedMessage(
-                route: route, topic: 5, key: key, bytes: 10, arrival: now, messageID: 0, isRedelivery: false,
+                route: route, topic: 5, hash: UInt64(number), bytes: 10, arrival: now, messageID: 0,
+                isRedelivery: false,
                 payload: number)
             let admission = feed.admit([message], now: now)
             #expect(admission?.decisions == [.standBy])

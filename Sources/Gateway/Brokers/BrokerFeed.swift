@@ -1,6 +1,7 @@
 import Devices
 import Environment
 import GatewayCore
+import GatewaySetup
 import LogFormat
 import Model
 import MQTTLink
@@ -14,7 +15,7 @@ import TOMLConfiguration
 /// ends when it is durable, and the link then acknowledges its messages.
 actor BrokerFeed {
     private let broker: String
-    private var routes: [Route]
+    private var routes: [BrokerRoute]
     private var router: TopicRouter
     private let roster: DeviceRegistry
     private let directory: DeviceDirectory
@@ -34,51 +35,14 @@ actor BrokerFeed {
     private nonisolated let reader: SharedReader?
     /// Batches that are being processed, those taken over from other gateways included.
     private var deliveries = 0
-    /// Routes of earlier configurations. Messages that another gateway should have processed may have arrived by them.
-    private var formerRoutes: [RouteID: Route] = [:]
-    private static let formerRoutesKept = Limits.devices
+    private var hasWaitedForAnnouncements = false
+    /// Enough for a second connection to the broker, and its retained messages.
+    private static let announcementWait = Duration.seconds(2)
     private var waitingForEnd: [CheckedContinuation<Void, Never>] = []
 
-    /// One configured device of this broker.
-    struct Route: Sendable, Equatable {
-        let topic: TopicRoute
-        let decoder: any Decoder
-        let device: DeviceConfiguration
-        /// Equal on all gateways that decode the same messages to the same readings.
-        let shared: RouteID
-        let kind: DecoderKind
-        /// The announcement that the decoder was made from, if any.
-        var announced: DeviceCatalog.Feed?
-
-        init(
-            topic: TopicRoute, decoder: any Decoder, device: DeviceConfiguration, kind: DecoderKind,
-            decoding: DecoderSettings
-        ) {
-            self.topic = topic
-            self.decoder = decoder
-            self.device = device
-            self.kind = kind
-            // Version 0.1 derives the id from these parts as well. Later settings are appended only if they are set, so that the ids stay equal.
-            var parts = [
-                topic.filter.text, topic.id, kind.rawValue, decoding.metric ?? "", decoding.unit ?? "",
-                "\(decoding.paths)", "\(decoding.units.sorted { $0.key < $1.key })",
-                "\(decoding.zone.name == "local" ? 0 : decoding.zone.fixedOffset ?? 0)", decoding.baseTopic,
-            ]
-            if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
-            if let path = decoding.timePath { parts.append("time \(path)") }
-            if case .payload(let paths) = topic.naming { parts.append("device \(paths)") }
-            parts += device.rules.map(\.fingerprint)
-            shared = RouteID(parts.joined(separator: "\n").stableHash)
-        }
-
-        /// Decoders need no comparison, as they are made from the device's configuration.
-        static func == (left: Route, right: Route) -> Bool {
-            left.device == right.device && left.topic == right.topic && left.announced == right.announced
-        }
-    }
-
     init(
-        broker: String, routes: [Route], roster: DeviceRegistry, directory: DeviceDirectory, gateway: GatewayActor,
+        broker: String, routes: [BrokerRoute], roster: DeviceRegistry, directory: DeviceDirectory,
+        gateway: GatewayActor,
         clock: any Environment.Clock, ownTopics: String, log: LimitedLog, reader: SharedReader?,
         discoveryLinks: DiscoveryLinks? = nil,
         discovered: @escaping @Sendable (Discovery.Find) -> Void
@@ -106,13 +70,16 @@ actor BrokerFeed {
     /// Messages may have been missed. Takes effect before the next batch.
     nonisolated func reconnected() { hasReconnected.store(true, ordering: .releasing) }
 
-    /// Replaces the routes. Returns when all earlier batches are durable, so that the old routes are no longer in use.
-    func setRoutes(_ routes: [Route]) async {
-        while deliveries > 0 { await withCheckedContinuation { waitingForEnd.append($0) } }
-        if formerRoutes.count > Self.formerRoutesKept { formerRoutes = [:] }
-        for route in self.routes { formerRoutes[route.shared] = route }
+    /// Replaces the routes for the next batch.
+    func setRoutes(_ routes: [BrokerRoute]) {
         self.routes = routes
         router = TopicRouter(routes: routes.map(\.topic), roster: roster)
+    }
+
+    /// Returns when no batch is being processed, so that earlier routes are no longer in use.
+    func waitUntilIdle() async {
+        guard deliveries > 0 else { return }
+        await withCheckedContinuation { waitingForEnd.append($0) }
     }
 
     /// Returns `true` once every message of the batch is durable or counted, or is left to another gateway.
@@ -121,6 +88,7 @@ actor BrokerFeed {
         defer { end() }
         await sessionLoss.withLock { $0.take() }?.value
         if hasReconnected.exchange(false, ordering: .acquiring) { sparkplug.reconnected() }
+        await waitForAnnouncements(batch)
         let stored = await findStored(batch)
         var work = BatchWork(messages: batch.messages.count)
         var claims: [Claim] = []
@@ -133,7 +101,7 @@ actor BrokerFeed {
             }
             for rejection in routing.rejections { reject(rejection, of: Ledger.unrouted, &work) }
             for target in routing.targets {
-                claims.append(Claim(place: index, device: target.device, route: target.route))
+                claims.append(Claim(place: index, device: target.device, route: routes[target.route]))
                 guard routes[target.route].kind == .sparkplug else { continue }
                 let (decoder, request) = sparkplug.receive(inbound.message, now: clock.now, wall: clock.stamp.wall)
                 claims[claims.count - 1].decoder = decoder
@@ -144,7 +112,7 @@ actor BrokerFeed {
         let now = clock.now
         for claim in share.claims {
             add(
-                batch.messages[claim.place], at: claim.place, for: claim.device, routes[claim.route], claim.decoder,
+                batch.messages[claim.place], at: claim.place, for: claim.device, claim.route, claim.decoder,
                 now: now, &work)
         }
         await decode(&work)
@@ -161,12 +129,8 @@ actor BrokerFeed {
         let now = clock.now
         for (index, message) in messages.enumerated() {
             // A reload may have removed the route, but the message was acknowledged when it existed.
-            guard let route = routes.first(where: { $0.shared == message.route }) ?? formerRoutes[message.route] else {
-                continue
-            }
-            add(
-                message.payload.inbound, at: index, for: message.payload.device, route, message.payload.decoder,
-                now: now, &work)
+            let standby = message.payload
+            add(standby.inbound, at: index, for: standby.device, standby.route, standby.decoder, now: now, &work)
         }
         await decode(&work)
         let entries = work.readings.filter { !$0.isEmpty }.map { Entry($0, mark: nil) }
@@ -174,6 +138,18 @@ actor BrokerFeed {
             await gateway.commit(Submission(entries: entries, counts: work.counts, window: .zero))
         }
         await reader?.finished(taken)
+    }
+
+    /// Topics are subscribed before their announcements are saved. After a crash in between, the broker's queue has messages of devices that are
+    /// unknown until the retained announcements have arrived again.
+    private func waitForAnnouncements(_ batch: LinkBatch) async {
+        guard !hasWaitedForAnnouncements, discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
+        let isUnknown = batch.messages.contains { inbound in
+            inbound.isQueued && router.route(inbound.message).rejections.contains { $0.reason == .unknownTopic }
+        }
+        guard isUnknown else { return }
+        hasWaitedForAnnouncements = true
+        try? await clock.sleep(for: Self.announcementWait)
     }
 
     private func begin() { deliveries += 1 }
@@ -189,7 +165,7 @@ actor BrokerFeed {
     private struct Claim {
         let place: Int
         let device: DeviceID
-        let route: Int
+        let route: BrokerRoute
         /// For formats in which earlier messages say how to read this one.
         var decoder: (any Decoder)?
     }
@@ -223,17 +199,17 @@ actor BrokerFeed {
 
     private func message(_ claim: Claim, _ batch: LinkBatch) -> SharedReader.Shared {
         let inbound = batch.messages[claim.place]
-        let (message, route) = (inbound.message, routes[claim.route].shared)
+        let message = inbound.message
         return SharedReader.Shared(
-            route: route, topic: message.topic.stableHash,
-            key: MessageKey(hash: message.deliveryHash, route: route, isQueuedOffline: inbound.qos > 0),
+            route: claim.route.shared, topic: message.topic.stableHash, hash: message.deliveryHash,
             bytes: message.topic.utf8.count + message.payload.count, arrival: inbound.arrival,
-            messageID: inbound.messageID, isRedelivery: inbound.isRedelivery, isQueued: inbound.isQueued,
-            payload: StandbyMessage(inbound: inbound, device: claim.device, decoder: claim.decoder))
+            messageID: inbound.messageID, isRedelivery: inbound.isRedelivery, wasInFlight: inbound.wasInFlight,
+            isQueued: inbound.isQueued,
+            payload: StandbyMessage(inbound: inbound, device: claim.device, route: claim.route, decoder: claim.decoder))
     }
 
     private func add(
-        _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: Route, _ decoder: (any Decoder)?,
+        _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: BrokerRoute, _ decoder: (any Decoder)?,
         now: MonotonicInstant,
         _ work: inout BatchWork
     ) {

@@ -22,6 +22,7 @@ final class DiscoveryLinks: Sendable {
         /// The catalogs in use, and those with the latest announcements.
         var applied: [Key: DeviceCatalog] = [:]
         var received: [Key: DeviceCatalog] = [:]
+        var unsaved: Set<Key> = []
         var rejected = Tally<Rejection.Reason>()
         var requests: [String: Mailbox<Message>] = [:]
     }
@@ -53,18 +54,31 @@ final class DiscoveryLinks: Sendable {
         return catalog
     }
 
-    /// Saves and applies the announcements so far. Blocks on the disk.
+    /// `true` if devices of this broker are discovered.
+    func hasCatalogs(at broker: String) -> Bool { state.withLock { $0.applied.keys.contains { $0.broker == broker } } }
+
+    /// Applies the announcements so far.
     func apply() -> (changedBrokers: Set<String>, rejected: Tally<Rejection.Reason>) {
         let (changed, rejected) = state.withLock { state in
-            (state.received.filter { state.applied[$0.key] != $0.value }, exchange(&state.rejected, with: Tally()))
+            let changed = state.received.filter { state.applied[$0.key] != $0.value }
+            state.applied.merge(changed) { $1 }
+            state.unsaved.formUnion(changed.keys)
+            return (changed.keys, exchange(&state.rejected, with: Tally()))
         }
-        for (key, catalog) in changed {
+        return (Set(changed.map(\.broker)), rejected)
+    }
+
+    /// Saves the applied announcements. Blocks on the disk.
+    func save() {
+        let catalogs = state.withLock { state in
+            let unsaved = exchange(&state.unsaved, with: [])
+            return state.applied.filter { unsaved.contains($0.key) }
+        }
+        for (key, catalog) in catalogs {
             do { try File.replace(path(key), with: catalog.saved) } catch {
                 log.line(.warning, source: "announcements", "the announced devices cannot be saved: \(error)")
             }
-            state.withLock { $0.applied[key] = catalog }
         }
-        return (Set(changed.keys.map(\.broker)), rejected)
     }
 
     /// Publishes a request to a device once the link is connected.

@@ -44,19 +44,19 @@ final class IngestLinks: Sendable {
 
     /// The present routes of a broker. A reload may replace them on the same connection.
     private final class CurrentRoutes: Sendable {
-        private let routes: Mutex<[BrokerFeed.Route]>
+        private let routes: Mutex<[BrokerRoute]>
 
-        init(_ routes: [BrokerFeed.Route]) {
+        init(_ routes: [BrokerRoute]) {
             self.routes = Mutex(routes)
         }
 
-        var value: [BrokerFeed.Route] {
+        var value: [BrokerRoute] {
             get { routes.withLock(\.self) }
             set { routes.withLock { $0 = newValue } }
         }
 
         func subscribed(by filter: String) -> [RouteID] {
-            value.filter { $0.topic.filter.subscription == filter }.map(\.shared)
+            value.filter { $0.topic.filter.subscription == filter }.map(\.shared.id)
         }
     }
 
@@ -83,9 +83,9 @@ final class IngestLinks: Sendable {
         var entries: [String: Entry] = [:]
         var formerSessions: [FormerSession] = []
         for broker in configuration.brokers {
-            let routes = try configuration.routes(from: broker.name, announced: context.discoveryLinks)
+            let routes = try context.routes(from: broker.name, in: configuration)
             guard configuration.reads(from: broker.name) else { continue }
-            let held = await memory.exchange(broker.name, for: Self.filters(routes))
+            let held = await memory.exchange(broker.name, for: routes.subscriptions)
             entries[broker.name] = await Self.entry(broker, routes, held: held, configuration, context)
             guard let client = await memory.formerClient(of: broker) else { continue }
             formerSessions.append(
@@ -124,17 +124,22 @@ final class IngestLinks: Sendable {
         }.sorted { $0.name < $1.name }
     }
 
-    /// Applies a new configuration to the link of `broker`. Messages that have arrived already use the old routes.
-    func exchange(_ broker: BrokerConfiguration, in configuration: GatewayConfiguration) async throws -> Exchange {
-        let routes = try configuration.routes(from: broker.name, announced: context.discoveryLinks)
-        let held = await memory.exchange(broker.name, for: Self.filters(routes))
-        let window = Self.window(routes, configuration)
-        guard let old = entries.withLock({ $0[broker.name] }), old.isShared == broker.shared, !hasMoved(broker),
-            old.link.settings == broker.settings(commitWindow: window)
-        else {
+    /// Applies a new configuration to the link of `broker`. Messages that are being processed use the old routes.
+    ///
+    /// - Parameter isUrgent: `true` waits neither for the disk nor for the end of those messages. Call ``saveFilters()`` afterwards.
+    func exchange(
+        _ broker: BrokerConfiguration, in configuration: GatewayConfiguration, isUrgent: Bool = false
+    ) async throws -> Exchange {
+        let routes = try context.routes(from: broker.name, in: configuration)
+        let old = entries.withLock { $0[broker.name] }
+        let isSameBroker = old?.isShared == broker.shared && !hasMoved(broker)
+        guard let old, isSameBroker, old.link.settings == configuration.ingestSettings(of: broker) else {
+            let held = await memory.exchange(broker.name, for: routes.subscriptions)
+            // With the same reader, peers notice no more than a short loss of the connection.
+            let reader = isSameBroker ? old?.reader : nil
             return .link {
-                await self.remove(broker.name)
-                let new = await Self.entry(broker, routes, held: held, configuration, self.context)
+                if reader == nil { await self.remove(broker.name) }
+                let new = await Self.entry(broker, routes, held: held, reader: reader, configuration, self.context)
                 self.entries.withLock { $0[broker.name] = new }
             }
         }
@@ -143,11 +148,21 @@ final class IngestLinks: Sendable {
             old.link.resubscribe()
             return .nothing
         }
+        if !isUrgent { _ = await memory.exchange(broker.name, for: routes.subscriptions) }
+        // In this order, no part gets a message of a route that it does not know.
+        await old.reader?.setRoutes(routes.map(\.shared))
         await old.feed.setRoutes(routes)
         old.routes.value = routes
-        old.link.setFilters(Self.filters(routes))
-        await old.reader?.setRoutes(routes.map(\.shared))
+        old.link.setFilters(routes.subscriptions)
+        if !isUrgent { await old.feed.waitUntilIdle() }
         return .routes
+    }
+
+    /// Saves the present filters of all brokers. Waits for the disk.
+    func saveFilters() async {
+        for (name, entry) in entries.withLock(\.self) {
+            _ = await memory.exchange(name, for: entry.routes.value.subscriptions)
+        }
     }
 
     /// `true` if the id of a shared broker has changed since the connection was made. A broker on a loopback address is identified by the address of
@@ -157,26 +172,31 @@ final class IngestLinks: Sendable {
         return context.sharing?.id(of: broker, node: reader.node) != reader.id
     }
 
+    /// - Parameter former: The reader of the link that this one replaces, if it stays in use.
     private static func entry(
-        _ broker: BrokerConfiguration, _ routes: [BrokerFeed.Route], held: [String],
+        _ broker: BrokerConfiguration, _ routes: [BrokerRoute], held: [String], reader former: SharedReader? = nil,
         _ configuration: GatewayConfiguration, _ shared: Context
     ) async -> Entry {
-        let reader = broker.shared ? await shared.sharing?.add(broker, routes: routes.map(\.shared)) : nil
+        var added: SharedReader?
+        if former == nil, broker.shared { added = await shared.sharing?.add(broker, routes: routes.map(\.shared)) }
+        await former?.setRoutes(routes.map(\.shared))
+        let reader = former ?? added
         let feed = BrokerFeed(
             broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
             gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
             reader: reader, discoveryLinks: shared.discoveryLinks, discovered: shared.discovered)
         if let reader {
-            await shared.sharing?.begin(reader) { [weak feed] in await feed?.takeOver($0, $1) }
+            await shared.sharing?.begin(reader) { await feed.takeOver($0, $1) }
         }
         let current = CurrentRoutes(routes)
         let tell = shared.events(broker.name) { feed.sessionLost() }
         let link = IngestLink(
-            settings: broker.settings(commitWindow: window(routes, configuration)), filters: filters(routes),
+            settings: configuration.ingestSettings(of: broker), filters: routes.subscriptions,
             held: held, seed: shared.seed, away: shared.away,
             events: { event in
                 tell(event)
                 switch event {
+                case .resolved(let addresses): reader?.link(.resolved(addresses))
                 case .connected(let sessionPresent, _):
                     feed.reconnected()
                     reader?.link(.up(hasSession: sessionPresent))
@@ -191,7 +211,7 @@ final class IngestLinks: Sendable {
     }
 
     private static func formerSession(
-        _ broker: BrokerConfiguration, _ client: String, _ routes: [BrokerFeed.Route], held: [String],
+        _ broker: BrokerConfiguration, _ client: String, _ routes: [BrokerRoute], held: [String],
         _ configuration: GatewayConfiguration, _ shared: Context, finished: @escaping @Sendable () async -> Void
     ) -> FormerSession {
         let name = "\(broker.name)/\(client)"
@@ -200,7 +220,7 @@ final class IngestLinks: Sendable {
             broker: name, routes: routes, roster: shared.roster, directory: shared.directory, gateway: shared.gateway,
             clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log, reader: nil,
             discovered: shared.discovered)
-        var settings = broker.settings(commitWindow: window(routes, configuration))
+        var settings = configuration.ingestSettings(of: broker)
         settings.name = name
         settings.clientID = client
         settings.silentAlarm = nil
@@ -215,38 +235,21 @@ final class IngestLinks: Sendable {
             deliver: { await feed.deliver($0) })
         return FormerSession(broker: name, link: link, clock: shared.clock, finished: finished)
     }
+}
 
-    private static func window(_ routes: [BrokerFeed.Route], _ configuration: GatewayConfiguration) -> Duration {
-        routes.map(\.device.commitWindow).min() ?? configuration.storage.commitWindow
-    }
-
-    private static func filters(_ routes: [BrokerFeed.Route]) -> [String] {
-        Set(routes.map(\.topic.filter.subscription)).sorted()
+extension IngestLinks.Context {
+    fileprivate func routes(from broker: String, in configuration: GatewayConfiguration) throws -> [BrokerRoute] {
+        try configuration.routes(from: broker) { discoveryLinks?.catalog($0, at: broker).feeds ?? [] }
     }
 }
 
 extension GatewayConfiguration {
-    /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not have.
-    func routes(from broker: String, announced: DiscoveryLinks? = nil) throws -> [BrokerFeed.Route] {
-        try devices.flatMap { device -> [BrokerFeed.Route] in
-            guard case .mqtt(let source) = device.source, source.broker == broker else { return [] }
-            if let discovery = source.discovery {
-                return (announced?.catalog(discovery, at: broker).feeds ?? []).compactMap { feed in
-                    guard let id = device.deviceID(named: feed.device),
-                        let topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
-                    else { return nil }
-                    var route = BrokerFeed.Route(
-                        topic: topic, decoder: feed.decoder, device: device, kind: source.decoder,
-                        decoding: source.decoding)
-                    route.announced = feed
-                    return route
-                }
-            }
-            return try source.routes(id: device.id).map { route, decoding in
-                BrokerFeed.Route(
-                    topic: route, decoder: source.decoder.makeDecoder(decoding), device: device, kind: source.decoder,
-                    decoding: decoding)
-            }
+    /// The commit window is the shortest of the broker's devices, those that are not announced yet included.
+    fileprivate func ingestSettings(of broker: BrokerConfiguration) -> BrokerSettings {
+        let windows = devices.compactMap { device -> Duration? in
+            guard case .mqtt(let source) = device.source, source.broker == broker.name else { return nil }
+            return device.commitWindow
         }
+        return broker.settings(commitWindow: windows.min() ?? storage.commitWindow)
     }
 }

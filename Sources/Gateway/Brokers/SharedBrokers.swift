@@ -18,43 +18,30 @@ final class SharedBrokers: Sendable {
     private let clock: any Environment.Clock
     /// Returns the host at which peers reach this gateway; `nil` while it has none.
     private let host: @Sendable () -> String?
+    /// Returns the IP addresses of this machine.
+    private let interfaces: @Sendable () -> [String]
     private let readers = Mutex<[BrokerID: SharedReader]>([:])
     private let news: News
 
-    init(gateway: GatewayActor, clock: any Environment.Clock, news: News, host: @escaping @Sendable () -> String?) {
+    init(
+        gateway: GatewayActor, clock: any Environment.Clock, news: News, host: @escaping @Sendable () -> String?,
+        interfaces: @escaping @Sendable () -> [String] = { [] }
+    ) {
         self.gateway = gateway
         self.clock = clock
         self.news = news
         self.host = host
+        self.interfaces = interfaces
     }
 
     /// The supervised child. It passes news on to the readers.
     func run(_ context: ChildContext) async throws {
         while let items = try await news.next(upTo: 256) {
             context.heartbeat()
-            for item in items { await handle(item) }
+            for item in items {
+                for reader in all { await reader.receive(item) }
+            }
         }
-    }
-
-    private func handle(_ item: BrokerNews) async {
-        switch item {
-        case .view(let view): for reader in all { await reader.update(view) }
-        case .lost(let node): for reader in all { await reader.lost(node) }
-        case .message(let bytes, let node):
-            var parser = ByteReader(bytes, 0..<bytes.count)
-            guard let id = try? parser.fixed(UInt64.self),
-                let reader = readers.withLock({ $0[BrokerID(id)] })
-            else { return }
-            await reader.receive(Array(bytes[parser.position...]), from: node)
-        }
-    }
-
-    /// Puts the broker's id before a message.
-    static func seal(_ payload: [UInt8], of broker: BrokerID) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(8 + payload.count)
-        bytes.append(fixed: broker.rawValue)
-        return bytes + payload
     }
 
     private var all: [SharedReader] {
@@ -62,12 +49,11 @@ final class SharedBrokers: Sendable {
     }
 
     /// Adds a reader for that broker; `nil` if another element of the configuration has the same broker already.
-    func add(_ broker: BrokerConfiguration, routes: [RouteID]) async -> SharedReader? {
-        guard let view = await gateway.read({ $0.cluster?.brokerView }) else { return nil }
-        let id = id(of: broker, node: view.own)
-        let reader = SharedReader(id: id, routes: routes, gateway: gateway, clock: clock, view: view) {
-            var random = SystemRandomNumberGenerator()
-            return random.next()
+    func add(_ broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader? {
+        guard let node = await gateway.read({ $0.cluster?.node }) else { return nil }
+        let id = id(of: broker, node: node)
+        let reader = SharedReader(node: node, routes: routes, gateway: gateway, clock: clock) { [host, interfaces] in
+            Self.locate(broker, id: id, resolved: $0, machine: [host() ?? node.description] + interfaces())
         }
         let isNew = readers.withLock { readers in
             guard readers[id] == nil else { return false }
@@ -87,14 +73,32 @@ final class SharedBrokers: Sendable {
         await reader.retire()
     }
 
+    /// Tells peers if the addresses of this machine have changed.
+    func updateLocations() async {
+        for reader in all { await reader.updateLocation() }
+    }
+
     /// The present id of the broker for peers.
     func id(of broker: BrokerConfiguration, node: NodeID) -> BrokerID {
         Self.id(of: broker.address, seenFrom: host(), node: node)
     }
 
-    /// Equal on all gateways for the same broker. It is made of host and port, and a loopback address is replaced by the gateway's own.
+    /// The id is made of host and port, and a loopback address is replaced by the gateway's own.
     static func id(of broker: HostPort, seenFrom own: String?, node: NodeID) -> BrokerID {
-        guard broker.isLoopback else { return BrokerID("\(broker.host.lowercased()):\(broker.port)".stableHash) }
-        return BrokerID("\((own ?? node.description).lowercased()):\(broker.port)".stableHash)
+        BrokerID(host: broker.isLoopback ? own ?? node.description : broker.host, port: broker.port)
+    }
+
+    /// - Parameters:
+    ///   - resolved: The IP addresses of the broker's host; empty before the first connection.
+    ///   - machine: The addresses of this machine, the advertised one first.
+    static func locate(
+        _ broker: BrokerConfiguration, id: BrokerID, resolved: [String], machine: [String]
+    ) -> BrokerLocation {
+        let location = BrokerLocation(
+            id: id, text: "\(broker.address)", port: broker.address.port, usesTLS: broker.tls != nil)
+        let isHere = ([broker.address.host] + resolved).contains { host in
+            HostPort(host: host, port: broker.address.port).isLoopback || machine.contains(host)
+        }
+        return isHere ? location.onOwnMachine(machine) : location.resolved(to: resolved)
     }
 }

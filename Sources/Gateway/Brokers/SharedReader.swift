@@ -1,6 +1,7 @@
 import Devices
 import Environment
 import GatewayCore
+import GatewaySetup
 import MQTTLink
 import MQTTSession
 import Model
@@ -11,11 +12,12 @@ import Synchronization
 struct StandbyMessage: Sendable {
     let inbound: InboundMessage
     let device: DeviceID
+    let route: BrokerRoute
     /// Replaces that of its route.
     var decoder: (any Devices.Decoder)?
 }
 
-/// The shell of ``SharedFeed``, for one broker that other gateways of the cluster may read as well.
+/// The shell of ``SharedBroker``, for one broker that other gateways of the cluster may read as well.
 actor SharedReader {
     typealias Shared = SharedMessage<StandbyMessage>
     typealias Takeover = @Sendable (BatchID, [Shared]) async -> Void
@@ -23,54 +25,60 @@ actor SharedReader {
     nonisolated let id: BrokerID
     /// The node id of this gateway when the reader was made.
     nonisolated let node: NodeID
-    private var feed: SharedFeed<StandbyMessage>
+    private var broker: SharedBroker<StandbyMessage>
     private let gateway: GatewayActor
     private let clock: any Environment.Clock
-    private let newEpoch: @Sendable () -> UInt64
+    private let locate: @Sendable ([String]) -> BrokerLocation
+    /// The IP addresses of the broker's host at the last connection.
+    private var addresses: [String] = []
     /// Callers of ``admit(_:)`` that wait until the owners of their messages are known.
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var takeover: Takeover?
     private var toTake: [(id: BatchID, messages: [Shared])] = []
     private var isTaking = false
-    private var entries: [NodeID: SharedFeedEntry] = [:]
+    /// Events for the core, in order.
+    private var outgoing: [GatewayEvent] = []
+    private var isSending = false
     private var waker: Task<Void, Never>?
     private var wakesAt: MonotonicInstant?
     private var isRetired = false
     /// The route and topic of each device's last message that another gateway processes. At most one entry for each device.
-    private var elsewhere: [DeviceID: (route: RouteID, topic: UInt64)] = [:]
+    private var elsewhere: [DeviceID: (route: SharedRoute, topic: UInt64)] = [:]
     /// Events from the link's thread, in order.
     private nonisolated let linkNews = Mutex<[LinkNews]>([])
-    private var wanted: [RouteID]
-    /// Routes whose subscription the broker refuses on this connection.
-    private var refused: Set<RouteID> = []
     private nonisolated let foreign = Mutex<Set<String>>([])
 
     enum LinkNews: Sendable {
+        case resolved([String])
         case up(hasSession: Bool)
         case down
         case refused([RouteID])
         case granted([RouteID])
     }
 
+    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses.
     init(
-        id: BrokerID, routes: [RouteID], gateway: GatewayActor, clock: any Environment.Clock, view: BrokerView,
-        newEpoch: @escaping @Sendable () -> UInt64
+        node: NodeID, routes: [SharedRoute], gateway: GatewayActor, clock: any Environment.Clock,
+        locate: @escaping @Sendable ([String]) -> BrokerLocation
     ) {
-        self.id = id
-        node = view.own
+        self.node = node
         self.gateway = gateway
         self.clock = clock
-        self.newEpoch = newEpoch
-        wanted = routes
-        feed = SharedFeed(node: view.own, reporter: newEpoch())
+        self.locate = locate
+        var broker = SharedBroker<StandbyMessage>(location: locate([]), node: node, reporter: Self.randomNumber())
         // Returns no directives before there is a connection.
-        _ = feed.step(.routes(routes), now: clock.now)
+        _ = broker.step(.routes(routes), now: clock.now)
+        self.broker = broker
+        id = broker.id
     }
+
+    private static func randomNumber() -> UInt64 { .random(in: .min ... .max) }
 
     /// - Parameter takeover: Processes messages that other gateways did not.
     func begin(_ view: BrokerView, takeover: @escaping Takeover) async {
         self.takeover = takeover
-        await update(view)
+        step(.located(broker.location))
+        await receive(.view(view))
     }
 
     // MARK: From the link and the feed
@@ -78,38 +86,32 @@ actor SharedReader {
     /// Called on the link's thread. Does not block.
     nonisolated func link(_ news: LinkNews) {
         linkNews.withLock { $0.append(news) }
-        Task { await applyLinkEvents() }
+        Task {
+            await applyLinkEvents()
+            await flush()
+        }
     }
 
-    private func applyLinkEvents() async {
-        let news = linkNews.withLock { news in
-            defer { news = [] }
-            return news
-        }
-        for item in news {
+    private func applyLinkEvents() {
+        for item in linkNews.withLock({ exchange(&$0, with: []) }) {
             switch item {
-            case .up(let hasSession):
-                refused = []
-                await step([served, .linkUp(epoch: newEpoch(), hasSession: hasSession)])
-            case .down: await step(.linkDown)
-            case .refused(let routes):
-                refused.formUnion(routes)
-                await step(served)
-            case .granted(let routes):
-                guard !refused.isDisjoint(with: routes) else { continue }
-                refused.subtract(routes)
-                await step(served)
+            case .resolved(let addresses):
+                self.addresses = addresses
+                step(.located(locate(addresses)))
+            case .up(let hasSession): step(.linkUp(epoch: Self.randomNumber(), hasSession: hasSession))
+            case .down: step(.linkDown)
+            case .refused(let routes): step(.refused(routes))
+            case .granted(let routes): step(.granted(routes))
             }
         }
     }
 
-    /// The routes that this gateway can read.
-    private var served: SharedFeedEvent { .routes(wanted.filter { !refused.contains($0) }) }
-
     /// Returns once the feed has decided which gateway processes each message.
     func admit(_ messages: [Shared]) async -> (decisions: [SharedDecision], taken: BatchID?) {
+        // The connection on which the messages arrived must be known first.
+        applyLinkEvents()
         while true {
-            if let admission = feed.admit(messages, now: clock.now) {
+            if let admission = broker.admit(messages, now: clock.now) {
                 scheduleWake()
                 for (message, decision) in zip(messages, admission.decisions) where decision == .standBy {
                     elsewhere[message.payload.device] = (message.route, message.topic)
@@ -121,80 +123,70 @@ actor SharedReader {
         }
     }
 
-    func finished(_ id: BatchID) async { await step(.durable(id)) }
+    func finished(_ id: BatchID) async { await perform(.durable(id)) }
 
-    func setRoutes(_ routes: [RouteID]) async {
-        wanted = routes
-        await step(served)
+    func setRoutes(_ routes: [SharedRoute]) async { await perform(.routes(routes)) }
+
+    func updateLocation() async {
+        let location = locate(addresses)
+        if location != broker.location { await perform(.located(location)) }
     }
 
-    /// The link was removed or replaced.
+    /// The broker is not read any more, or has another id.
     func retire() async {
+        applyLinkEvents()
         isRetired = true
+        // The feed has this reader, too.
+        takeover = nil
         waker?.cancel()
         wakeWaiters()
-        await gateway.handle(.served(broker: id.rawValue, pages: []))
+        outgoing += broker.withdrawal.compactMap(\.coreEvent)
+        await flush()
     }
 
     // MARK: From the cluster
 
-    func update(_ view: BrokerView) async {
-        foreign.withLock { $0 = Set(view.names) }
-        var events: [SharedFeedEvent] = []
-        let own = view.entries.filter { $0.broker == id.rawValue }
-        var known: [NodeID: SharedFeedEntry] = [:]
-        for node in Set(own.map(\.node)).sorted() {
-            let pages = own.filter { $0.node == node }.map(\.page)
-            // Keeps the earlier entry until all pages of the new one have arrived.
-            known[node] = SharedFeedEntry(pages: pages) ?? entries[node]
-        }
-        for node in Set(known.keys).union(entries.keys).sorted() where known[node] != entries[node] {
-            events.append(.entry(known[node], of: node))
-        }
-        entries = known
-        events.append(.members(own: view.own, present: view.present))
-        await step(events)
+    func receive(_ news: BrokerNews) async {
+        if case .view(let view) = news { foreign.withLock { $0 = Set(view.names) } }
+        await perform(SharedBrokerEvent(news))
     }
-
-    func receive(_ payload: [UInt8], from node: NodeID) async { await step(.frame(payload, from: node)) }
-
-    func lost(_ node: NodeID) async { await step(.lost(node)) }
 
     // MARK: Status
 
     /// `true` for names of other gateways, which publish their own values below these.
     nonisolated func isForeign(_ name: String) -> Bool { foreign.withLock { $0.contains(name) } }
 
-    var status: SharedFeedStatus { feed.status }
+    var status: SharedFeedStatus { broker.status }
 
     /// The other gateways that process messages which arrived here too, by device.
     var owners: [DeviceID: NodeID] {
-        elsewhere.compactMapValues { feed.owner($0.route, $0.topic) }
+        elsewhere.compactMapValues { broker.owner($0.route, $0.topic) }
     }
 
     // MARK: Steps
 
-    private func step(_ event: SharedFeedEvent) async { await step([event]) }
+    private func perform(_ event: SharedBrokerEvent) async {
+        step(event)
+        await flush()
+    }
 
-    private func step(_ events: [SharedFeedEvent]) async {
+    private func step(_ event: SharedBrokerEvent) {
         guard !isRetired else { return }
-        var outgoing: [GatewayEvent] = []
-        for event in events {
-            for directive in feed.step(event, now: clock.now) {
-                switch directive {
-                case .announce(let entry):
-                    outgoing.append(.served(broker: id.rawValue, pages: entry?.pages ?? []))
-                case .frame(let payload, let node):
-                    outgoing.append(.brokerMessage(SharedBrokers.seal(payload, of: id), to: node))
-                case .process(let id, let messages): toTake.append((id, messages))
-                }
-            }
+        for directive in broker.step(event, now: clock.now) {
+            if case .process(let id, let messages) = directive { toTake.append((id, messages)) }
+            if let event = directive.coreEvent { outgoing.append(event) }
         }
         scheduleWake()
         wakeWaiters()
         takeOver()
-        // All at once, so that they are sent in this order.
-        if !outgoing.isEmpty { await gateway.handle(outgoing) }
+    }
+
+    /// One caller at a time passes the events on, as calls of an actor may overtake each other.
+    private func flush() async {
+        guard !isSending else { return }
+        isSending = true
+        defer { isSending = false }
+        while !outgoing.isEmpty { await gateway.handle(exchange(&outgoing, with: [])) }
     }
 
     private func wakeWaiters() {
@@ -221,7 +213,7 @@ actor SharedReader {
     }
 
     private func scheduleWake() {
-        guard !isRetired, let moment = feed.wake else {
+        guard !isRetired, let moment = broker.wake else {
             waker?.cancel()
             waker = nil
             wakesAt = nil
@@ -238,6 +230,6 @@ actor SharedReader {
 
     private func wake() async {
         wakesAt = nil
-        await step(.tick)
+        await perform(.tick)
     }
 }

@@ -43,7 +43,8 @@ extension Gateway {
 
     /// Reconnects to shared brokers whose id has changed with this gateway's address.
     func reconnectRenamedBrokers() async {
-        guard parts.sharing != nil else { return }
+        guard let sharing = parts.sharing else { return }
+        await sharing.updateLocations()
         await changes.enter()
         defer { changes.leave() }
         let current = parts.live.current
@@ -54,18 +55,38 @@ extension Gateway {
         logLines(report.failures) { logger.error("another address: \($0)") }
     }
 
-    /// Creates announced devices and subscribes to their topics, until the task is cancelled.
+    /// Creates announced devices and subscribes to their topics, until the task is cancelled. A device sends its first value right after its
+    /// announcement, so the subscription does not wait for the disk.
     func followAnnouncements() async throws {
+        let unsaved = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+        async let _ = saveAnnouncements(unsaved)
         while try await parts.discoveryLinks.arrivals.next(upTo: 1) != nil {
-            // Announcements come in bursts.
-            try await parts.clock.sleep(for: .milliseconds(300))
-            let (changed, rejected) = await parts.onReader { [parts] _ in parts.discoveryLinks.apply() }
+            let start = parts.clock.now
+            let (changed, rejected) = parts.discoveryLinks.apply()
+            if !changed.isEmpty {
+                await readAnnounced(at: changed)
+                unsaved.offer(())
+            }
+            // Each round makes all routes anew. A flood of announcements must not take more than half of a processor.
+            let pause = min(start.duration(to: parts.clock.now), .seconds(1))
             await parts.countUnrouted(rejected)
-            guard !changed.isEmpty else { continue }
-            await readAnnounced(at: changed)
-            // A device that keeps changing its announcement must not wear out the card.
-            try await parts.clock.sleep(for: .seconds(5))
+            try await parts.clock.sleep(for: pause)
         }
+    }
+
+    private func saveAnnouncements(_ unsaved: Mailbox<Void>) async throws {
+        while try await unsaved.next(upTo: 1) != nil {
+            // Announcements come in bursts. A stop ends the pauses, and the last ones are saved at once.
+            try? await parts.clock.sleep(for: .milliseconds(300))
+            await saveAnnounced()
+            // A device that keeps changing its announcement must not wear out the card.
+            do { try await parts.clock.sleep(for: .seconds(5)) } catch { return await saveAnnounced() }
+        }
+    }
+
+    private func saveAnnounced() async {
+        await parts.onReader { [parts] _ in parts.discoveryLinks.save() }
+        await parts.ingestLinks.saveFilters()
     }
 
     private func readAnnounced(at brokers: Set<String>) async {
@@ -82,7 +103,8 @@ extension Gateway {
         }
         var report = ReloadReport()
         await connect(
-            current.brokers.filter { brokers.contains($0.name) && current.reads(from: $0.name) }, in: current, &report)
+            current.brokers.filter { brokers.contains($0.name) && current.reads(from: $0.name) }, in: current,
+            isUrgent: true, &report)
         logLines(report.failures) { logger.error("announced devices: \($0)") }
     }
 
@@ -221,11 +243,12 @@ extension Gateway {
     }
 
     private func connect(
-        _ brokers: [BrokerConfiguration], in new: GatewayConfiguration, _ report: inout ReloadReport
+        _ brokers: [BrokerConfiguration], in new: GatewayConfiguration, isUrgent: Bool = false,
+        _ report: inout ReloadReport
     ) async {
         for broker in brokers {
             do {
-                switch try await parts.ingestLinks.exchange(broker, in: new) {
+                switch try await parts.ingestLinks.exchange(broker, in: new, isUrgent: isUrgent) {
                 case .nothing: break
                 case .routes: report.done.append("broker \(broker.name): devices or topics changed")
                 case .link(let take):

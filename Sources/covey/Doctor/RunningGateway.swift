@@ -22,6 +22,8 @@ enum RunningGateway: Sendable {
         let hasFailed: Bool
         /// Faults, a sentence each.
         let reasons: [String]
+        /// Possible faults.
+        let warnings: [String]
         let devices: [Part]
         let peers: [Part]
     }
@@ -42,6 +44,7 @@ enum RunningGateway: Sendable {
                         version: status["version"]?.string ?? programVersion,
                         hasFailed: status["health"]?.string == "failed",
                         reasons: (status["reasons"]?.elements ?? []).map(\.plain),
+                        warnings: status.brokerWarnings,
                         devices: try client.document("/v1/devices").elements.map(Part.init),
                         peers: try client.document("/v1/peers").elements.map(Part.init)))
             } catch {
@@ -80,6 +83,7 @@ enum RunningGateway: Sendable {
                         remedy: "sudo systemctl restart covey"))
             }
             findings += report.reasons.map { Finding("gateway", report.hasFailed ? .problem : .warning, $0) }
+            findings += report.warnings.map { Finding("gateway", .warning, $0) }
             return findings.isEmpty
                 ? [Finding("gateway", .ok, "covey \(report.version) runs without faults")] : findings
         }

@@ -171,3 +171,10 @@ extension StatusText {
         add(TreeText(root).table)
     }
 }
+
+extension JSONValue {
+    /// The warnings about shared brokers in a status document, a sentence each.
+    var brokerWarnings: [String] {
+        (self["brokers"]?.elements ?? []).flatMap { $0["shared"]?["warnings"]?.elements ?? [] }.map(\.plain)
+    }
+}

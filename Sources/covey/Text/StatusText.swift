@@ -85,6 +85,7 @@ struct StatusText {
         if aside > 0 {
             remark("damaged", "\(aside) segment\(aside == 1 ? " is" : "s are") set aside; the gateway's log says why")
         }
+        for warning in status.brokerWarnings.prefix(Self.reasonsShown) { remark("warning", warning) }
         for step in nextSteps { remark("next", step) }
     }
 

@@ -4,8 +4,8 @@ import Membership
 package import Model
 import RingLog
 
-// The member list is in memory: after a power cut of the whole site, no gateway knows of those that are still away. A key rotation would lock
-// them out, so the ring has a record of each member.
+// A key rotation would lock out members that no running gateway has heard of since its start, so the ring has a record of each. Earlier
+// versions read these records too, and have written none with an address.
 extension GatewayCore {
     /// Records of members share their room with those of streams and uploads.
     private static let maxStoredMembers = 256

@@ -1,0 +1,77 @@
+// Pure.
+package import Devices
+import Model
+package import SharedFeeds
+package import TOMLConfiguration
+
+/// One topic filter of a configured or announced device, and how to decode its messages. A class, as each message that
+/// is remembered for another gateway keeps its route.
+package final class BrokerRoute: Sendable, Equatable {
+    package let topic: TopicRoute
+    package let decoder: any Decoder
+    package let device: DeviceConfiguration
+    package let shared: SharedRoute
+    package let kind: DecoderKind
+    /// The announcement that the decoder was made from, if any.
+    private let announced: DeviceCatalog.Feed?
+
+    fileprivate init(
+        topic: TopicRoute, device: DeviceConfiguration, kind: DecoderKind, decoding: DecoderSettings,
+        announced: DeviceCatalog.Feed? = nil
+    ) {
+        self.topic = topic
+        self.device = device
+        self.kind = kind
+        self.announced = announced
+        decoder = announced?.decoder ?? kind.makeDecoder(decoding)
+        var naming: [String] = []
+        if case .payload(let paths) = topic.naming { naming = ["device \(paths)"] }
+        // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are set, so that it stays equal.
+        var parts = [
+            topic.filter.text, topic.id, kind.rawValue, decoding.metric ?? "", decoding.unit ?? "",
+            "\(decoding.paths)", "\(decoding.units.sorted { $0.key < $1.key })",
+            "\(decoding.zone.name == "local" ? 0 : decoding.zone.fixedOffset ?? 0)", decoding.baseTopic,
+        ]
+        if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
+        if let path = decoding.timePath { parts.append("time \(path)") }
+        parts += naming + device.rules.map(\.fingerprint)
+        shared = SharedRoute(
+            id: RouteID(([topic.filter.text, topic.id] + naming).joined(separator: "\n").stableHash),
+            fingerprint: RouteID(parts.joined(separator: "\n").stableHash))
+    }
+
+    /// Decoders need no comparison, as they are made from the device's configuration.
+    package static func == (left: BrokerRoute, right: BrokerRoute) -> Bool {
+        left.device == right.device && left.topic == right.topic && left.announced == right.announced
+    }
+}
+
+extension [BrokerRoute] {
+    /// The filters to subscribe to, sorted.
+    package var subscriptions: [String] { Set(map(\.topic.filter.subscription)).sorted() }
+}
+
+extension GatewayConfiguration {
+    /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not have.
+    ///
+    /// - Parameter announced: Returns the topics of the devices that a source has announced.
+    package func routes(
+        from broker: String, announced: (AnnouncementSource) -> [DeviceCatalog.Feed] = { _ in [] }
+    ) throws -> [BrokerRoute] {
+        try devices.flatMap { device -> [BrokerRoute] in
+            guard case .mqtt(let source) = device.source, source.broker == broker else { return [] }
+            if let discovery = source.discovery {
+                return announced(discovery).compactMap { feed in
+                    guard let id = device.deviceID(named: feed.device),
+                        let topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
+                    else { return nil }
+                    return BrokerRoute(
+                        topic: topic, device: device, kind: source.decoder, decoding: source.decoding, announced: feed)
+                }
+            }
+            return try source.routes(id: device.id).map { route, decoding in
+                BrokerRoute(topic: route, device: device, kind: source.decoder, decoding: decoding)
+            }
+        }
+    }
+}

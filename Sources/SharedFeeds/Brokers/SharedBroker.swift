@@ -1,0 +1,222 @@
+// Pure: no async, no clock, no randomness, no I/O, no iteration over sets or dictionaries.
+package import Environment
+package import Model
+
+/// One page of state that another gateway has published about a broker.
+package struct BrokerPage: Hashable, Sendable {
+    package let key: UInt64
+    package let node: NodeID
+    package let bytes: [UInt8]
+
+    package init(key: UInt64, node: NodeID, bytes: [UInt8]) {
+        self.key = key
+        self.node = node
+        self.bytes = bytes
+    }
+}
+
+package enum SharedBrokerEvent: Sendable {
+    /// The id of this gateway, the other members that are present, and their pages of all brokers in a stable order.
+    case cluster(own: NodeID, present: [NodeID], pages: [BrokerPage])
+    /// A message of another gateway. It is ignored if it concerns another broker.
+    case message([UInt8], from: NodeID)
+    /// Messages to that node may have been lost.
+    case lost(NodeID)
+    /// The configured and announced routes from now on.
+    case routes([SharedRoute])
+    /// The broker's name was resolved. The id must stay the same.
+    case located(BrokerLocation)
+    /// See ``SharedFeedEvent/linkUp(epoch:hasSession:)``.
+    case linkUp(epoch: UInt64, hasSession: Bool)
+    case linkDown
+    /// The broker refuses the subscription of these routes, until it grants it or the connection ends.
+    case refused([RouteID])
+    case granted([RouteID])
+    case durable(BatchID)
+    case tick
+}
+
+package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
+    /// Replace this gateway's pages under the key; none withdraws them.
+    case publish(key: UInt64, pages: [[UInt8]])
+    /// Messages to one node must stay in order.
+    case send([UInt8], to: NodeID)
+    /// See ``SharedFeedDirective/process(_:_:)``.
+    case process(BatchID, [SharedMessage<Payload>])
+}
+
+/// A broker that other gateways of the cluster may read too. It finds those that do, under whichever name, and connects
+/// its ``SharedFeed`` with theirs. Each message between them begins with the 8 bytes of the recipient's key for the broker.
+package struct SharedBroker<Payload: Sendable>: Sendable {
+    package private(set) var location: BrokerLocation
+    private var feed: SharedFeed<Payload>
+    private var wanted: [SharedRoute] = []
+    private var refused: Set<RouteID> = []
+    /// The last state of the cluster.
+    private var present: [NodeID] = []
+    private var pages: [BrokerPage] = []
+    /// The id under which each other gateway reads this broker, unless it has published no location.
+    private var peerIDs: [NodeID: BrokerID] = [:]
+    private var entries: [NodeID: SharedFeedEntry] = [:]
+    private var comparison = MessageComparison()
+    /// Legacy gateways that read this broker under another name.
+    private var legacyNames: [NodeID] = []
+
+    /// - Parameter reporter: A random number that was never used before.
+    package init(location: BrokerLocation, node: NodeID, reporter: UInt64) {
+        self.location = location
+        feed = SharedFeed(node: node, reporter: reporter)
+    }
+
+    package var id: BrokerID { location.id }
+
+    /// The time of the next tick; `nil` if only an event can change anything.
+    package var wake: MonotonicInstant? { feed.wake.orEarlier(comparison.wake) }
+
+    package var stage: SharedFeedStatus.Stage { feed.stage }
+
+    package var status: SharedFeedStatus {
+        var status = feed.status
+        status.doubts =
+            comparison.doubts(isOnOwnMachine: location.isOnOwnMachine)
+            + legacyNames.map { BrokerDoubt(node: $0, address: nil, finding: .legacyName) }
+        return status
+    }
+
+    /// See ``SharedFeed/owner(_:_:)``.
+    package func owner(_ route: SharedRoute, _ topic: UInt64) -> NodeID? { feed.owner(route, topic) }
+
+    /// The directives that withdraw everything that this gateway has published about the broker.
+    package var withdrawal: [SharedBrokerDirective<Payload>] {
+        [id.rawValue, id.routesKey, id.locationKey].map { .publish(key: $0, pages: []) }
+    }
+
+    /// See ``SharedFeed/admit(_:now:)``.
+    package mutating func admit(
+        _ messages: [SharedMessage<Payload>], now: MonotonicInstant
+    ) -> (decisions: [SharedDecision], taken: BatchID?)? {
+        guard let admission = feed.admit(messages, now: now) else { return nil }
+        comparison.record(messages)
+        return admission
+    }
+
+    /// Processes one event. The directives must be performed in order.
+    package mutating func step(_ event: SharedBrokerEvent, now: MonotonicInstant) -> [SharedBrokerDirective<Payload>] {
+        var out: [SharedBrokerDirective<Payload>] = []
+        for event in translate(event, now: now, &out) {
+            for directive in feed.step(event, now: now) {
+                switch directive {
+                case .announce(let entry):
+                    out.append(.publish(key: id.routesKey, pages: entry?.routePages ?? []))
+                    out.append(.publish(key: id.rawValue, pages: entry?.pages ?? []))
+                case .frame(let bytes, let node):
+                    out.append(.send(Self.seal(bytes, key: (peerIDs[node] ?? id).rawValue), to: node))
+                case .process(let batch, let messages): out.append(.process(batch, messages))
+                }
+            }
+        }
+        for (bytes, candidate) in comparison.dueSamples(now: now) {
+            out.append(.send(Self.seal(bytes, key: candidate.location.id.locationKey), to: candidate.node))
+        }
+        return out
+    }
+
+    private mutating func translate(
+        _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
+    ) -> [SharedFeedEvent] {
+        switch event {
+        case .cluster(let own, let present, let pages):
+            self.present = present
+            self.pages = pages
+            return findPeers(now: now) + [.members(own: own, present: present)]
+        case .message(let bytes, let node): return open(bytes, from: node, now: now)
+        case .lost(let node): return [.lost(node)]
+        case .routes(let routes):
+            wanted = routes
+            return [readableRoutes] + findPeers(now: now)
+        case .located(let new):
+            location = new
+            out.append(.publish(key: id.locationKey, pages: [new.page]))
+            return findPeers(now: now)
+        case .linkUp(let epoch, let hasSession):
+            refused = []
+            return [readableRoutes, .linkUp(epoch: epoch, hasSession: hasSession)]
+        case .linkDown: return [.linkDown]
+        case .refused(let routes):
+            refused.formUnion(routes)
+            return [readableRoutes]
+        case .granted(let routes):
+            guard !refused.isDisjoint(with: routes) else { return [] }
+            refused.subtract(routes)
+            return [readableRoutes]
+        case .durable(let batch): return [.durable(batch)]
+        case .tick: return [.tick]
+        }
+    }
+
+    private var readableRoutes: SharedFeedEvent { .routes(wanted.filter { !refused.contains($0.id) }) }
+
+    // MARK: Messages
+
+    private static func seal(_ payload: [UInt8], key: UInt64) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(8 + payload.count)
+        bytes.append(fixed: key)
+        return bytes + payload
+    }
+
+    private mutating func open(_ bytes: [UInt8], from node: NodeID, now: MonotonicInstant) -> [SharedFeedEvent] {
+        var reader = ByteReader(bytes, 0..<bytes.count)
+        guard let key = try? reader.fixed(UInt64.self) else { return [] }
+        if key == id.locationKey { comparison.receive(Array(bytes[reader.position...]), from: node, now: now) }
+        return key == id.rawValue ? [.frame(Array(bytes[reader.position...]), from: node)] : []
+    }
+
+    // MARK: Peers
+
+    /// Sorts the other gateways into those that read this broker and those that may. Returns the changed announcements.
+    private mutating func findPeers(now: MonotonicInstant) -> [SharedFeedEvent] {
+        let located = pages.compactMap { page in
+            BrokerLocation(page: page.bytes, key: page.key).map { (node: page.node, location: $0) }
+        }
+        let matches = location.matches(among: located.map(\.location))
+        peerIDs = [:]
+        // A gateway may have two `[[broker]]` elements for one broker.
+        for (node, other) in matches.map({ located[$0] }) where peerIDs[node] != id { peerIDs[node] = other.id }
+        var events: [SharedFeedEvent] = []
+        for node in Set(pages.map(\.node)).union(entries.keys).sorted() {
+            let key = peerIDs[node] ?? id
+            let isAnnounced = pages.contains { $0.node == node && $0.key == key.rawValue }
+            // The earlier entry stays until all pages of the new one have arrived.
+            let entry = isAnnounced ? entry(of: node, key) ?? entries[node] : nil
+            if entry != entries[node] { events.append(.entry(entry, of: node)) }
+            entries[node] = entry
+        }
+        findDoubts(among: located.filter { peerIDs[$0.node] == nil && present.contains($0.node) }, now: now)
+        return events
+    }
+
+    private mutating func findDoubts(among others: [(node: NodeID, location: BrokerLocation)], now: MonotonicInstant) {
+        var candidates: [MessageComparison.Candidate] = []
+        for (node, other) in others where !candidates.contains(where: { $0.node == node }) {
+            guard let routes = entry(of: node, other.id)?.routes, wanted.contains(where: { routes.contains($0.id) })
+            else { continue }
+            candidates.append(MessageComparison.Candidate(node: node, location: other, routes: routes))
+        }
+        comparison.setCandidates(candidates, now: now)
+        legacyNames = present.filter { node in
+            entries[node] == nil
+                && pages.contains { page in
+                    guard page.node == node, location.isKnown(as: BrokerID(page.key)),
+                        let entry = entry(of: node, BrokerID(page.key)), entry.routes == nil
+                    else { return false }
+                    return wanted.contains { entry.fingerprints.holds($0.fingerprint) }
+                }
+        }
+    }
+
+    private func entry(of node: NodeID, _ broker: BrokerID) -> SharedFeedEntry? {
+        func list(_ key: UInt64) -> [[UInt8]] { pages.filter { $0.node == node && $0.key == key }.map(\.bytes) }
+        return SharedFeedEntry(pages: list(broker.rawValue), routePages: list(broker.routesKey))
+    }
+}

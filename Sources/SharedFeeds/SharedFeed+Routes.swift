@@ -1,0 +1,186 @@
+// Pure.
+import Environment
+import Model
+
+/// Routes that come and go while a gateway reads: by a reload, an announced device, or a refused subscription. Other
+/// routes are not interrupted.
+///
+/// A topic never moves to a gateway that has just subscribed to it, as the two gateways could not tell which message
+/// was the first that both received. So a gateway is only the *backup* for a route that a peer reads already.
+///
+/// If no peer does, the gateway *claims* the route: it announces it as primary in a new revision, and processes it once
+/// all peers have confirmed that revision. A peer that has the claim makes none of its own any more, and a peer that made
+/// one before says so in its confirmation. Therefore all claimants know each other before the first message, and rank
+/// the topics alike. Backups claim a route when its last primary is gone.
+///
+/// A gateway that *releases* a route counts as its primary until it has reported all messages that it processed.
+///
+/// Legacy gateways know none of this. While one of them reads the broker, all routes are primary, and each change begins
+/// a new epoch.
+extension SharedFeed {
+    /// Routes that were claimed or released.
+    struct RouteChange: Sendable {
+        /// Ascending.
+        let routes: [RouteID]
+        let revision: UInt64
+        /// A peer that hangs must not stop these routes for longer.
+        let deadline: MonotonicInstant
+    }
+
+    // MARK: Own routes
+
+    mutating func setRoutes(
+        _ new: [SharedRoute], now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+    ) {
+        // If all gateways removed a route while its messages wait, each of them would process these.
+        var new = new
+        let stillNeeded = undecidedRoutes.filter { route in !new.contains { $0.id == route.id } }
+        deferredRoutes = stillNeeded.isEmpty ? nil : new
+        new += Set(stillNeeded).sorted { $0.id < $1.id }
+        let ids = Set(new.map(\.id)).sorted()
+        let added = ids.filter { !routes.contains($0) }
+        let removed = (routes.primary + routes.backup).subtracting(ids).sorted()
+        let newFingerprints = new.map(\.fingerprint).sorted()
+        guard newFingerprints != fingerprints || !added.isEmpty || !removed.isEmpty else { return }
+        fingerprints = newFingerprints
+        routes.revision += 1
+        routes.primary = routes.primary.subtracting(removed)
+        routes.backup = (routes.backup.subtracting(removed) + added).sorted()
+        needsReview = true
+        if !added.isEmpty { noteAddition(added, now: now) }
+        if !removed.isEmpty { noteRemoval(removed) }
+        guard case .serving = phase, !usesFingerprints else { return restart(now: now, &out) }
+        claimOrphans(now: now)
+        publishEntry(now: now, &out)
+    }
+
+    private mutating func noteAddition(_ added: [RouteID], now: MonotonicInstant) {
+        guard phase != .disconnected else { return }
+        for route in added { addedAt[route] = now }
+        // Peers that are away may have earlier messages of these routes in their queues, which nobody has processed.
+        additionRevision = routes.revision
+        endCoverage { $0.map { added.contains(where: $0.contains) } ?? true }
+    }
+
+    private mutating func noteRemoval(_ removed: [RouteID]) {
+        for route in removed { addedAt[route] = nil }
+        releaseEnd = nextTaken
+    }
+
+    /// Makes all routes primary, for a new epoch: its hand-over covers them all.
+    mutating func resetRoles() {
+        if !routes.backup.isEmpty { routes.revision += 1 }
+        routes.primary = (routes.primary + routes.backup).sorted()
+        routes.backup = []
+        claims = []
+    }
+
+    /// Claims the backup routes that have no primary. Returns `true` if there were any.
+    @discardableResult
+    private mutating func claimOrphans(now: MonotonicInstant) -> Bool {
+        let orphans = routes.backup.filter { route in !peers.contains { isPresent($0.node) && $0.isPrimary(for: route) }
+        }
+        guard !orphans.isEmpty else { return false }
+        routes.revision += 1
+        routes.backup = routes.backup.subtracting(orphans)
+        routes.primary = (routes.primary + orphans).sorted()
+        claims.append(change(of: orphans, revision: routes.revision, now: now))
+        return true
+    }
+
+    private func change(of routes: [RouteID], revision: UInt64, now: MonotonicInstant) -> RouteChange {
+        RouteChange(routes: routes, revision: revision, deadline: now.advanced(by: settings.handOverTimeout))
+    }
+
+    func isClaiming(_ route: RouteID) -> Bool { claims.contains { $0.routes.holds(route) } }
+
+    // MARK: Routes of peers
+
+    /// Applies a later announcement of the same epoch.
+    mutating func revise(peerAt index: Int, to entry: SharedFeedEntry, now: MonotonicInstant) {
+        if let old = peers[index].entry.routes, let new = entry.routes, old.revision != new.revision {
+            let released = old.primary.subtracting(new.primary)
+            if !released.isEmpty {
+                peers[index].releases.append(change(of: released, revision: new.revision, now: now))
+            }
+            // The peer did not read its new routes while this gateway was away.
+            if (new.primary + new.backup).contains(where: {
+                !old.contains($0) && routes.contains($0) && addedAt[$0] == nil
+            }) {
+                peers[index].coversLocalAbsence = false
+                coveringPeers.removeAll { $0 == peers[index].node }
+            }
+        }
+        peers[index].entry = entry
+    }
+
+    /// The revisions for a frame to the peer; `nil` if it cannot use any.
+    func revisions(for peer: Peer) -> ReportFrame.Revisions? {
+        guard case .serving = phase, let received = peer.entry.routes?.revision else { return nil }
+        let isReleased = open.allSatisfy { $0.id.rawValue >= releaseEnd }
+        return ReportFrame.Revisions(
+            epoch: epoch, own: routes.revision,
+            released: isReleased ? routes.revision : peer.sentRevisions?.released ?? 0, received: received)
+    }
+
+    /// What the peer has sent since it began its present epoch.
+    func answer(of peer: Peer) -> Answer? {
+        guard let answer = answers[peer.node] else { return nil }
+        return peer.entry.routes == nil || answer.revisions?.epoch == peer.entry.epoch ? answer : nil
+    }
+
+    /// `true` if the peer has received this revision, and this gateway has received all claims that the peer made before.
+    func hasConfirmed(_ peer: Peer, revision: UInt64) -> Bool {
+        guard let known = peer.entry.routes?.revision else { return true }
+        guard let revisions = answer(of: peer)?.revisions else { return false }
+        return revisions.received >= revision && revisions.own <= known
+    }
+
+    // MARK: Consequences
+
+    /// Ends the releases and claims that are complete, and claims the routes that have lost their primary.
+    mutating func updateRoles(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+        if let deferredRoutes, undecidedRoutes.isEmpty { setRoutes(deferredRoutes, now: now, &out) }
+        let hasLegacyPeers = peers.contains { $0.entry.routes == nil && isPresent($0.node) }
+        if hasLegacyPeers != usesFingerprints {
+            // The topics get other owners.
+            usesFingerprints = hasLegacyPeers
+            needsReview = true
+            restart(now: now, &out)
+        }
+        for index in peers.indices where !peers[index].releases.isEmpty { endReleases(ofPeerAt: index, now: now) }
+        guard case .serving = phase else { return }
+        if needsReview, claimOrphans(now: now) { publishEntry(now: now, &out) }
+        guard !claims.isEmpty else { return }
+        let pending = claims.filter { claim in
+            claim.deadline > now && peers.contains { isPresent($0.node) && !hasConfirmed($0, revision: claim.revision) }
+        }
+        if pending.count < claims.count { needsReview = true }
+        claims = pending
+    }
+
+    private mutating func endReleases(ofPeerAt index: Int, now: MonotonicInstant) {
+        let reported = answer(of: peers[index])?.revisions?.released ?? 0
+        while let release = peers[index].releases.first, release.revision <= reported || release.deadline <= now {
+            peers[index].releases.removeFirst()
+            needsReview = true
+            discardUnread(of: release.routes)
+        }
+    }
+
+    /// Drops remembered messages of routes that no gateway reads any more. They arrived while the routes were being
+    /// removed, and several gateways may have them.
+    private mutating func discardUnread(of released: [RouteID]) {
+        let unread = claimFromStandby { feed, message in
+            let route = message.route
+            return released.holds(route.id) && !feed.reads(route) && !feed.hasServer(of: route) ? .take : .leave
+        }
+        counts.dropped += UInt64(unread.count)
+    }
+}
+
+extension SharedFeed.Peer {
+    func isPrimary(for route: RouteID) -> Bool {
+        entry.routes?.primary.holds(route) ?? false || releases.contains { $0.routes.holds(route) }
+    }
+}

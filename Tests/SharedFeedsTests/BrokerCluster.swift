@@ -1,0 +1,115 @@
+import Environment
+import Model
+import SharedFeeds
+
+/// Gateways whose state and messages reach each other at once. The test decides which gateway receives which message
+/// of the broker, and when.
+struct BrokerCluster {
+    static let plugs = SharedRoute(id: RouteID(1), fingerprint: RouteID(11))
+    static let pumps = SharedRoute(id: RouteID(2), fingerprint: RouteID(12))
+
+    private(set) var brokers: [SharedBroker<Int>]
+    /// The messages that each gateway has processed.
+    private(set) var processed: [[Int]]
+    private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
+    private var pages: [[UInt64: [[UInt8]]]]
+    private var events: [(to: Int, event: SharedBrokerEvent)] = []
+    private var dead: Set<Int> = []
+    /// Events between gateways wait while this is set.
+    var isHeld = false { didSet { deliver() } }
+
+    static func location(_ host: String, tls: Bool = false) -> BrokerLocation {
+        BrokerLocation(id: BrokerID(host: host, port: 1883), text: host, port: 1883, usesTLS: tls)
+    }
+
+    static func node(_ index: Int) -> NodeID { NodeID(high: 1, low: UInt64(index)) }
+
+    init(_ count: Int) { self.init(Array(repeating: Self.location("broker"), count: count)) }
+
+    /// All gateways read the plugs, and have handed over.
+    init(_ locations: [BrokerLocation]) {
+        brokers = locations.enumerated().map {
+            SharedBroker(location: $1, node: Self.node($0), reporter: UInt64($0) + 1)
+        }
+        processed = locations.map { _ in [] }
+        pages = locations.map { _ in [:] }
+        for index in brokers.indices {
+            step(index, .routes([Self.plugs]))
+            step(index, .located(locations[index]))
+            step(index, .linkUp(epoch: 100 * UInt64(index + 1), hasSession: false))
+        }
+        run(15_000)
+    }
+
+    /// The number of times that each message was processed.
+    var copies: [Int: Int] { Dictionary(processed.joined().map { ($0, 1) }, uniquingKeysWith: +) }
+
+    mutating func step(_ index: Int, _ event: SharedBrokerEvent) {
+        perform(index, event)
+        deliver()
+    }
+
+    mutating func run(_ milliseconds: Int) {
+        for _ in 0..<milliseconds / 50 {
+            now = now.advanced(by: .milliseconds(50))
+            for index in brokers.indices where brokers[index].wake.map({ $0 <= now }) ?? false { step(index, .tick) }
+        }
+    }
+
+    mutating func kill(_ index: Int) {
+        dead.insert(index)
+        sendViews()
+        deliver()
+    }
+
+    /// Gives the gateway one QoS 0 message on a topic of its own for each number. Returns `false` if they must wait.
+    @discardableResult
+    mutating func receive(
+        _ numbers: Range<Int>, on route: SharedRoute = plugs, at index: Int, arrival: MonotonicInstant? = nil
+    ) -> Bool {
+        let messages = numbers.map {
+            SharedMessage(
+                route: route, topic: UInt64($0), hash: UInt64($0), bytes: 9, arrival: arrival ?? now, messageID: 0,
+                isRedelivery: false, payload: $0)
+        }
+        guard let (decisions, batch) = brokers[index].admit(messages, now: now) else { return false }
+        processed[index] += zip(numbers, decisions).filter { $1 == .process }.map(\.0)
+        if let batch { step(index, .durable(batch)) }
+        return true
+    }
+
+    private mutating func perform(_ index: Int, _ event: SharedBrokerEvent) {
+        guard !dead.contains(index) else { return }
+        for directive in brokers[index].step(event, now: now) {
+            switch directive {
+            case .publish(let key, let new):
+                pages[index][key] = new
+                sendViews()
+            case .send(let bytes, let node): events.append((Int(node.low), .message(bytes, from: Self.node(index))))
+            case .process(let batch, let messages):
+                processed[index] += messages.map(\.payload)
+                events.append((index, .durable(batch)))
+            }
+        }
+    }
+
+    private mutating func sendViews() {
+        for index in brokers.indices {
+            let others = brokers.indices.filter { $0 != index }
+            let all = others.flatMap { other in
+                pages[other].sorted { $0.key < $1.key }.flatMap { key, list in
+                    list.map { BrokerPage(key: key, node: Self.node(other), bytes: $0) }
+                }
+            }
+            let present = others.filter { !dead.contains($0) }.map(Self.node)
+            events.append((index, .cluster(own: Self.node(index), present: present, pages: all)))
+        }
+    }
+
+    private mutating func deliver() {
+        while !isHeld, !events.isEmpty {
+            let (index, event) = events.removeFirst()
+            perform(index, event)
+        }
+    }
+}

@@ -1,0 +1,103 @@
+import Environment
+import Model
+import Testing
+
+@testable import SharedFeeds
+
+@Suite("Reports and routes of a shared broker")
+struct RouteTests {
+    private let plugs = BrokerCluster.plugs
+    private let pumps = BrokerCluster.pumps
+
+    private func expectOnce(_ numbers: Range<Int>, _ cluster: inout BrokerCluster) {
+        // Long enough for every gateway to process what nobody has reported.
+        cluster.run(100_000)
+        #expect(cluster.copies == Dictionary(uniqueKeysWithValues: numbers.map { ($0, 1) }))
+    }
+
+    @Test("A report that overtakes its QoS 0 message still counts", arguments: [500, 14_000])
+    func overtakingReport(commitWindow: Int) {
+        var cluster = BrokerCluster(2)
+        let arrival = cluster.now
+        cluster.receive(0..<20, at: 0)
+        cluster.run(commitWindow)
+        cluster.receive(0..<20, at: 1, arrival: arrival)
+        expectOnce(0..<20, &cluster)
+    }
+
+    @Test("Gateways that decode a route differently share it, and a change of the decoding interrupts nothing")
+    func otherDecoding() {
+        var cluster = BrokerCluster(2)
+        let scaled = SharedRoute(id: plugs.id, fingerprint: RouteID(99))
+        cluster.step(1, .routes([scaled]))
+        cluster.receive(0..<20, at: 0)
+        cluster.receive(0..<20, on: scaled, at: 1)
+        #expect(cluster.processed.allSatisfy { !$0.isEmpty } && cluster.copies.count == 20)
+        expectOnce(0..<20, &cluster)
+    }
+
+    @Test("Gateways that add a route at the same time share it, and go on with other routes meanwhile")
+    func simultaneousClaims() {
+        var cluster = BrokerCluster(3)
+        cluster.isHeld = true
+        for index in 0..<3 { cluster.step(index, .routes([plugs, pumps])) }
+        let decided = (0..<3).map { (cluster.receive(0..<30, at: $0), cluster.receive(30..<60, on: pumps, at: $0)) }
+        #expect(decided.allSatisfy { $0 == (true, false) })
+        cluster.isHeld = false
+        for index in 0..<3 { cluster.receive(30..<60, on: pumps, at: index) }
+        #expect(cluster.processed.allSatisfy { $0.contains { $0 >= 30 } })
+        expectOnce(0..<60, &cluster)
+    }
+
+    @Test(
+        "A gateway that adds a route later stands by, and takes over when the first one is gone",
+        arguments: [true, false])
+    func backup(dies: Bool) {
+        var cluster = BrokerCluster(3)
+        for index in 0..<3 { cluster.step(index, .routes([plugs, pumps])) }
+        for index in 0..<3 { cluster.receive(0..<20, on: pumps, at: index) }
+        #expect(cluster.processed.map(\.count) == [20, 0, 0])
+        cluster.run(500)
+        for index in 1..<3 { cluster.receive(20..<40, on: pumps, at: index) }
+        if dies { cluster.kill(0) } else { cluster.step(0, .routes([plugs])) }
+        #expect(cluster.copies.count == 40)
+        expectOnce(0..<40, &cluster)
+    }
+
+    @Test("A gateway that removes a route reports its last messages before the next one takes over")
+    func release() {
+        var cluster = BrokerCluster(2)
+        // The second batch is not reported until the interval has passed.
+        for numbers in [0..<10, 10..<20] {
+            for index in 0..<2 { cluster.receive(numbers, at: index) }
+        }
+        cluster.step(0, .routes([]))
+        expectOnce(0..<20, &cluster)
+    }
+
+    @Test("Of the gateways that have a message which its owner never received, one processes it")
+    func rescue() {
+        var cluster = BrokerCluster(3)
+        for number in 0..<60 {
+            for index in 1..<3 { cluster.receive(number..<number + 1, at: index) }
+            cluster.run(500)
+        }
+        expectOnce(0..<60, &cluster)
+    }
+
+    @Test("A report is not forgotten together with an old one of the same content")
+    func oldReports() {
+        func message(_ hash: Int) -> SharedMessage<Int> {
+            SharedMessage(
+                route: plugs, topic: 1, hash: UInt64(hash), bytes: 9, arrival: MonotonicInstant(nanoseconds: 0),
+                messageID: 1, isRedelivery: false, payload: 0)
+        }
+        var reports = EarlyReports()
+        var missed = 0
+        for _ in 0..<(3 * SharedFeedLimits.earlyReports) {
+            for hash in [1, 2] { reports.add(message(hash).report) }
+            for hash in [1, 2] where reports.use(message(hash)) == nil { missed += 1 }
+        }
+        #expect(missed == 0)
+    }
+}
