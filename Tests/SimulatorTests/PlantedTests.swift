@@ -9,7 +9,9 @@ struct PlantedTests {
         .raisedIncarnation, .forgedMember, .repeatedUpload, .rottenBlock, .foreignGeometry, .earlyAcknowledgement,
         .lostCount,
         .oldMemory, .hastyClock, .oneDiskThread, .unconfirmedReceipt,
-        .uncountedRefusal, .wrongWindow, .hastyExpiry, .staleConfiguration,
+        .uncountedRefusal, .wrongWindow, .hastyExpiry, .staleConfiguration, .overtakingReport, .ownerByDecoder,
+        .brokerByName,
+        .forgottenStandby,
     ]
 
     @Test("Each planted bug breaks the property that must detect it", arguments: quick)

@@ -7,6 +7,7 @@ struct TripwireTests {
     private static let targets = [
         "Model", "Environment", "LogFormat", "Membership", "GossipState", "Replication", "SupervisionCore", "RingLog",
         "KeyValue", "Devices", "MQTTSession", "Sinks", "GatewayCore", "SharedState", "Commands", "Outputs", "Rules",
+        "SharedFeeds",
     ]
 
     /// Lines that are allowed although they match: part of the path, part of the line, reason.

@@ -15,6 +15,7 @@ enum FaultAtlas {
         for kind in FaultKind.allCases {
             let isDrawn = random.isOne(in: oneIn(kind))
             switch health {
+            case _ where [.sharedBroker, .routeChange, .announcement].contains(kind): if isDrawn { set.insert(kind) }
             case 0: break
             case 1: if isOfProcessesOrDisks(kind), isDrawn { set.insert(kind) }
             default: if isDrawn { set.insert(kind) }
@@ -29,6 +30,7 @@ enum FaultAtlas {
     private static func oneIn(_ kind: FaultKind) -> Int {
         switch kind {
         case .crash, .powerCut, .failedWrite, .failedSync, .sinkUnavailable, .datagramLoss, .partition: 2
+        case .sharedBroker, .routeChange, .announcement: 2
         case .poison, .readOnlyDisk, .fullDisk, .lyingSync, .bitRot, .misdirectedWrite, .unreadableSectors, .wipedDisk,
             .oldImage, .clonedCard, .massRestart, .smallMTU:
             4
@@ -44,7 +46,7 @@ enum FaultAtlas {
     static func needsPeers(_ kind: FaultKind) -> Bool {
         switch kind {
         case .massRestart, .wipedDisk, .oldImage, .clonedCard, .sinkOutOfReach, .leave, .keyRotation,
-            .mixedVersions:
+            .mixedVersions, .sharedBroker, .routeChange, .announcement, .lostSharedBroker:
             true
         default: isOfNetwork(kind)
         }
@@ -78,10 +80,12 @@ enum FaultAtlas {
         case .clog, .brokenStream: 5...60
         case .datagramReplay: 1...10
         case .brokenConnection: 2...30
+        case .routeChange, .announcement: 1...12
+        case .lostSharedBroker: 5...60
         case .brokerCrash, .brokerSetBack: 5...60
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
-            .packetIDsAnew, .copyPerFilter, .queueOverflow:
+            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker:
             nil
         }
     }

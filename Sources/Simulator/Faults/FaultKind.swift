@@ -19,6 +19,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case reload, mixedVersions
     // Brokers
     case brokenConnection, shortSession, packetIDsAnew, brokerCrash, brokerSetBack, copyPerFilter, queueOverflow
+    // A broker that all gateways read. The first three are no faults: they must not cause a single duplicate.
+    case sharedBroker, routeChange, announcement, lostSharedBroker
 
     /// The name on the command line and in the coverage table.
     package var name: String { "\(self)" }
@@ -37,6 +39,8 @@ package struct FaultSet: Hashable, Sendable {
     package func contains(_ kind: FaultKind) -> Bool { bits & 1 << UInt64(kind.rawValue) != 0 }
     package mutating func insert(_ kind: FaultKind) { bits |= 1 << UInt64(kind.rawValue) }
     package mutating func remove(_ kind: FaultKind) { bits &= ~(1 << UInt64(kind.rawValue)) }
+    /// All kinds that concern the shared broker.
+    package static let sharing = FaultSet([.sharedBroker, .routeChange, .announcement, .lostSharedBroker])
     /// In the order of their declaration.
     package var kinds: [FaultKind] { FaultKind.allCases.filter { contains($0) } }
 }

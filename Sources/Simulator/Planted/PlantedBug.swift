@@ -86,6 +86,14 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case countedCopies
     /// Some messages are never acknowledged.
     case missingAcknowledgement
+    /// A report that overtakes its QoS 0 message is discarded.
+    case overtakingReport
+    /// Gateways share a route only if they decode its messages alike.
+    case ownerByDecoder
+    /// Gateways share a broker only if they have the same name for it.
+    case brokerByName
+    /// The messages that a gateway remembers for a dead one are not processed.
+    case forgottenStandby
 
     /// The property that must detect the bug.
     package var property: Property {
@@ -128,6 +136,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .missingSubscription: .allHeard
         case .unknownReplay, .countedCopies: .noDuplicates
         case .missingAcknowledgement: .answersOnce
+        case .overtakingReport, .ownerByDecoder, .brokerByName: .sharedOnce
+        case .forgottenStandby: .sharedComplete
         }
     }
 
@@ -170,6 +180,12 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .selfishSurvivor, .slowSurvivor:
             scenario.faults = FaultSet()
             scenario.ending = .loneSurvivor
+        case .overtakingReport, .ownerByDecoder, .brokerByName:
+            scenario.faults = FaultSet([.sharedBroker, .routeChange])
+            scenario.ending = .plain
+        case .forgottenStandby:
+            scenario.faults = FaultSet([.sharedBroker, .crash])
+            scenario.ending = .plain
         case .staleMarks, .unknownReplay:
             // They need a connection that ends at one particular moment.
             scenario.faults = brokerFaults ?? FaultSet()
@@ -185,8 +201,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     package var gateways: Int? {
         switch self {
         case .sameDice, .raisedIncarnation, .forgedMember, .divergingReplica, .deafMember, .lostCopies, .secretUploads,
-            .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey,
-            .strictReader:
+            .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey, .strictReader, .overtakingReport,
+            .ownerByDecoder, .brokerByName, .forgottenStandby:
             3
         default: 1
         }

@@ -24,6 +24,7 @@ enum ProcessEvent {
     case clockSynchronized
     /// The next turn of the link to a broker.
     case link(source: Int, turn: Int)
+    case site(SiteEvent)
 }
 
 /// Faults that damaged or replaced a disk. Checks that need a sound disk skip its gateway.
@@ -41,6 +42,8 @@ struct DiskHistory {
 /// The memory of a running process. A class, as even the test of an optional core for `nil` would copy it.
 final class SimulatedProcess {
     var core: GatewayCore
+    /// `nil` unless the gateways read a common broker.
+    var site: SiteLink?
     /// Larger than the daemon's, as the small chunks of a history come back to each block far more often.
     var blocks = BlockCache(bytes: 8 * BlockCache.standardBytes)
 

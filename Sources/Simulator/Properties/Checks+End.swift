@@ -2,6 +2,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
+import SharedFeeds
 import Sinks
 
 extension World {
@@ -13,7 +14,7 @@ extension World {
             else { return false }
             for sink in sinks.indices where !hasDrained(sink, gateway) { return false }
         }
-        return true
+        return isSiteAtRest
     }
 
     /// `true` if the sink has everything that it accepts. A rejected reading stays pending until a good one follows it.
@@ -51,6 +52,10 @@ extension World {
                 fail(.answersOnce, gateway, "quiet \(core.isQuiet), \(core.depths), sources \(open)")
             } else if !pending.isEmpty {
                 fail(.allUploaded, gateway, "\(pending)")
+            } else if let link = gateway.process?.site, !link.isIdle {
+                fail(
+                    .answersOnce, gateway,
+                    "the shared broker has \(link.batch.count) messages open: \(link.broker.status)")
             }
         }
     }
@@ -89,6 +94,7 @@ extension World {
             checkCounts(gateway)
             checkSubscriptions(gateway)
         }
+        checkSharedBroker()
     }
 
     private func checkCounts(_ gateway: SimulatedGateway) {

@@ -40,9 +40,12 @@ extension World {
         // simulated reading counts as more than 50 bytes. The readings of one block come on top, as they leave the
         // buffer while they are written, and return to it if the write fails.
         let pending = ringOptions.pendingBytes / 50 + 2500
+        // The shared broker has two tickets: for its link, and for messages that are taken over.
+        let shared = site == nil ? 0 : 2
         let bounds = [
-            ("pending", depths.pending, pending), ("backlog", depths.backlog, gateway.sources.count),
-            ("tickets", depths.tickets, 2), ("changed progress", depths.changedProgress, (logs + 4) * sinks.count),
+            ("pending", depths.pending, pending), ("backlog", depths.backlog, gateway.sources.count + shared),
+            ("tickets", depths.tickets, 2 + shared),
+            ("changed progress", depths.changedProgress, (logs + 4) * sinks.count),
             ("deferred updates", depths.deferredUpdates, 64), ("undated", depths.undated, 33),
             ("held", depths.held, logs),
         ]

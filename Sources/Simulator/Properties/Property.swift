@@ -33,6 +33,8 @@ package struct Property: Hashable, Sendable {
     static let nothingLeaves = Property("leave", "a gateway can leave the cluster, and no reading is lost with it")
     static let keysAgree = Property("keys", "a rotation of the cluster key reaches every gateway, and completes")
     static let reloadsApply = Property("reload", "a reload applies limits at once, and uploads at the next start")
+    static let sharedOnce = Property("once", "a message of a shared broker is stored twice only as documented")
+    static let sharedComplete = Property("shared", "a message of a shared broker is lost only as documented")
     static let answersOnce = Property("ticket", "every batch is acknowledged once")
 
     static let allUploaded = Property("L1", "after the repairs, all surviving readings are uploaded")
@@ -47,7 +49,7 @@ package struct Property: Hashable, Sendable {
         acknowledgedSurvives, sameKeySameBytes, watermarkIsTrue, noSilentEviction, noDuplicates, noSilentGap,
         logsAreNew, ownIncarnation, nothingGoesBack, strangersChangeNothing, replicasAgree, isBounded,
         boundedDuplicates, noRottenReading, startsAlways, syncedFirst, countsBalance, waitsForClock, answersOnce,
-        hangsDelayNoUpload, windowsAreTrue, nothingLeaves, keysAgree, reloadsApply,
+        hangsDelayNoUpload, windowsAreTrue, nothingLeaves, keysAgree, reloadsApply, sharedOnce, sharedComplete,
         allUploaded, membersAgree, fullyReplicated, oneUploader, trafficRests, loneSurvivor, allHeard,
     ]
 }

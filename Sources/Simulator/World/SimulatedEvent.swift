@@ -8,6 +8,9 @@ enum SimulatedEvent {
     case process(gateway: Int, life: Int, ProcessEvent)
     case start(Int)
     case feed(gateway: Int, source: Int)
+    /// The sensors of the shared broker publish, or one of them does.
+    case siteBurst
+    case siteMessage(Int)
     /// A chunk arrives at a sink, even if the process that sent it has ended.
     indirect case arrival(Shipment)
     case datagram([UInt8], from: Int, to: Int)

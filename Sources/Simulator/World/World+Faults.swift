@@ -50,9 +50,12 @@ extension World {
         case .partition, .oneWayPartition, .clog, .brokenStream, .datagramReplay: disturbNetwork(kind)
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
-            .packetIDsAnew, .copyPerFilter, .queueOverflow:
+            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker:
             return
         case .brokenConnection, .brokerCrash, .brokerSetBack: disturbBroker(kind, of: victim)
+        case .routeChange: changeRoutes(of: victim)
+        case .announcement: announceDevice()
+        case .lostSharedBroker: breakSiteConnection(of: victim)
         }
         traceLine("fault \(kind)")
         trace.note(UInt64(kind.rawValue))
@@ -66,6 +69,7 @@ extension World {
         gateway.parked = []
         let isLong = streams.processes.isOne(in: 4)
         let pause = streams.processes.draw(50, isLong ? 40_000 : 3000) * SimulatedTime.millisecond
+        site?.record.noteDisturbance(time...time + pause)
         schedule(pause, .faultEnd(.wake(gateway.index)))
     }
 

@@ -61,6 +61,7 @@ extension World {
         checkStarted(gateway)
         act(directives, of: gateway)
         loadKeys(of: gateway)
+        openSiteLink(of: gateway)
         checkAll(gateway)
         guard !gateway.clock.isTrusted else { return }
         schedule(streams.clocks.draw(1, 90) * SimulatedTime.second, .faultEnd(.clock(gateway.index)))
@@ -112,6 +113,7 @@ extension World {
         gateway.run += 1
         gateway.parked = nil
         closeConnections(of: gateway)
+        closeSiteLink(of: gateway)
         schedule(streams.processes.draw(0, 5) * SimulatedTime.second, .start(gateway.index))
     }
 
@@ -179,6 +181,7 @@ extension World {
             gateway.clock.trust()
             step(gateway, .clockTrusted(gateway.clock.anchor(time)))
         case .link(let source, let turn): takeTurn(gateway, source, turn)
+        case .site(let event): perform(event, of: gateway)
         }
     }
 
@@ -197,8 +200,8 @@ extension World {
                 let delay = streams.faults[FaultKind.keyRotation.rawValue].draw(1, 200) * SimulatedTime.millisecond
                 schedule(delay, gateway, .storeKeys(keys, version: version))
             case .peersWithPrimaryKey(let peers): gateway.link.setPeersWithFirstKey(peers)
-            // Simulated gateways share no brokers.
-            case .brokers, .query: break
+            case .brokers(let news): if site != nil { schedule(0, gateway, .site(.news(news))) }
+            case .query: break
             case .acknowledge(let tickets): if !(has(.lostTicket) && isTurn(10)) { acknowledge(tickets, of: gateway) }
             case .stored(let readings): stored(readings, at: gateway)
             case .send(let sink, let request, let source):
@@ -262,6 +265,7 @@ extension World {
     private func acknowledge(_ tickets: [Ticket], of gateway: SimulatedGateway) {
         for ticket in tickets {
             trace.note(ticket.rawValue)
+            if acknowledgeSite(ticket, of: gateway) { continue }
             guard let index = gateway.sources.firstIndex(where: { $0.ticket == ticket }) else {
                 return fail(.answersOnce, gateway, "no source waits for ticket \(ticket.rawValue)")
             }

@@ -139,9 +139,10 @@ extension World {
 
     /// `true` if the sources are silent and all processes idle.
     private var isCalm: Bool {
-        present.allSatisfy { gateway in
-            (gateway.process?.core.isQuiet ?? false) && gateway.sources.allSatisfy(\.isDone)
-        }
+        isSiteAtRest
+            && present.allSatisfy { gateway in
+                (gateway.process?.core.isQuiet ?? false) && gateway.sources.allSatisfy(\.isDone)
+            }
     }
 
     /// The smallest number that any gateway wants, as not all may know of one that came back under a new id.

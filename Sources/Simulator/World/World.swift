@@ -29,6 +29,8 @@ package final class World {
     var gateways: [SimulatedGateway] = []
     var sinks: [SharedSink]
     var network: Network
+    /// `nil` unless the gateways read a common broker.
+    var site: SharedSite?
     /// Index of the gateway at each address.
     let places: [PeerAddress: Int]
     let addresses: [PeerAddress]
@@ -79,7 +81,8 @@ package final class World {
                 heap.push(.feed(gateway: index, source: source), at: SimulatedTime.second)
             }
         }
-        for kind in scenario.faults.kinds { plan(kind) }
+        setUpSharedSite()
+        for kind in scenario.faults.kinds where site != nil || !FaultSet.sharing.contains(kind) { plan(kind) }
     }
 
     /// Performs the next event.
@@ -96,6 +99,8 @@ package final class World {
         case .process(let index, let life, let event): deliver(event, to: gateways[index], life: life)
         case .start(let index): start(gateways[index])
         case .feed(let index, let source): feed(gateways[index], source)
+        case .siteBurst: if let site { publishBurst(site) }
+        case .siteMessage(let sensor): if let site { publish(sensor: sensor, site) }
         case .arrival(let shipment): arrive(shipment)
         case .datagram(let bytes, let sender, let receiver): arrive(bytes, from: sender, to: receiver)
         case .frame(let frame): arrive(frame)

@@ -1,0 +1,148 @@
+import Devices
+import Environment
+import GatewayCore
+import GatewaySetup
+import LogFormat
+import MQTTSession
+import Model
+import RingLog
+import SharedFeeds
+
+/// The way of a batch from the shared broker: stored before, routed, assigned to a gateway, committed, acknowledged.
+extension World {
+    func closeBatch(of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        guard !gateway.isStopping, gateway.leaving == nil else {
+            // Its sources are stopped. It may go on if the faults end first.
+            disconnect(gateway, link, site)
+            return schedule(SimulatedTime.second, gateway, .site(.connect))
+        }
+        link.isBusy = true
+        let stored = findStored(link.batch, of: gateway, site)
+        var claims: [SharedMessage<SiteLink.Claim>] = []
+        for (place, inbound) in link.batch.enumerated() {
+            let (number, packetID) = (inbound.delivery.message, inbound.delivery.packetID)
+            if packetID > 0 { link.classifier.handedOver(messageID: packetID) }
+            let message = site.messages[number]
+            guard !stored.contains(place) else { continue }
+            for target in link.router.route(Message(topic: message.topic, payload: [])).targets {
+                site.record.received(number, by: gateway.index, at: time)
+                claims.append(
+                    SharedMessage(
+                        route: sharedRoute(link.routes[target.route]), topic: message.topic.stableHash,
+                        hash: message.hash, bytes: 100, arrival: inbound.arrival, messageID: packetID,
+                        isRedelivery: inbound.kind.isRedelivery, wasInFlight: inbound.kind.wasInFlight,
+                        isQueued: inbound.kind.isQueued,
+                        payload: SiteLink.Claim(message: number, device: target.device, place: place)))
+            }
+        }
+        guard !claims.isEmpty else { return endBatch(of: gateway, link, site) }
+        link.undecided = claims
+        decide(gateway, link, site)
+        planWake(link, of: gateway)
+    }
+
+    private func findStored(_ batch: [SiteLink.Inbound], of gateway: SimulatedGateway, _ site: SharedSite) -> [Int] {
+        var suspects = StoredMessages()
+        for (place, inbound) in batch.enumerated() {
+            suspects.add(
+                at: place, messageID: inbound.delivery.packetID, qos: inbound.delivery.qos,
+                isRedelivery: inbound.kind.isRedelivery, isQueued: inbound.kind.isQueued,
+                hasRestartedID: inbound.kind.hasRestartedID, hash: { site.messages[inbound.delivery.message].hash })
+        }
+        guard !suspects.isEmpty else { return [] }
+        let answer = gateway.withCore { core in
+            suspects.find(
+                redeliveries: { core.redeliveries(broker: SharedSite.name, $0) },
+                replays: { core.replays(broker: SharedSite.name, $0, evidence: $1) })
+        }
+        return answer?.stored ?? []
+    }
+
+    /// Offers a closed batch to the feed, and commits this gateway's share.
+    func decide(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        guard gateway.process?.site === link, let claims = link.undecided,
+            let (decisions, batch) = link.broker.admit(claims, now: now(gateway))
+        else { return }
+        link.undecided = nil
+        traceLine(
+            "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.payload.message) \($1)\($0.isQueued ? " queued" : "")" })"
+        )
+        let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
+        guard !own.isEmpty else { return endBatch(of: gateway, link, site) }
+        let marks = own.map { claim -> DeliveryMark? in
+            let (packetID, hash) = (link.batch[claim.place].delivery.packetID, site.messages[claim.message].hash)
+            guard packetID > 0 else { return nil }
+            return gateway.withCore { $0.mark(broker: SharedSite.name, message: packetID, hash: hash) }
+        }
+        submit(own, marks: marks, batch: batch, of: gateway, site) { link.commit = $0 }
+    }
+
+    /// Commits the next messages that other gateways did not, one part after the other.
+    func takeOver(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
+        else { return }
+        let (batch, claims) = link.toTake.removeFirst()
+        traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
+        submit(claims, marks: claims.map { _ in nil }, batch: batch, of: gateway, site) { link.takeover = $0 }
+    }
+
+    private func submit(
+        _ claims: [SiteLink.Claim], marks: [DeliveryMark?], batch: BatchID?, of gateway: SimulatedGateway,
+        _ site: SharedSite, begin: (SiteLink.Commit) -> Void
+    ) {
+        if isClusterDisturbed { site.record.noteDisturbance(time...time) }
+        let first = site.copies.count
+        let entries = zip(claims, marks).map { claim, mark in
+            let value = reference.newValue(at: time)
+            site.copies.append(
+                SharedSite.Copy(message: claim.message, gateway: gateway.index, value: value, admittedAt: time))
+            // The checks of sinks count by device, and expect each device at one gateway.
+            let series = Series(device: DeviceID("g\(gateway.index)-\(claim.device)"), metric: "value")
+            return Entry([Reading(series: series, stamp: stamp(gateway), value: .number(Double(value)))], mark: mark)
+        }
+        let ticket = Ticket(nextTicket)
+        nextTicket += 1
+        begin(SiteLink.Commit(ticket: ticket, batch: batch, copies: first..<site.copies.count))
+        step(gateway, .submitted(Submission(entries: entries, counts: [], window: .zero, ticket: ticket)))
+    }
+
+    /// Equal messages are matched with their reports only within this time.
+    private static let hungCommit = 5 * SimulatedTime.second
+
+    /// Returns `false` if the ticket is not for messages of the shared broker.
+    func acknowledgeSite(_ ticket: Ticket, of gateway: SimulatedGateway) -> Bool {
+        guard let link = gateway.process?.site,
+            let commit = [link.commit, link.takeover].compactMap(\.self).first(where: { $0.ticket == ticket })
+        else { return false }
+        if let site, let first = commit.copies.first, time - site.copies[first].admittedAt > Self.hungCommit {
+            site.record.noteDisturbance(site.copies[first].admittedAt...time)
+        }
+        for index in commit.copies { site?.copies[index].durableAt = time }
+        schedule(0, gateway, .site(.durable(ticket)))
+        return true
+    }
+
+    func finishCommit(_ ticket: Ticket, of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        let isTakeover = link.takeover?.ticket == ticket
+        let commit = isTakeover ? link.takeover.take() : link.commit.take()
+        if let batch = commit?.batch { step(.durable(batch), link, of: gateway) }
+        if !isTakeover, gateway.process?.site === link { endBatch(of: gateway, link, site) }
+    }
+
+    /// Acknowledges the batch if its connection still exists, and goes on reading.
+    func endBatch(of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        let packetIDs = link.batch.map(\.delivery.packetID)
+        link.batch = []
+        link.batchNumber += 1
+        link.isBusy = false
+        guard link.isConnected else { return step(.linkDown, link, of: gateway) }
+        site.sessions[gateway.index].acknowledge(packetIDs)
+        link.classifier.acknowledged(now: now(gateway))
+        sendToLink(of: gateway, site)
+        readSocket(of: gateway, link, site)
+    }
+}
+
+extension SiteMessage {
+    var hash: UInt64 { "\(topic) \(content)".stableHash }
+}
