@@ -125,10 +125,13 @@ extension Gateway {
     /// The child that reads from a broker. Each start uses the broker's present link.
     func ingestChild(_ broker: String) -> ChildSpec {
         let links = parts.ingestLinks
-        return linkChild(Self.ingestChildName(broker)) {
+        return linkChild(Self.ingestChildName(broker)) { context in
             // The link reports no event if it is cancelled.
-            defer { links.linkEnded(of: broker) }
-            try await links[broker]?.run(heartbeat: $0.heartbeat)
+            do { try await links[broker]?.run(heartbeat: context.heartbeat) } catch {
+                await links.linkEnded(of: broker)
+                throw error
+            }
+            await links.linkEnded(of: broker)
         }
     }
 

@@ -8,11 +8,13 @@ package struct SharedBrokerDocument: Sendable {
     let status: SharedFeedStatus
     /// Names of the gateways that share the messages now.
     let others: [String]
+    private let legacyPeers: [String]
     private let doubts: [(gateway: String, doubt: BrokerDoubt)]
 
     package init(_ status: SharedFeedStatus, core: GatewayCore) {
         self.status = status
         others = status.readingPeers.map { core.name(of: $0) }.sorted()
+        legacyPeers = status.legacyPeers.map { core.name(of: $0) }.sorted()
         doubts = status.doubts.map { (core.name(of: $0.node), $0) }.sorted { $0.gateway < $1.gateway }
     }
 
@@ -21,9 +23,23 @@ package struct SharedBrokerDocument: Sendable {
         doubts.filter { $0.doubt.finding != .unknown }.map { Self.sentence($0.doubt, gateway: $0.gateway, broker) }
     }
 
-    /// A sentence for each gateway that may do so.
+    /// A sentence for each state that may cause duplicates or delays.
     private func warnings(broker: String) -> [String] {
-        doubts.filter { $0.doubt.finding == .unknown }.map { Self.sentence($0.doubt, gateway: $0.gateway, broker) }
+        var warnings = doubts.filter { $0.doubt.finding == .unknown }.map {
+            Self.sentence($0.doubt, gateway: $0.gateway, broker)
+        }
+        for gateway in legacyPeers {
+            warnings.append(
+                "broker \(broker): gateway \(gateway) has an older version, so messages are stored twice while the "
+                    + "gateways have different decoders, units or rules: upgrade it")
+        }
+        if status.isRescuing {
+            warnings.append(
+                "broker \(broker): messages are stored a minute late, as another gateway does not process its share: "
+                    + "check the status of \(others.joined(separator: ", ")), and that the broker lets each gateway read all topics"
+            )
+        }
+        return warnings
     }
 
     private static func sentence(_ doubt: BrokerDoubt, gateway: String, _ broker: String) -> String {

@@ -60,6 +60,13 @@ package struct LinkConfigurationError: Error, Hashable, Sendable, CustomStringCo
 }
 
 extension BrokerSettings {
+    /// The commit window, as far as the keep-alive allows it.
+    package var effectiveCommitWindow: Duration { BatchPolicy(batching).window }
+
+    var batching: BatchPolicy.Settings {
+        BatchPolicy.Settings(window: commitWindow, keepAlive: keepAlive, receiveMaximum: receiveMaximum)
+    }
+
     /// Checks ranges, and that all configured files are readable.
     package func validate() throws(LinkConfigurationError) {
         func demand(_ condition: Bool, _ message: @autoclosure () -> String) throws(LinkConfigurationError) {

@@ -43,6 +43,7 @@ extension SharedFeed {
     /// messages with the same content the oldest is removed, so that as many remain as were not reported.
     mutating func applyReport(_ report: Report) {
         let isFromAbsence = connectedAt.map { report.arrival <= $0 } ?? false
+        absenceReports? += 1
         var memory = StandbyMemory<Payload>()
         swap(&memory, &self.memory)
         let found = memory.removeFirst(report) { message in
@@ -63,11 +64,11 @@ extension SharedFeed {
 
     /// Applies a report from a time in which this gateway received the messages. It may still remember the message, if the
     /// first report came while it was disconnected, or not have acknowledged it.
-    mutating func applyEarlierReport(_ report: Report) {
+    mutating func applyEarlierReport(_ report: Report, missedSince: MonotonicInstant) {
         let latest = report.arrival.advanced(by: settings.simultaneousArrivalSkew)
         if memory.removeFirst(report, where: { $0.earliestArrival <= latest }) != nil {
             counts.confirmed += 1
-        } else if !isCurrent || !isConfirmed {
+        } else if !isCurrent || !isConfirmed, report.arrival.advanced(by: settings.unacknowledgedAge) >= missedSince {
             redeliveryReports.add(report)
         }
     }

@@ -80,7 +80,7 @@ extension SharedFeed {
         phase = .joining(since: now)
         self.epoch = epoch
         self.hasSession = hasSession
-        mayRememberBacklog = hasSession
+        absenceReports = 0
         queuedAt = hasSession ? now : nil
         isLive = (false, false)
         isPastAbsence = false
@@ -201,7 +201,9 @@ extension SharedFeed {
     private mutating func confirm(_ since: MonotonicInstant, now: MonotonicInstant) {
         confirmedAt = now
         needsReview = true
-        guard exchange(&mayRememberBacklog, with: false), let connectedAt else { return }
+        // A peer that seemed to read all the time may have received nothing, so messages without a report are processed.
+        // Only after a long absence are reports missing because there were too many.
+        guard absenceReports.take() ?? 0 >= SharedFeedLimits.reports, hasSession, let connectedAt else { return }
         // Others have the messages from this gateway's absence. Only the latest may still be on their way to them.
         let end = MonotonicInstant(nanoseconds: since.nanoseconds - settings.handOverOverlap.nanoseconds)
         let past = claimFromStandby { feed, message in
@@ -219,62 +221,5 @@ extension SharedFeed {
         endCoverage { _ in true }
         out.append(.announce(nil))
         needsReview = true
-    }
-
-    // MARK: Messages in memory
-
-    /// Processes the remembered messages that belong to this gateway by now.
-    mutating func review(_ out: inout [SharedFeedDirective<Payload>]) {
-        needsReview = false
-        guard memory.count > 0 else { return }
-        let taken = claimFromStandby { $0.verdict($1.route, $1.topic, keptAt: $1.keptAt) == .process ? .take : .leave }
-        counts.takenOver += UInt64(taken.count)
-        accept(taken, &out)
-    }
-
-    /// Processes messages that nobody has reported for a long time: their owner never received them, or hangs.
-    private mutating func expire(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        guard let oldest = memory.oldest, oldest.arrival.advanced(by: settings.takeoverAge) <= now,
-            nextExpiry.map({ $0 <= now }) ?? true
-        else { return }
-        nextExpiry = nil
-        switch phase {
-        case .joining: return
-        case .disconnected:
-            let old = memory.removeOldest { $0.arrival.advanced(by: settings.takeoverAge) <= now ? .take : .stop }
-            counts.dropped += UInt64(old.count)
-        case .serving:
-            guard isConfirmed else { return }
-            let old = claimFromStandby { feed, message in
-                let age = message.arrival.duration(to: now)
-                if age < feed.settings.takeoverAge { return .stop }
-                let pause = feed.settings.rankStep * (feed.rank(message) - 1)
-                return age >= feed.settings.takeoverAge + pause ? .take : .leave
-            }
-            counts.rescued += UInt64(old.count)
-            accept(old, &out)
-            // Further messages are checked together, but long before the next in rank would process them.
-            nextExpiry = now.advanced(by: settings.rankStep / 10)
-        }
-    }
-
-    mutating func claimFromStandby(
-        _ choose: (Self, SharedMessage<Payload>) -> StandbyMemory<Payload>.Choice
-    ) -> [SharedMessage<Payload>] {
-        var memory = StandbyMemory<Payload>()
-        swap(&memory, &self.memory)
-        defer { swap(&memory, &self.memory) }
-        return memory.removeOldest { choose(self, $0) }
-    }
-
-    private mutating func accept(
-        _ messages: [SharedMessage<Payload>], _ out: inout [SharedFeedDirective<Payload>]
-    ) {
-        var rest = messages[...]
-        while !rest.isEmpty {
-            let part = Array(rest.prefix(SharedFeedLimits.takenAtOnce))
-            rest = rest.dropFirst(part.count)
-            out.append(.process(begin(part.map(\.report)), part))
-        }
     }
 }

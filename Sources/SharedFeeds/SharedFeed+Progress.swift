@@ -10,13 +10,14 @@ extension SharedFeed {
     func missedSince(_ node: NodeID) -> MonotonicInstant? { readUntil.first { $0.node == node }?.until }
 
     /// The time since which a gateway needs reports if it has missed messages since `missedSince`. It is earlier if
-    /// other present gateways have missed more: this gateway may become the only one that can pass the reports on to
+    /// other gateways have missed more, also absent ones: this gateway may become the only one that can pass the reports on to
     /// them.
     func neededSince(_ missedSince: MonotonicInstant?) -> MonotonicInstant? {
         guard var needed = missedSince else { return nil }
         let others =
             listeners.filter { isPresent($0.node) }.map(\.missedSince)
             + peers.filter { isPresent($0.node) && !$0.entry.isCurrent }.map(\.missedSince)
+        for absent in readUntil where !isPresent(absent.node) { needed = min(needed, absent.until) }
         for other in others {
             guard let other else { return nil }
             needed = min(needed, other)

@@ -60,7 +60,9 @@ extension SharedFeed {
         case .serving:
             let own = ownRank(route, topic)
             guard others.allSatisfy({ own > $0 }) else { return .standBy }
-            return isConfirmed && !isClaiming(route.id) ? .process : .wait
+            guard isConfirmed else { return .wait }
+            // Waiting for a claim would stop all routes and new subscriptions, for seconds if a peer has just died.
+            return isClaiming(route.id) ? .standBy : .process
         }
     }
 

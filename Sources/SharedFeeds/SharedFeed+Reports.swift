@@ -111,10 +111,10 @@ extension SharedFeed {
         guard phase != .disconnected, frame.to == epoch || isForListener else { return }
         let missedSince = frame.progress.first { $0.node == self.node }.map { moment(of: $0.age, now: now) }
         for report in note(frame, now: now) {
-            if missedSince.map({ $0 <= report.arrival }) ?? true {
-                applyReport(report)
+            if let missedSince, report.arrival < missedSince {
+                applyEarlierReport(report, missedSince: missedSince)
             } else {
-                applyEarlierReport(report)
+                applyReport(report)
             }
         }
         forgetHeard()

@@ -20,6 +20,7 @@ import Replication
 /// | a gateway begins to read | the others; later ones by itself, once the others have handed over |
 /// | a gateway adds a route that others read | the others; it stands by until they are gone |
 /// | a gateway adds a route that nobody reads | itself and others that add it at the same time, once all know of it |
+/// | a gateway stops | itself: remembered ones, if their owner is overdue with its reports |
 /// | a gateway removes a route | the others, once it has reported all messages that it processed |
 /// | a gateway has just started and has not found others | nobody; the broker keeps them |
 /// | nobody reports a message for a minute | the next in rank |
@@ -112,7 +113,7 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         var reports: [Report] = []
     }
 
-    package let settings: SharedFeedSettings
+    package private(set) var settings: SharedFeedSettings
     let reporter: UInt64
     var node: NodeID
     package internal(set) var counts = SharedFeedCounts()
@@ -170,6 +171,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var earlyReports = EarlyReports()
     var seen = SeenMessages()
     var stalls = LinkStalls()
+    /// The first and the last time of the present series of rescues.
+    var rescues: ClosedRange<MonotonicInstant>?
 
     // Reports
     /// Reports that may still be needed; the first has number ``reportsBase``.
@@ -190,8 +193,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var lastReadAt: MonotonicInstant?
     /// The broker may have queued messages for this gateway.
     var hasSession = false
-    /// The memory may have messages from this gateway's absence, for which there are no reports any more.
-    var mayRememberBacklog = false
+    /// Number of reports about messages since this gateway went away; `nil` after the hand-over.
+    var absenceReports: Int?
     /// Arrival of the last queued message, or the time of the connection.
     var queuedAt: MonotonicInstant?
     /// A message reached this gateway and its owner at the same time, so the broker has delivered all queued messages.
@@ -241,6 +244,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         case .durable(let id):
             stalls.finished(id, now: now, settings)
             finish(id)
+        case .commitWindow(let window): settings.commitWindow = window
+        case .stopping: processOverdue(now: now, &out)
         case .tick: break
         }
         proceed(now: now, &out)

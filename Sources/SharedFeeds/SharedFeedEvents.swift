@@ -34,6 +34,10 @@ package enum SharedFeedEvent: Sendable {
     case lost(NodeID)
     /// All of these messages are durable, or have ended otherwise and are counted.
     case durable(BatchID)
+    /// How long this gateway collects messages. Peers are assumed to do the same.
+    case commitWindow(Duration)
+    /// The link has been stopped, and the memory may be lost soon.
+    case stopping
     case tick
 }
 

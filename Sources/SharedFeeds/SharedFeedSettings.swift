@@ -54,7 +54,10 @@ package struct SharedFeedSettings: Sendable {
     package var askEvery: Duration = .seconds(1)
     /// Age at which the next in rank processes a message that nobody has reported. Much longer than any commit and the
     /// detection of a death.
-    package var takeoverAge: Duration = .seconds(60)
+    package var takeoverAge: Duration { max(.seconds(60), commitWindow * 2) }
+    /// Age at which a gateway that stops no longer expects a report: the owner has had its window and a slow commit.
+    package var overdueAge: Duration { commitWindow + .seconds(3) }
+    package var commitWindow: Duration = .seconds(1)
     /// Additional age for each further rank, so that not all gateways process the message.
     package var rankStep: Duration = .seconds(10)
     /// Time by which a message may reach its owner earlier than this gateway. An older report is about another message
@@ -62,7 +65,7 @@ package struct SharedFeedSettings: Sendable {
     package var maxArrivalSkew: Duration = .seconds(10)
     /// Age that a message may have while it waits for its acknowledgement: the longest commit window with the default
     /// keep-alive, and a commit. It comes again if the gateway dies meanwhile.
-    package var unacknowledgedAge: Duration = .seconds(20)
+    package var unacknowledgedAge: Duration { max(.seconds(15), commitWindow) + .seconds(5) }
     /// A message that reached two gateways within this time was delivered to both when it was published.
     package var simultaneousArrivalSkew: Duration = .seconds(1)
     /// The link does not read while a batch waits. A longer wait than this distorts the arrival times of the messages

@@ -62,20 +62,20 @@ struct BrokerCluster {
         deliver()
     }
 
-    /// Gives the gateway one QoS 0 message on a topic of its own for each number. Returns `false` if they must wait.
-    @discardableResult
+    /// Gives the gateway one QoS 0 message on a topic of its own for each number.
     mutating func receive(
         _ numbers: Range<Int>, on route: SharedRoute = plugs, at index: Int, arrival: MonotonicInstant? = nil
-    ) -> Bool {
+    ) {
         let messages = numbers.map {
             SharedMessage(
                 route: route, topic: UInt64($0), hash: UInt64($0), bytes: 9, arrival: arrival ?? now, messageID: 0,
                 isRedelivery: false, payload: $0)
         }
-        guard let (decisions, batch) = brokers[index].admit(messages, now: now) else { return false }
+        guard let (decisions, batch) = brokers[index].admit(messages, now: now) else {
+            preconditionFailure("the messages must wait")
+        }
         processed[index] += zip(numbers, decisions).filter { $1 == .process }.map(\.0)
         if let batch { step(index, .durable(batch)) }
-        return true
     }
 
     private mutating func perform(_ index: Int, _ event: SharedBrokerEvent) {

@@ -32,6 +32,7 @@ struct BrokerLocationTests {
         "Brokers that only have an address in common are not shared",
         arguments: [
             [local("10.0.0.5", "172.17.0.1"), local("10.0.0.6", "172.17.0.1"), remote("172.17.0.1", "172.17.0.1")],
+            ["10.0.0.5", "10.0.0.6"].map { BrokerCluster.location("172.17.0.1").onOwnMachine([$0, $0, "172.17.0.1"]) },
             [remote("a.cloud", "192.0.2.7", tls: true), remote("b.cloud", "192.0.2.7", tls: true)],
         ])
     func separate(locations: [BrokerLocation]) {

@@ -75,6 +75,8 @@ struct FeedWorld {
     var lossOfFrames = 0
     /// Gateways whose commits never end.
     var hung: Set<Int> = []
+    /// Gateways that are connected, and to which the broker sends nothing.
+    var deaf: Set<Int> = []
     /// By descending time: the last action is the next.
     private var agenda: [(at: Int64, action: Action)] = []
     private var lastFrameAt: [[Int]: Int64] = [:]
@@ -163,7 +165,7 @@ struct FeedWorld {
         let number = messages.count
         let hash = UInt64(topic) &* 1_000_003 &+ UInt64(value) &* 0x9E37_79B9_7F4A_7C15
         messages.append(Message(number: number, topic: topic, hash: hash))
-        for index in gateways.indices {
+        for index in gateways.indices where !deaf.contains(index) {
             gateways[index].session.insert(number)
             guard gateways[index].isConnected else { continue }
             if gateways[index].queue.isEmpty, gateways[index].handed.isEmpty { gateways[index].catchesUp = false }

@@ -41,10 +41,12 @@ struct RouteTests {
         var cluster = BrokerCluster(3)
         cluster.isHeld = true
         for index in 0..<3 { cluster.step(index, .routes([plugs, pumps])) }
-        let decided = (0..<3).map { (cluster.receive(0..<30, at: $0), cluster.receive(30..<60, on: pumps, at: $0)) }
-        #expect(decided.allSatisfy { $0 == (true, false) })
+        for index in 0..<3 {
+            cluster.receive(30..<60, on: pumps, at: index)
+            cluster.receive(0..<30, at: index)
+        }
+        #expect(cluster.copies.keys.sorted() == Array(0..<30))
         cluster.isHeld = false
-        for index in 0..<3 { cluster.receive(30..<60, on: pumps, at: index) }
         #expect(cluster.processed.allSatisfy { $0.contains { $0 >= 30 } })
         expectOnce(0..<60, &cluster)
     }
@@ -83,6 +85,38 @@ struct RouteTests {
             cluster.run(500)
         }
         expectOnce(0..<60, &cluster)
+    }
+
+    @Test("A gateway that stops processes the messages of an owner that is overdue", arguments: [500, 5000])
+    func stop(after milliseconds: Int) {
+        var cluster = BrokerCluster(2)
+        cluster.receive(0..<20, at: 0)
+        cluster.run(milliseconds)
+        cluster.receive(20..<40, at: 0)
+        cluster.step(0, .stopping)
+        #expect((cluster.copies.count == 40) == (milliseconds == 5000))
+    }
+
+    @Test("Messages are not rescued while their owner's commit window is open")
+    func longWindow() {
+        var cluster = BrokerCluster(2)
+        for index in 0..<2 { cluster.step(index, .commitWindow(.seconds(70))) }
+        let arrival = cluster.now
+        cluster.receive(0..<20, at: 0)
+        cluster.run(70_000)
+        #expect(cluster.brokers[0].status.counts.rescued == 0)
+        cluster.receive(0..<20, at: 1, arrival: arrival)
+        expectOnce(0..<20, &cluster)
+    }
+
+    @Test("An owner that receives nothing for minutes is a warning")
+    func deafOwner() {
+        var cluster = BrokerCluster(2)
+        for round in 0..<3 {
+            #expect(cluster.brokers[0].status.isRescuing == (round == 2))
+            cluster.receive(20 * round..<20 * round + 20, at: 0)
+            cluster.run(65_000)
+        }
     }
 
     @Test("A report is not forgotten together with an old one of the same content")

@@ -263,6 +263,35 @@ struct SharedFeedTests {
         #expect(SharedFeedEntry(pages: pages, routePages: Array(routePages.dropLast())) == nil)
     }
 
+    @Test("A returning gateway processes its backlog if the other one has received nothing")
+    func deafPeer() {
+        var world = world(2)
+        world.deaf = [1]
+        world.later(0, .kill(0))
+        world.run(1000)
+        world.load(every: 100, for: 15_000)
+        world.later(20_000, .start(0))
+        world.run(200_000)
+        #expect(world.missing.isEmpty)
+    }
+
+    @Test("Reports for an absent gateway outlast restarts of the others, one after the other")
+    func restartsDuringAbsence() {
+        var world = world()
+        world.load(every: 100, for: 5000)
+        world.later(8000, .kill(2))
+        world.run(25_000)
+        world.load(every: 100, for: 15_000)
+        for (index, at) in [(0, 20_000), (1, 50_000)] as [(Int, Int64)] {
+            world.later(at, .kill(index))
+            world.later(at + 1000, .start(index))
+        }
+        world.later(80_000, .start(2))
+        world.run(250_000)
+        #expect(world.missing.isEmpty)
+        #expect(world.doubled == 0)
+    }
+
     @Test("After a power cut of the whole site, each message of the backlog is processed once", arguments: 1...3)
     func siteReturns(seed: Int) {
         var world = world(seed: UInt64(seed))

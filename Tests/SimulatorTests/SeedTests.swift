@@ -38,6 +38,9 @@ struct SeedTests {
         expectPass(seed, options)
     }
 
+    @Test("Seeds that once failed with a shared broker break no property", arguments: [1_054_392_474] as [UInt64])
+    func onceFailedSharing(seed: UInt64) { expectPass(seed) }
+
     /// Each of them failed without a shared broker, because of a bug or a wrong check.
     @Test(
         "Seeds that once failed break no property",

@@ -115,7 +115,16 @@ final class IngestLinks: Sendable {
     }
 
     /// The link was stopped. Other gateways process the broker's messages now.
-    func linkEnded(of broker: String) { entries.withLock { $0[broker]?.reader }?.link(.down) }
+    func linkEnded(of broker: String) async { await entries.withLock { $0[broker]?.reader }?.linkEnded() }
+
+    /// Ends all takeovers for a gateway that leaves, as peers would rely on readings that leave with it. Returns when the last messages are durable.
+    func endSharing() async {
+        for entry in entries.withLock({ Array($0.values) }) {
+            guard let reader = entry.reader else { continue }
+            await context.sharing?.remove(reader)
+            await entry.feed.waitUntilIdle()
+        }
+    }
 
     /// The readers of shared brokers, sorted by the broker's name.
     var readers: [(name: String, reader: SharedReader)] {
@@ -181,6 +190,8 @@ final class IngestLinks: Sendable {
         if former == nil, broker.shared { added = await shared.sharing?.add(broker, routes: routes.map(\.shared)) }
         await former?.setRoutes(routes.map(\.shared))
         let reader = former ?? added
+        let settings = configuration.ingestSettings(of: broker)
+        await reader?.setCommitWindow(settings.effectiveCommitWindow)
         let feed = BrokerFeed(
             broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
             gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
@@ -191,7 +202,7 @@ final class IngestLinks: Sendable {
         let current = CurrentRoutes(routes)
         let tell = shared.events(broker.name) { feed.sessionLost() }
         let link = IngestLink(
-            settings: configuration.ingestSettings(of: broker), filters: routes.subscriptions,
+            settings: settings, filters: routes.subscriptions,
             held: held, seed: shared.seed, away: shared.away,
             events: { event in
                 tell(event)

@@ -35,7 +35,7 @@ actor SharedReader {
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var takeover: Takeover?
     private var toTake: [(id: BatchID, messages: [Shared])] = []
-    private var isTaking = false
+    private var taking: Task<Void, Never>?
     /// Events for the core, in order.
     private var outgoing: [GatewayEvent] = []
     private var isSending = false
@@ -127,6 +127,16 @@ actor SharedReader {
 
     func setRoutes(_ routes: [SharedRoute]) async { await perform(.routes(routes)) }
 
+    func setCommitWindow(_ window: Duration) async { await perform(.commitWindow(window)) }
+
+    /// The link was stopped. Returns when the messages that this gateway takes over are durable.
+    func linkEnded() async {
+        applyLinkEvents()
+        step(.linkDown)
+        await perform(.stopping)
+        await taking?.value
+    }
+
     func updateLocation() async {
         let location = locate(addresses)
         if location != broker.location { await perform(.located(location)) }
@@ -140,6 +150,7 @@ actor SharedReader {
         takeover = nil
         waker?.cancel()
         wakeWaiters()
+        await taking?.value
         outgoing += broker.withdrawal.compactMap(\.coreEvent)
         await flush()
     }
@@ -197,16 +208,15 @@ actor SharedReader {
 
     /// Processes one part after the other, so that messages of a device keep their order.
     private func takeOver() {
-        guard !isTaking, !toTake.isEmpty, let takeover else { return }
-        isTaking = true
-        Task {
+        guard taking == nil, !toTake.isEmpty, let takeover else { return }
+        taking = Task {
             while let next = nextToTake() { await takeover(next.id, next.messages) }
         }
     }
 
     private func nextToTake() -> (id: BatchID, messages: [Shared])? {
         guard !toTake.isEmpty else {
-            isTaking = false
+            taking = nil
             return nil
         }
         return toTake.removeFirst()

@@ -43,6 +43,7 @@ extension Gateway {
         func run() async throws {
             logger.notice("leaving the cluster: no more readings are accepted")
             for source in ["discovery", "devices", "brokers"] { await stop(source) }
+            await parts.ingestLinks.endSharing()
             let clock = parts.clock
             var plan = LeavePlan()
             while true {

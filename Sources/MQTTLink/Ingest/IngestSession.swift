@@ -38,9 +38,7 @@ final class IngestSession: ConnectionOwner {
         self.link = link
         self.thread = thread
         settings = link.settings
-        policy = BatchPolicy(
-            BatchPolicy.Settings(
-                window: settings.commitWindow, keepAlive: settings.keepAlive, receiveMaximum: settings.receiveMaximum))
+        policy = BatchPolicy(settings.batching)
         classifier = MessageClassifier(clientID: settings.clientID, receiveMaximum: settings.receiveMaximum)
         subscriptions = SubscriptionState(wanted: [], held: link.previousFilters)
         attempts = Attempts(settings, seed: link.seed)

@@ -100,13 +100,20 @@ package struct BrokerLocation: Hashable, Sendable {
     }
 
     private func leads(to other: BrokerLocation, _ ambiguous: Set<BrokerID>) -> Bool {
+        // One name may lead each board to its own broker, as `172.17.0.1` does with Docker.
+        if isOnOwnMachine, other.isOnOwnMachine { return isOnSameMachine(as: other) }
         if id == other.id { return true }
-        if isOnOwnMachine { return machineAddresses.first == other.machineAddresses.first }
         return addresses.contains { address in
             guard !ambiguous.contains(address) else { return false }
             return other.machineAddresses.contains(address)
                 || (!usesTLS && !other.usesTLS && other.addresses.contains(address))
         }
+    }
+
+    private func isOnSameMachine(as other: BrokerLocation) -> Bool {
+        machineAddresses.first == other.machineAddresses.first
+            || (id == other.id && machineAddresses.count > 1
+                && machineAddresses.dropFirst() == other.machineAddresses.dropFirst())
     }
 
     // MARK: Encoding

@@ -32,7 +32,10 @@ package enum SharedBrokerEvent: Sendable {
     /// The broker refuses the subscription of these routes, until it grants it or the connection ends.
     case refused([RouteID])
     case granted([RouteID])
+    /// These are passed on, see ``SharedFeedEvent``.
     case durable(BatchID)
+    case commitWindow(Duration)
+    case stopping
     case tick
 }
 
@@ -57,6 +60,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     private var pages: [BrokerPage] = []
     /// The id under which each other gateway reads this broker, unless it has published no location.
     private var peerIDs: [NodeID: BrokerID] = [:]
+    /// Gateways that have another broker under the same id.
+    private var namesakes: Set<NodeID> = []
     private var entries: [NodeID: SharedFeedEntry] = [:]
     private var comparison = MessageComparison()
     /// Legacy gateways that read this broker under another name.
@@ -150,6 +155,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             refused.subtract(routes)
             return [readableRoutes]
         case .durable(let batch): return [.durable(batch)]
+        case .commitWindow(let window): return [.commitWindow(window)]
+        case .stopping: return [.stopping]
         case .tick: return [.tick]
         }
     }
@@ -169,7 +176,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         var reader = ByteReader(bytes, 0..<bytes.count)
         guard let key = try? reader.fixed(UInt64.self) else { return [] }
         if key == id.locationKey { comparison.receive(Array(bytes[reader.position...]), from: node, now: now) }
-        return key == id.rawValue ? [.frame(Array(bytes[reader.position...]), from: node)] : []
+        return key == id.rawValue && !namesakes.contains(node)
+            ? [.frame(Array(bytes[reader.position...]), from: node)] : []
     }
 
     // MARK: Peers
@@ -183,10 +191,11 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         peerIDs = [:]
         // A gateway may have two `[[broker]]` elements for one broker.
         for (node, other) in matches.map({ located[$0] }) where peerIDs[node] != id { peerIDs[node] = other.id }
+        namesakes = Set(located.filter { $0.location.id == id && peerIDs[$0.node] == nil }.map(\.node))
         var events: [SharedFeedEvent] = []
         for node in Set(pages.map(\.node)).union(entries.keys).sorted() {
             let key = peerIDs[node] ?? id
-            let isAnnounced = pages.contains { $0.node == node && $0.key == key.rawValue }
+            let isAnnounced = !namesakes.contains(node) && pages.contains { $0.node == node && $0.key == key.rawValue }
             // The earlier entry stays until all pages of the new one have arrived.
             let entry = isAnnounced ? entry(of: node, key) ?? entries[node] : nil
             if entry != entries[node] { events.append(.entry(entry, of: node)) }

@@ -21,6 +21,7 @@ extension World {
         else { return }
         traceLine("gateway \(gateway.index) begins to leave")
         countFault(.leave)
+        stopSiteLink(of: gateway)
         gateway.leaving = LeavePlan()
         goOnLeaving(gateway, life: gateway.run)
     }

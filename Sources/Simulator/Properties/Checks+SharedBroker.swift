@@ -8,6 +8,9 @@ extension World {
         for copy in site.copies where copy.durableAt != nil || reference.keyOfValue[copy.value] != nil {
             copies[copy.message].append(copy)
         }
+        for copy in site.copies where copy.durableAt == nil {
+            site.record.noteUnfinishedCommit(of: copy.gateway, since: copy.admittedAt, longerThan: Self.hungCommit)
+        }
         var contents = [[Int]](repeating: [], count: site.contents)
         for (number, message) in site.messages.enumerated() { contents[message.content].append(number) }
         for numbers in contents where failures.isEmpty {
@@ -52,7 +55,7 @@ extension World {
             return site.record.isDisturbed(in: published - Self.recoveryTime...published + 2 * Self.recoveryTime)
         }
         return site.record.returns(in: span) + disturbed * (gateways.count - 1)
-            + numbers.flatMap { copies[$0] }.count { mayBeUnreported($0, site) }
+            + numbers.flatMap { copies[$0] }.count { mayBeUnreported($0, site) || $0.isOverdue }
     }
 
     /// `true` if the gateway died or lost the broker before it had reported the message.
@@ -66,7 +69,7 @@ extension World {
     private func mayBeStoredAgain(_ first: SharedSite.Copy, _ second: SharedSite.Copy, _ site: SharedSite) -> Bool {
         let record = site.record
         let published = site.messages[first.message].publishedAt
-        if mayBeUnreported(first, site) { return true }
+        if mayBeUnreported(first, site) || first.isOverdue || second.isOverdue { return true }
         // The gateways could not reach each other, or one of them hung.
         let span = published - Self.recoveryTime...second.admittedAt + Self.recoveryTime
         if record.isDisturbed(in: span) { return true }
@@ -98,10 +101,9 @@ extension World {
         if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }) { return true }
         return record.receipts[number].contains { gateway, received in
             let span = received...received + Self.rescueTime
-            // A returning gateway leaves its backlog to the others, which may die while it is in their commit window.
+            // The route of a queued message may have been removed meanwhile.
             let isBacklog = !record.wasReading(gateway, at: message.publishedAt)
-            if isBacklog, record.losses(in: message.publishedAt...received + 2 * Self.recoveryTime) > 0 { return false }
-            return record.wasConnected(gateway, throughout: span)
+            return record.wasConnected(gateway, throughout: span) && !record.wasStuck(gateway, at: span.upperBound)
                 && !record.routeChanges.contains { change in
                     change.gateway == gateway && (isBacklog ? 0 : received) <= change.at && change.at <= span.upperBound
                         && change.removed.contains { $0.match(message.topic) != nil }

@@ -34,6 +34,8 @@ final class SharedSite {
         let value: Int
         let admittedAt: Int64
         var durableAt: Int64?
+        /// Its gateway was about to stop, and had no report of the message.
+        var isOverdue = false
     }
 
     static let name = "site"

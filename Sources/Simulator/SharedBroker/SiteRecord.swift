@@ -15,6 +15,8 @@ struct SiteRecord {
     private(set) var connections: [Connection] = []
     /// Times at which gateways could not reach each other, or one of them hung.
     private var disturbances: [ClosedRange<Int64>] = []
+    /// Commits that lasted until their process ended, as with a full ring that rejects new readings.
+    private var stuckCommits: [(gateway: Int, span: ClosedRange<Int64>)] = []
     private(set) var routeChanges: [(gateway: Int, removed: [TopicFilter], hasAdded: Bool, at: Int64)] = []
     private(set) var subscriptions: [(filters: [TopicFilter], at: Int64)] = []
     /// By message: the gateways that had a route for it, and when they received it.
@@ -51,6 +53,17 @@ struct SiteRecord {
     }
 
     mutating func noteDisturbance(_ span: ClosedRange<Int64>) { disturbances.append(span) }
+
+    mutating func noteUnfinishedCommit(of gateway: Int, since start: Int64, longerThan limit: Int64) {
+        let end = connections.first { $0.gateway == gateway && $0.end >= start }?.end ?? start
+        guard end - start > limit, !wasStuck(gateway, at: start) else { return }
+        stuckCommits.append((gateway, start...end))
+        noteDisturbance(start...end)
+    }
+
+    func wasStuck(_ gateway: Int, at time: Int64) -> Bool {
+        stuckCommits.contains { $0.gateway == gateway && $0.span.contains(time) }
+    }
 
     mutating func noteRouteChange(of gateway: Int, removed: [TopicFilter], hasAdded: Bool, at time: Int64) {
         routeChanges.append((gateway, removed, hasAdded, time))

@@ -15,6 +15,7 @@ extension World {
         gateway.process?.site = link
         applyRoutes(of: gateway, link, site)
         step(.located(location), link, of: gateway)
+        step(.commitWindow(.milliseconds(site.commitWindows[gateway.index])), link, of: gateway)
         perform(.news(.view(view)), of: gateway)
         schedule(site.random.draw(0, 1000) * SimulatedTime.millisecond, gateway, .site(.connect))
     }
@@ -27,6 +28,14 @@ extension World {
         let location = BrokerLocation(id: BrokerID(host: host, port: 1883), text: host, port: 1883, usesTLS: false)
         if has(.brokerByName) { return location }
         return gateway.index == 0 ? location.onOwnMachine(addresses) : location.resolved(to: [addresses[0]])
+    }
+
+    /// The gateway is about to stop or to leave.
+    func stopSiteLink(of gateway: SimulatedGateway) {
+        guard let site, let link = gateway.process?.site else { return }
+        let before = site.copies.count
+        step(.stopping, link, of: gateway)
+        for index in before..<site.copies.count { site.copies[index].isOverdue = true }
     }
 
     func closeSiteLink(of gateway: SimulatedGateway) {

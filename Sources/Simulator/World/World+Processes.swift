@@ -119,6 +119,7 @@ extension World {
 
     func stop(_ gateway: SimulatedGateway) {
         guard gateway.process != nil, gateway.parked == nil else { return }
+        stopSiteLink(of: gateway)
         gateway.isStopping = true
         step(gateway, .stopping)
     }
