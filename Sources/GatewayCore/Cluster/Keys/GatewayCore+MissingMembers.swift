@@ -69,7 +69,7 @@ extension GatewayCore {
     /// record of them.
     mutating func updateKeyMembers(now: MonotonicInstant) {
         guard cluster?.keyRotation != nil, let members = cluster?.announcedMembers else { return }
-        let known = (members.known + missingMembers.map(\.node)).sorted()
+        let known = Set(members.known + missingMembers.map(\.node)).sorted()
         stepKeys(.members(known: known, alive: members.alive), now: now)
     }
 }
