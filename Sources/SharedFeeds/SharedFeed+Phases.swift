@@ -55,6 +55,8 @@ extension SharedFeed {
             node: node, entry: entry, since: listener?.since ?? now, missedSince: missedSince,
             next: listener?.next ?? next,
             handOverEnd: nextTaken)
+        // The announcement may be that of a gateway that died long ago.
+        peer.isActive = isPresent(node)
         peer.forwarded = listener?.forwarded ?? [:]
         listeners.removeAll { $0.node == node }
         peer.isCovered = coversAbsence(of: node)

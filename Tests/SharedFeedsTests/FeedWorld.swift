@@ -281,7 +281,6 @@ struct FeedWorld {
         gateways[index].feed = nil
         gateways[index].isAlive = false
         gateways[index].run += 1
-        gateways[index].entry = nil
         gateways[index].present = []
         for other in gateways.indices where other != index {
             let wait = Int64.random(in: 4000...12_000, using: &random)
@@ -292,6 +291,7 @@ struct FeedWorld {
     private mutating func start(_ index: Int) {
         guard !gateways[index].isAlive else { return }
         gateways[index].run += 1
+        gateways[index].entry = nil
         gateways[index].version += 1
         gateways[index].receivedVersions = [:]
         gateways[index].feed = SharedFeed(node: gateways[index].node, reporter: random.next())
@@ -303,6 +303,10 @@ struct FeedWorld {
             // The announcement of the new process replaces that of the old one.
             later(Int64.random(in: 100...1000, using: &random), .presence(of: index, isThere: true, to: other, life: 0))
             sendEntry(of: index, to: other, within: 200...1500)
+        }
+        // The cluster keeps the last announcement of a dead gateway.
+        for other in gateways.indices where !gateways[other].isAlive && gateways.count(where: \.isAlive) > 1 {
+            sendEntry(of: other, to: index, within: 500...2500)
         }
         connect(index)
     }

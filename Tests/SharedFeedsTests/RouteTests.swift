@@ -80,10 +80,13 @@ struct RouteTests {
     @Test("Of the gateways that have a message which its owner never received, one processes it")
     func rescue() {
         var cluster = BrokerCluster(3)
-        for number in 0..<60 {
-            for index in 1..<3 { cluster.receive(number..<number + 1, at: index) }
+        for numbers in [0..<30, 30..<60] {
+            for index in 1..<3 { cluster.receive(numbers, at: index) }
             cluster.run(500)
         }
+        // Long before the turn of the last in rank.
+        cluster.run(62_000)
+        #expect(cluster.copies.count == 60)
         expectOnce(0..<60, &cluster)
     }
 
@@ -129,8 +132,8 @@ struct RouteTests {
         var reports = EarlyReports()
         var missed = 0
         for _ in 0..<(3 * SharedFeedLimits.earlyReports) {
-            for hash in [1, 2] { reports.add(message(hash).report) }
-            for hash in [1, 2] where reports.use(message(hash)) == nil { missed += 1 }
+            for hash in 1...3 { reports.add(message(hash).report) }
+            for hash in 1...3 where reports.use(message(hash)) == nil { missed += 1 }
         }
         #expect(missed == 0)
     }
