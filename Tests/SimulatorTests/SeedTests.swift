@@ -23,6 +23,12 @@ struct SeedTests {
             options.gateways = [2, 3, 3, 4][Int(seed % 4)]
             tally.add(expectPass(seed, options))
         }
+        // A card is rolled back only while that loses nothing, which is rare beside other faults.
+        var rollback = RunOptions()
+        rollback.gateways = 3
+        rollback.seconds = 120
+        rollback.only = FaultSet([.oldImage, .sharedBroker])
+        tally.add(expectPass(1, rollback))
         #expect(FaultKind.allCases.filter { tally.coverage[$0.rawValue] == 0 } == [])
     }
 

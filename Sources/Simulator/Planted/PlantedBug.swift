@@ -24,6 +24,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case divergingReplica
     /// A source continues to submit readings although the intake is full.
     case deafSource
+    /// The buffer of readings that wait for the disk has no useful limit.
+    case unboundedBuffer
     /// Readings are uploaded again after the sink has accepted them.
     case repeatedUpload
     /// A damaged block is read as a sound one.
@@ -109,7 +111,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .oldMemory: .nothingGoesBack
         case .forgedMember: .strangersChangeNothing
         case .divergingReplica: .replicasAgree
-        case .deafSource: .isBounded
+        case .deafSource, .unboundedBuffer: .isBounded
         case .repeatedUpload: .boundedDuplicates
         case .rottenBlock: .noRottenReading
         case .foreignGeometry: .startsAlways
@@ -154,6 +156,9 @@ package enum PlantedBug: String, CaseIterable, Sendable {
             scenario.requireFirstSink()
         case .forgottenMarks: scenario.faults = FaultSet([.crash, .powerCut, .slowDisk])
         case .deafSource: scenario.faults = FaultSet([.readOnlyDisk, .sinkGone])
+        case .unboundedBuffer:
+            scenario.faults = FaultSet([.hungDisk])
+            scenario.seconds = 600
         case .foreignGeometry: scenario.faults = FaultSet([.crash])
         case .oneDiskThread: scenario.faults = FaultSet([.hungDisk])
         case .unconfirmedReceipt: scenario.faults = FaultSet([.sinkClaimsSuccess])

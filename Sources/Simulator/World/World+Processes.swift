@@ -19,6 +19,7 @@ extension World {
         var ring: RingLog
         do throws(RingError) {
             var options = ringOptions
+            if has(.unboundedBuffer) { options.pendingBytes *= 100 }
             if has(.foreignGeometry), gateway.run > 1 {
                 options.geometry = Geometry(segmentBytes: 128 << 10, blockBytes: 16 << 10)
             }

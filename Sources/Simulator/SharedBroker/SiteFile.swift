@@ -1,0 +1,49 @@
+import Devices
+import Environment
+import GatewaySetup
+import TOMLConfiguration
+
+/// The devices of the shared broker in a gateway's configuration file. The daemon's own code makes the routes.
+struct SiteFile {
+    static let source = AnnouncementSource(.homeAssistant, base: "homeassistant")
+    /// The topics that every gateway always reads begin with this.
+    static let commonPrefix = "tele/"
+
+    /// `false` beside legacy gateways, which share a route only if they decode it alike.
+    private let changesDecoding: Bool
+    private var scale = 1
+    private var unit = "V"
+    private var readsPumps = true
+    private var readsBoiler = false
+
+    init(changesDecoding: Bool) {
+        self.changesDecoding = changesDecoding
+    }
+
+    mutating func edit(using random: inout SeededRandom) {
+        switch random.draw(changesDecoding ? 0 : 2, 4) {
+        case 0: scale += 1
+        case 1: unit = unit == "V" ? "mV" : "V"
+        case 2: readsBoiler.toggle()
+        default: readsPumps.toggle()
+        }
+    }
+
+    func routes(_ catalog: DeviceCatalog) -> [BrokerRoute] {
+        var lines = ["[[broker]]", "name = \"\(SharedSite.name)\"", "url = \"mqtt://broker\""]
+        func device(_ id: String, _ settings: String...) {
+            lines += ["[[device]]", "id = \"\(id)\"", "driver = \"mqtt\""] + settings
+        }
+        let number = "decoder = \"number\""
+        device("{device}", "topic = \"tele/{device}/SENSOR\"", number, "rules.value = { scale = \(scale) }")
+        device("found-{device}", "discover = \"home-assistant\"")
+        if readsPumps { device("pump-{device}", "topic = \"pump/{device}\"", number, "unit = \"\(unit)\"") }
+        if readsBoiler { device("boiler", "topic = \"plant/boiler\"", number) }
+        let text = lines.joined(separator: "\n") + "\n"
+        let loaded = GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none)
+        guard let routes = try? loaded.get().routes(from: SharedSite.name, announced: { _ in catalog.feeds }) else {
+            preconditionFailure("the configuration has errors: \(loaded)")
+        }
+        return routes
+    }
+}

@@ -1,0 +1,81 @@
+import Devices
+import Environment
+import GatewayCore
+import GatewaySetup
+import MQTTSession
+import Model
+import SharedFeeds
+
+/// One process's connection to the shared broker. The daemon's own state machines make the decisions.
+final class SiteLink {
+    struct Inbound {
+        let delivery: SiteSession.Delivery
+        let kind: MessageClassifier.Kind
+        let arrival: MonotonicInstant
+    }
+
+    /// A message for one device.
+    struct Claim: Sendable {
+        let message: Int
+        let device: DeviceID
+        /// Its index in its batch.
+        let place: Int
+    }
+
+    /// Messages that are being made durable.
+    struct Commit {
+        let ticket: Ticket
+        let batch: BatchID?
+        /// Indexes in ``SharedSite/copies``.
+        let copies: Range<Int>
+    }
+
+    var broker: SharedBroker<Claim>
+    var routes: [BrokerRoute] = []
+    var router = TopicRouter(routes: [], roster: DeviceRegistry())
+    var classifier = MessageClassifier(clientID: "", receiveMaximum: 4096)
+    var isConnected = false
+    var endedAt: Int64?
+    /// Number of the connection. Events of earlier ones are void.
+    var connection = 0
+    /// Messages on their way, or waiting to be read.
+    var socket: ArraySlice<(delivery: SiteSession.Delivery, at: Int64)> = []
+    /// Messages that are read and not acknowledged.
+    var batch: [Inbound] = []
+    /// Number of the batch. Events of earlier ones are void.
+    var batchNumber = 0
+    /// The claims of a closed batch while their owners are unknown.
+    var undecided: [SharedMessage<Claim>]?
+    /// The batch is closed, so the socket is not read.
+    var isBusy = false
+    var commit: Commit?
+    var toTake: [(batch: BatchID, claims: [Claim])] = []
+    var takeover: Commit?
+    var wakesAt: MonotonicInstant?
+    var wakeNumber = 0
+    /// The members that it last heard to be present.
+    var present: [NodeID] = []
+
+    init(_ broker: SharedBroker<Claim>) {
+        self.broker = broker
+    }
+
+    var isIdle: Bool {
+        isConnected && socket.isEmpty && batch.isEmpty && toTake.isEmpty && takeover == nil
+            && broker.status.waiting == 0
+    }
+}
+
+/// An event of one process's connection to the shared broker.
+enum SiteEvent {
+    case connect
+    /// The broker receives the present filters.
+    case subscribe(connection: Int)
+    case read
+    case close(batch: Int)
+    case tick(Int)
+    /// The retained announcements arrive.
+    case announced
+    indirect case news(BrokerNews)
+    case durable(Ticket)
+}
