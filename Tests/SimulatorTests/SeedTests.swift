@@ -44,12 +44,14 @@ struct SeedTests {
         expectPass(seed, options)
     }
 
-    @Test("Seeds that once failed with a shared broker break no property", arguments: [1_054_392_474] as [UInt64])
-    func onceFailedSharing(seed: UInt64) { expectPass(seed) }
-
-    /// Each of them failed without a shared broker, because of a bug or a wrong check.
     @Test(
-        "Seeds that once failed break no property",
+        "Seeds that once failed break no property, with all faults that they draw",
+        arguments: [406_040_098, 406_040_176, 1_054_392_474] as [UInt64])
+    func onceFailedAsDrawn(seed: UInt64) { expectPass(seed) }
+
+    /// These failed before the simulator had shared brokers.
+    @Test(
+        "Seeds that once failed break no property, without a shared broker",
         arguments: [
             524, 926, 996, 1810, 1883, 2030, 2052, 2889, 623_260_039, 623_260_388, 623_260_495, 623_261_915,
             623_262_299,

@@ -38,11 +38,20 @@ extension World {
                 if mayBeStoredAgain(earlier, later, site) { allowed += 1 } else { unexplained = number }
             }
         }
+        if isFaultless {
+            allowed = numbers.count
+            unexplained = numbers.last { copies[$0].count > 1 }
+        }
         guard stored > allowed, let unexplained else { return }
         fail(
             .sharedOnce, nil,
             describe(unexplained, of: numbers.count, copies[unexplained], site)
                 + "; \(stored) in all, \(allowed) allowed")
+    }
+
+    /// `true` if nothing fails in this history, so that no duplicate has an excuse. Reloads and new devices are no faults.
+    private var isFaultless: Bool {
+        scenario.faults.kinds.allSatisfy { [.sharedBroker, .routeChange, .announcement].contains($0) }
     }
 
     /// Equal messages differ only by their order. So a copy that was not reported may come back as a later message, and a
