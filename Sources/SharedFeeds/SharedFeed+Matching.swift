@@ -34,7 +34,6 @@ extension SharedFeed {
         let skew = settings.simultaneousArrivalSkew
         // The owner may have read a message from just before the connection a little later.
         guard let settled = connectedAt?.advanced(by: skew), arrivalAtOwner >= settled else { return }
-        if message.messageID > 0 { isPastAbsence = true }
         guard message.arrival >= settled, arrivalAtOwner.advanced(by: skew) >= message.arrival else { return }
         if message.messageID > 0 { isLive.atLeastOnce = true } else { isLive.atMostOnce = true }
     }

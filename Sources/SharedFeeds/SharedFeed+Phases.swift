@@ -85,7 +85,6 @@ extension SharedFeed {
         absenceReports = 0
         queuedAt = hasSession ? now : nil
         isLive = (false, false)
-        isPastAbsence = false
         addedAt = [:]
         // Reports from before the connection are discarded: peers send them again.
         earlyReports = EarlyReports()

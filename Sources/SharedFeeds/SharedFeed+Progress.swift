@@ -38,7 +38,8 @@ extension SharedFeed {
     mutating func gatewayStopped(_ node: NodeID, now: MonotonicInstant) {
         guard let index = peers.firstIndex(where: { $0.node == node }), peers[index].isActive else { return }
         peers[index].isActive = false
-        if peers[index].entry.isCurrent { noteRead(node, until: early(now)) }
+        // Legacy gateways report their progress only with their own messages. The others need no estimate, which may be late.
+        if peers[index].entry.routes == nil, peers[index].entry.isCurrent { noteRead(node, until: early(now)) }
     }
 
     /// Records the progress of all gateways that `sender` reports, its own included.
@@ -49,7 +50,12 @@ extension SharedFeed {
         }
         for item in progress {
             let until = moment(of: item.age, now: now)
-            guard item.node != node else { continue }
+            guard item.node != node else {
+                if let startedAt, until < startedAt { isRememberedByPeers = true }
+                continue
+            }
+            // Each gateway that passes a time on adds the delay of its frame. Only a much later one is news.
+            if item.node != sender, let known = missedSince(item.node), early(until) <= known { continue }
             noteRead(item.node, until: until)
             if item.node == sender, let index = peers.firstIndex(where: { $0.node == sender }) {
                 peers[index].isActive = true

@@ -27,13 +27,14 @@ extension SharedFeed {
 
     /// `true` if the message is from this gateway's absence, and perhaps no other gateway has it.
     private func mayBeUnread(_ message: SharedMessage<Payload>) -> Bool {
-        guard isFromQueue(message), !isPastAbsence else { return false }
-        return !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
+        isFromQueue(message) && !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
     }
 
     /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of the
     /// whole site, each gateway has all messages in its queue.
     private func isKeptForBetterRank(_ message: SharedMessage<Payload>) -> Bool {
+        // If gateways died one after the other, that peer may have acknowledged the message for one that is dead by now.
+        guard !isRememberedByPeers else { return false }
         let own = ownRank(message.route, message.topic)
         return ranks(message.route, message.topic).contains { rank in
             rank > own && peers.contains { $0.node == rank.node && $0.entry.hasSession }

@@ -50,6 +50,10 @@ extension SharedFeed {
     private func mustReport(_ index: Int, isDue: Bool) -> Bool {
         let peer = peers[index]
         guard peer.pausedUntil == nil, getsReports(peer) else { return false }
+        // A gateway that only stands by has no reports, but peers must know its progress when it dies.
+        if let lastReadAt, let sentAt = peer.sentAt, sentAt.advanced(by: settings.askEvery) <= lastReadAt {
+            return true
+        }
         return isAnswerComplete(peer) || (isDue && peer.next < reportsEnd) || revisions(for: peer) != peer.sentRevisions
     }
 
@@ -85,6 +89,7 @@ extension SharedFeed {
             next += UInt64(part.count)
         } while next < reportsEnd
         peers[index].next = next
+        peers[index].sentAt = now
         peers[index].sentRevisions = revisions(for: peer)
         if answers { peers[index].isAnswered = true }
     }

@@ -73,6 +73,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         var releases: [RouteChange] = []
         /// The revisions in the last frame to the peer.
         var sentRevisions: ReportFrame.Revisions?
+        /// The time of that frame.
+        var sentAt: MonotonicInstant?
     }
 
     /// What a peer has sent to this gateway's present epoch. It is not part of ``Peer``, as it may arrive before the
@@ -200,8 +202,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// A message reached this gateway and its owner at the same time, so the broker has delivered all queued messages.
     /// One flag for each QoS, as QoS 0 overtakes the queue of QoS 1.
     var isLive = (atMostOnce: false, atLeastOnce: false)
-    /// A message with QoS 1 had reached its owner after this gateway connected, so later ones are not from its absence.
-    var isPastAbsence = false
+    /// A peer knows until when this gateway read before, so not all gateways were down at the same time.
+    var isRememberedByPeers = false
     /// The time since which a batch waits while this gateway listens, as no peer reads one of its routes.
     var unownedSince: MonotonicInstant?
     /// Time of the last request for reports while this gateway listens.
