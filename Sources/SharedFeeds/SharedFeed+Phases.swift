@@ -158,7 +158,8 @@ extension SharedFeed {
     /// `true` if this gateway has read without interruption since before the other one went away.
     func coversAbsence(of node: NodeID) -> Bool { absentees.contains { $0.node == node } }
 
-    /// This gateway lacks messages that the broker may keep for peers which are away, or die before they are marked again.
+    /// Stops claiming to have all messages of a peer's absence, as this gateway has dropped or missed some. A peer that is
+    /// present is covered again once both are up to date.
     ///
     /// - Parameter isAffected: Gets the routes of each peer; `nil` for a legacy gateway.
     mutating func endCoverage(where isAffected: (SharedFeedEntry.Routes?) -> Bool) {

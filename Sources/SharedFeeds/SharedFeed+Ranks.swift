@@ -129,8 +129,9 @@ extension SharedFeed {
     private func role(of peer: Peer, _ route: SharedRoute) -> Role? {
         guard isPresent(peer.node) else { return nil }
         if usesFingerprints { return peer.entry.fingerprints.holds(route.fingerprint) ? .primary : nil }
-        return peer.isPrimary(for: route.id)
-            ? .primary : peer.entry.routes?.backup.holds(route.id) ?? false ? .backup : nil
+        if peer.isPrimary(for: route.id) { return .primary }
+        let isBackup = peer.entry.routes?.backup.holds(route.id) ?? false
+        return isBackup ? .backup : nil
     }
 
     func reads(_ route: SharedRoute) -> Bool {

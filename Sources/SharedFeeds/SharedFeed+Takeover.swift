@@ -45,7 +45,7 @@ extension SharedFeed {
         rescues.map { $0.upperBound.duration(to: now) <= .seconds(360) } ?? false
     }
 
-    /// Processes the messages of owners that seem to be dead or deaf, as no other gateway may have them. The latest
+    /// Processes the messages of owners whose reports are overdue, as no other gateway may have them. The latest
     /// messages of the other owners are about to be reported.
     mutating func processOverdue(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
         // A gateway that has just returned may only lack the reports.

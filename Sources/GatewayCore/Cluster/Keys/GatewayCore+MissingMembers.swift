@@ -5,7 +5,7 @@ package import Model
 import RingLog
 
 // A key rotation would lock out members that no running gateway has heard of since its start, so the ring has a record of each. Earlier
-// versions read these records too, and have written none with an address.
+// versions read and write only these records, so they exist beside those of ``SavedMemberRecord``.
 extension GatewayCore {
     /// Records of members share their room with those of streams and uploads.
     private static let maxStoredMembers = 256
