@@ -141,15 +141,23 @@ extension GatewayCore {
     /// The first reading of a log that some sink lacks and that may still get a trusted time, from a clock anchor of this run of the kernel.
     private func firstUndated(_ log: LogSummary, boot: BootID?, disk: any Disk) -> Offset? {
         guard let from = sinks.map({ $0.machine.releasable(log.log) }).min(), from < log.end else { return nil }
-        for run in ring.runsWithUntrustedClock(of: log.log, from: from) {
-            let found = ring.readPlan(log: log.log, range: run.lowerBound..<run.lowerBound.advanced(by: 1), limit: 1)
-                .perform(on: disk)
-            guard let stamp = found.readings.first?.reading.stamp else { continue }
-            let asked = Stamp(
-                boot: stamp.boot, uptime: stamp.uptime, wallOffset: stamp.wallOffset, isTrusted: false)
-            if boot.map({ $0 == stamp.boot }) ?? true, !ring.time(of: asked).isTrusted { return run.lowerBound }
+        return ring.runsWithUntrustedClock(of: log.log, from: from).first { run in
+            stampsOfBoots(in: run, of: log.log, disk: disk).contains { stamp in
+                let asked = Stamp(
+                    boot: stamp.boot, uptime: stamp.uptime, wallOffset: stamp.wallOffset, isTrusted: false)
+                return boot.map { $0 == stamp.boot } ?? true && !ring.time(of: asked).isTrusted
+            }
+        }?.lowerBound
+    }
+
+    /// Stamps among which is one of the boot that wrote the run. The first reading has it, unless that is downsampled from an earlier boot.
+    private func stampsOfBoots(in run: Range<Offset>, of log: LogID, disk: any Disk) -> [Stamp] {
+        func read(_ limit: Int) -> [Reading] {
+            ring.readPlan(log: log, range: run, limit: limit).perform(on: disk).readings.map(\.reading)
         }
-        return nil
+        let first = read(1)
+        let isDownsampled = first.contains(where: \.series.isDownsampled)
+        return (isDownsampled ? read(run.lowerBound.distance(to: run.upperBound)) : first).map(\.stamp)
     }
 
     /// Moves the counts of logs that the ring has forgotten to the totals, and removes their progress. A ring that was started ten thousand

@@ -204,4 +204,20 @@ struct ClockWaitTests {
         try bench.restart(on: image.afterKill())
         #expect(bench.deliver().count == 16)
     }
+
+    @Test("Readings of an earlier process also wait if their block begins with a window of an earlier boot")
+    func behindWindow() throws {
+        let bench = try Bench()
+        let first = bench.readings(1)[0]
+        let series = try #require(first.series.downsampled(.mean, .seconds(60)))
+        bench.boot = BootID(high: 0, low: 2)
+        bench.submit(
+            [Reading(series: series, stamp: first.stamp, value: first.value)] + bench.readings(15, trusted: false))
+        bench.advance(by: .seconds(2))
+        try bench.restart(on: bench.disk.afterKill())
+        bench.advance(by: .seconds(20))
+        #expect(bench.deliver().count <= 1)
+        bench.advance(by: .seconds(11))
+        #expect(bench.deliver().count >= 15)
+    }
 }
