@@ -95,6 +95,17 @@ struct KeyRotationTests {
         #expect(machine.refusal == nil)
     }
 
+    @Test("Reports of an earlier change with the same id do not make a gateway on a new card use its key")
+    func reusedID() {
+        var machine = machine(others: [one])
+        _ = keep(machine.step(.order(.begin(new, skipping: [])), now: at(1)), &machine, at: 1)
+        let earlier = KeyReport(id: says(.done).id, target: old.id, stage: .done, start: StartID(8))
+        _ = keep(machine.step(.reported(one, earlier), now: at(2)), &machine, at: 2)
+        #expect(machine.state.keys == [old, new])
+        _ = keep(machine.step(.reported(one, says(.installed, 2)), now: at(3)), &machine, at: 3)
+        #expect(machine.state.keys == [new, old])
+    }
+
     @Test("A rotation waits for an absent gateway unless it is skipped, and keeps the old key until it is back")
     func away() {
         var machine = machine(others: [one, two])

@@ -76,8 +76,10 @@ extension KeyRotation {
             guard report.stage != .done || wanted.contains(report.target) else { return }
             adopt(report.id, report.target, report.skipped)
             directives.append(.notice("change \(report.id.number) of the cluster's key has begun"))
-        } else if wanted.rotation?.id == report.id {
-            skip(report.skipped)
+        } else if let rotation = wanted.rotation, rotation.id == report.id {
+            guard rotation.target != report.target else { return skip(report.skipped) }
+            // A gateway on a new card has used the id again, before it had heard of earlier changes.
+            if rotation.stage != .done { change(to: rotation.target, skipping: rotation.skipped) }
         }
     }
 
