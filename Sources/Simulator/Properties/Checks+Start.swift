@@ -98,6 +98,8 @@ extension World {
                 let key = Key(book.log, UInt64(index))
                 if scan.readable.contains(key) { continue }
                 book.readings[index]?.disks &= ~gateway.bit
+                // The sector may become readable again before the gateway has noticed anything.
+                gateway.holdings[book.log]?.remove(Offset(key.offset)..<Offset(key.offset + 1))
                 if gateway.history.isUnreliable { continue }
                 guard let reason = scan.gone[key] else {
                     return fail(.acknowledgedSurvives, gateway, "\(key) is neither held nor in a gap")
