@@ -61,6 +61,12 @@ extension SharedFeed {
         }
     }
 
+    /// `true` if the message may be in the batch that the link still collects. Progress counts such messages as received.
+    func mayBeUnadmitted(_ report: Report) -> Bool {
+        guard let connectedAt, report.arrival > connectedAt else { return false }
+        return lastReadAt.map { $0 <= report.arrival.advanced(by: settings.simultaneousArrivalSkew) } ?? true
+    }
+
     /// Applies a report from a time in which this gateway received the messages. It may still remember the message, if the
     /// first report came while it was disconnected, or not have acknowledged it.
     mutating func applyEarlierReport(_ report: Report, missedSince: MonotonicInstant) {

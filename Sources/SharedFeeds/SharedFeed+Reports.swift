@@ -116,7 +116,7 @@ extension SharedFeed {
         guard phase != .disconnected, frame.to == epoch || isForListener else { return }
         let missedSince = frame.progress.first { $0.node == self.node }.map { moment(of: $0.age, now: now) }
         for report in note(frame, now: now) {
-            if let missedSince, report.arrival < missedSince {
+            if let missedSince, report.arrival < missedSince, !mayBeUnadmitted(report) {
                 applyEarlierReport(report, missedSince: missedSince)
             } else {
                 applyReport(report)

@@ -98,20 +98,20 @@ extension SharedFeed {
 
     /// Applies a later announcement of the same epoch.
     mutating func revise(peerAt index: Int, to entry: SharedFeedEntry, now: MonotonicInstant) {
-        if let old = peers[index].entry.routes, let new = entry.routes, old.revision != new.revision {
-            let released = old.primary.subtracting(new.primary)
-            if !released.isEmpty {
-                peers[index].releases.append(change(of: released, revision: new.revision, now: now))
-            }
-            // The peer did not read its new routes while this gateway was away.
-            if (new.primary + new.backup).contains(where: {
-                !old.contains($0) && routes.contains($0) && addedAt[$0] == nil
-            }) {
-                peers[index].coversLocalAbsence = false
-                coveringPeers.removeAll { $0 == peers[index].node }
-            }
-        }
+        let old = peers[index].entry.routes
         peers[index].entry = entry
+        guard let old, let new = entry.routes, old.revision != new.revision else { return }
+        let released = old.primary.subtracting(new.primary)
+        if !released.isEmpty { peers[index].releases.append(change(of: released, revision: new.revision, now: now)) }
+        // A backup has nothing to report, so its routes end at once.
+        let ended = old.backup.filter { !new.contains($0) }
+        if !ended.isEmpty { discardUnread(of: ended) }
+        // The peer did not read its new routes while this gateway was away.
+        if (new.primary + new.backup).contains(where: { !old.contains($0) && routes.contains($0) && addedAt[$0] == nil }
+        ) {
+            peers[index].coversLocalAbsence = false
+            coveringPeers.removeAll { $0 == peers[index].node }
+        }
     }
 
     /// The revisions for a frame to the peer; `nil` if it cannot use any.

@@ -13,10 +13,19 @@ struct BrokerCluster {
     private(set) var processed: [[Int]]
     private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
     private var pages: [[UInt64: [[UInt8]]]]
+    private var heardPages: [[UInt64: [[UInt8]]]]
     private var events: [(to: Int, event: SharedBrokerEvent)] = []
     private var dead: Set<Int> = []
+    private var strangers: Set<Int>
     /// Events between gateways wait while this is set.
     var isHeld = false { didSet { deliver() } }
+    /// The others see no new announcements of these gateways.
+    var unheard: Set<Int> = [] {
+        didSet {
+            sendViews()
+            deliver()
+        }
+    }
 
     static func location(_ host: String, tls: Bool = false) -> BrokerLocation {
         BrokerLocation(id: BrokerID(host: host, port: 1883), text: host, port: 1883, usesTLS: tls)
@@ -27,12 +36,16 @@ struct BrokerCluster {
     init(_ count: Int) { self.init(Array(repeating: Self.location("broker"), count: count)) }
 
     /// All gateways read the plugs, and have handed over.
-    init(_ locations: [BrokerLocation]) {
+    ///
+    /// - Parameter strangers: Gateways that have found no other until ``meet()``.
+    init(_ locations: [BrokerLocation], strangers: Set<Int> = []) {
+        self.strangers = strangers
         brokers = locations.enumerated().map {
             SharedBroker(location: $1, node: Self.node($0), reporter: UInt64($0) + 1)
         }
         processed = locations.map { _ in [] }
         pages = locations.map { _ in [:] }
+        heardPages = pages
         for index in brokers.indices {
             step(index, .routes([Self.plugs]))
             step(index, .located(locations[index]))
@@ -58,6 +71,13 @@ struct BrokerCluster {
 
     mutating func kill(_ index: Int) {
         dead.insert(index)
+        sendViews()
+        deliver()
+    }
+
+    /// The gateways find each other only from now on.
+    mutating func meet() {
+        strangers = []
         sendViews()
         deliver()
     }
@@ -94,10 +114,11 @@ struct BrokerCluster {
     }
 
     private mutating func sendViews() {
+        for index in brokers.indices where !unheard.contains(index) { heardPages[index] = pages[index] }
         for index in brokers.indices {
-            let others = brokers.indices.filter { $0 != index }
+            let others = brokers.indices.filter { $0 != index && strangers.isDisjoint(with: [$0, index]) }
             let all = others.flatMap { other in
-                pages[other].sorted { $0.key < $1.key }.flatMap { key, list in
+                heardPages[other].sorted { $0.key < $1.key }.flatMap { key, list in
                     list.map { BrokerPage(key: key, node: Self.node(other), bytes: $0) }
                 }
             }

@@ -77,6 +77,32 @@ struct RouteTests {
         expectOnce(0..<20, &cluster)
     }
 
+    @Test("Backups that remove a route together with its primary do not each process what they remember")
+    func removalByBackups() {
+        var cluster = BrokerCluster(3)
+        for index in 0..<3 { cluster.step(index, .routes([plugs, pumps])) }
+        for index in 1..<3 { cluster.receive(0..<20, on: pumps, at: index) }
+        cluster.unheard = [1, 2]
+        for index in [1, 2, 0] { cluster.step(index, .routes([plugs])) }
+        cluster.unheard = []
+        cluster.run(100_000)
+        #expect(cluster.copies.isEmpty)
+        #expect(cluster.brokers.map(\.status.counts.dropped) == [0, 20, 20])
+    }
+
+    @Test("Reports from before two gateways met count for messages that are still in a commit window")
+    func reportsOfOpenBatch() {
+        var cluster = BrokerCluster(
+            [BrokerCluster.location("broker"), BrokerCluster.location("broker")], strangers: [1])
+        let arrival = cluster.now
+        cluster.receive(0..<20, at: 0)
+        cluster.run(3000)
+        cluster.meet()
+        cluster.run(5000)
+        cluster.receive(0..<20, at: 1, arrival: arrival)
+        expectOnce(0..<20, &cluster)
+    }
+
     @Test("Of the gateways that have a message which its owner never received, one processes it")
     func rescue() {
         var cluster = BrokerCluster(3)
