@@ -19,6 +19,7 @@ let pure: Set<String> = [
     "Devices", "Sinks", "GatewayCore", "Posix", "TOMLConfiguration", "Simulator", "ModelTests", "LogFormatTests",
     "SupervisionCoreTests", "MembershipTests", "GossipStateTests", "ReplicationTests", "RingLogTests", "DevicesTests", "SinksTests",
     "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "GatewaySetup", "MQTTSession", "Outputs", "Rules",
+    "SharedFeeds", "SharedFeedsTests",
 ]
 package.targets.removeAll { !pure.contains($0.name) }
 package.products = []
