@@ -87,6 +87,21 @@ struct HoldTests {
         #expect(rig.send(.frame(ask, from: gateway(9))).contains(.keepHold(HoldID(1), name, set(0..<100))))
     }
 
+    @Test("A release is cancelled when a target has evicted readings that are not uploaded")
+    func evictedByTarget() {
+        var rig = Rig(peers: 9)
+        let (name, targets) = surplusLog(rig)
+        rig.send(.held(name, offsets(0..<100)))
+        for target in targets { rig.send(.claim(of: target, name, claim(0..<100))) }
+        for request in holdRequests(rig.pass(.seconds(10))) {
+            let granted = ReplicationFrame.holdGranted(request.id, name, set(0..<100))
+            rig.send(.frame(granted.encoded, from: request.peer))
+        }
+        rig.send(.uploaded(name, set(0..<20)))
+        #expect(!rig.send(.claim(of: targets[0], name, claim(20..<100))).contains(.retain(name)))
+        #expect(rig.send(.claim(of: targets[0], name, claim(50..<100))).contains(.retain(name)))
+    }
+
     @Test("A hold on durable readings is granted once it is stored, and at once when requested again")
     func grants() {
         var rig = Rig(peers: 2)

@@ -90,6 +90,14 @@ struct LogState: Sendable {
         return isThere ? claims[index] : nil
     }
 
+    /// `true` if a released surplus copy is needed again: this gateway is a target, or a target lacks a part of it. A
+    /// full ring evicts readings in spite of a hold.
+    var mustCancelRelease: Bool {
+        guard !holds.releasable.isEmpty else { return false }
+        let pending = holds.releasable.subtracting(uploaded)
+        return isTarget || targets.contains { !(claim(of: $0)?.ranges ?? OffsetRanges()).contains(pending) }
+    }
+
     /// `true` if no known gateway holds anything of the log and nothing about it must be remembered. The origin of a
     /// log that this ring wrote is kept until the next start, and so are uploaded ranges, as a claim about them may be
     /// on its way.

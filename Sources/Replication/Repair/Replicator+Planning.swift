@@ -32,7 +32,7 @@ extension Replicator {
         }
         queueFresh(&state, log)
         queueBackfill(&state, log)
-        if state.isTarget, !state.holds.releasable.isEmpty {
+        if state.mustCancelRelease {
             state.holds.releasable = OffsetRanges()
             directives.append(.retain(log))
         }
