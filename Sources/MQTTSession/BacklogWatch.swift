@@ -19,6 +19,8 @@ struct BacklogWatch: Sendable {
     /// First message and number of messages since the last acknowledgement.
     private var first = MonotonicInstant(nanoseconds: 0)
     private var count = 0
+    /// No message with QoS 1 has arrived since the last acknowledgement.
+    private var awaitsAnswer = false
 
     /// `away`: time since the gateway last read messages of this broker. Reading the queue takes less time than that,
     /// or no gateway would ever catch up.
@@ -30,8 +32,13 @@ struct BacklogWatch: Sendable {
     }
 
     /// `true` if a message that arrives now was queued. `roundTrip` is called only while this is possible.
-    mutating func isQueued(now: MonotonicInstant, roundTrip: () -> Duration) -> Bool {
+    mutating func isQueued(qos: UInt8 = 1, now: MonotonicInstant, roundTrip: () -> Duration) -> Bool {
         guard let end else { return false }
+        // QoS 0 does not wait for acknowledgements, so it may be a round trip ahead of the next part of the queue.
+        if qos > 0, awaitsAnswer {
+            awaitsAnswer = false
+            count = 0
+        }
         if count == 0 { first = now }
         count += 1
         let isLate = last.duration(to: now) > Self.pause && last.duration(to: now) > Self.pause + roundTrip() * 2
@@ -50,5 +57,6 @@ struct BacklogWatch: Sendable {
         if count > 0 { end = end.map { min($0.advanced(by: last.duration(to: now)), latestEnd) } }
         last = now
         count = 0
+        awaitsAnswer = true
     }
 }

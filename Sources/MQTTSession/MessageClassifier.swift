@@ -132,7 +132,8 @@ package struct MessageClassifier: Sendable {
         return Kind(
             isResent: isRedelivery || (isResent && hasRestartedIDs), wasInFlight: isResent, isRedelivery: isRedelivery,
             isFurtherCopy: isFurtherCopy,
-            isQueued: backlog.isQueued(now: now, roundTrip: roundTrip) || (isResent && hasRestartedIDs),
+            isQueued: backlog.isQueued(qos: packet.qos, now: now, roundTrip: roundTrip)
+                || (isResent && hasRestartedIDs),
             hasRestartedID: hasRestartedIDs)
     }
 

@@ -76,6 +76,24 @@ struct SessionTests {
         #expect((first, next, new) == (true, true, false))
     }
 
+    @Test("QoS 0 messages that arrive a round trip before the next part of the queue do not end it")
+    func overtakenBacklog() {
+        var classifier = MessageClassifier(clientID: "gate", receiveMaximum: 20)
+        func at(_ milliseconds: Int64) -> MonotonicInstant { MonotonicInstant(nanoseconds: milliseconds * 1_000_000) }
+        func queued(_ ids: [UInt16], at milliseconds: Int64) -> Int {
+            ids.count { id in
+                let packet = MessageClassifier.Packet(
+                    topic: "t", messageID: id, qos: id > 0 ? 1 : 0, isRetained: false, identifiers: [])
+                return classifier.classify(packet, now: at(milliseconds)) { .milliseconds(100) }.isQueued
+            }
+        }
+        classifier.connecting(away: .seconds(60), now: at(0))
+        #expect(queued(Array(2...21), at: 100) == 20)
+        classifier.acknowledged(now: at(1100))
+        _ = queued([0, 0, 0, 0], at: 1100)
+        #expect(queued(Array(22...41), at: 1200) == 20)
+    }
+
     @Test("If the log cannot be parsed, the next messages up to Receive Maximum may be redeliveries")
     func unknownLog() {
         var watch = RedeliveryWatch(clientID: "gate", receiveMaximum: 3)
