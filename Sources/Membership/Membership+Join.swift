@@ -39,7 +39,8 @@ extension Membership {
         let open = seeds.indices.filter { needsJoin(seeds[$0]) }
         for offset in open.indices.prefix(MembershipLimits.seedsPerAttempt) {
             let index = open[(seedPosition + offset) % open.count]
-            let sequence = nextSequence()
+            // The requests of other gateways look like answers, so their numbers must differ from these.
+            let sequence = identity.start.rawValue &+ nextSequence()
             seeds[index].sequence = sequence
             let address = seeds[index].address
             if presentCount == 0 {

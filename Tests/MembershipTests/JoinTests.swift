@@ -57,6 +57,19 @@ import Testing
         #expect(rig.sent.contains { $0.to.text.hasPrefix("seed") })
     }
 
+    @Test func requestOfAnotherGatewayIsNotTakenForTheAnswerOfASeed() {
+        var rig = Rig(seeds: [seed.address])
+        let other = Peer(2)
+        for sequence: UInt64 in 1...3 {
+            rig.receive(
+                .state(sequence: sequence, isLast: true, wantsAnswer: true, [other.record()]), from: other, by: .frame)
+        }
+        rig.forgetSent()
+        rig.pass(.seconds(2))
+        #expect(rig.machine.seedNode(at: seed.address) == nil)
+        #expect(rig.sent.contains { $0.to == seed.address })
+    }
+
     @Test func seedThatIsThisGatewayIsTriedOnce() {
         var rig = Rig(seeds: [PeerAddress("us.example:8472")!])
         rig.pass(.seconds(4))
