@@ -20,6 +20,13 @@ struct SavedMemberTests {
         return cluster
     }
 
+    @Test("Gateways on new cards find each other without waiting for their first reading")
+    func firstStart() throws {
+        let cluster = try ClusterBench(gateways: 2)
+        cluster.run(seconds: 2)
+        #expect(states(at: 1, in: cluster) == [.alive])
+    }
+
     private func restart(_ index: Int, in cluster: ClusterBench) throws {
         cluster.kill(index)
         try cluster.start(index)

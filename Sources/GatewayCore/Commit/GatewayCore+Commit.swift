@@ -46,6 +46,8 @@ extension GatewayCore {
         // Tickets that were due and are still open did not fit into that block.
         if intake.tickets.hasCut { commits.schedule(by: now) }
         if ring.hasWork { commits.scheduleState(now: now) }
+        // The first write to a new ring has no records, and the gateway is silent until its incarnation is stored.
+        if ring.hasWork, cluster?.incarnationVersion ?? 0 > commits.durableVersion { commits.schedule(by: now) }
         if ring.isRetrying, ring.hasWork { commits.retry(now: now) }
     }
 
