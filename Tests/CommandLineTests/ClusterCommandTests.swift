@@ -23,6 +23,13 @@ import Testing
         #expect(outcome.errors.hasPrefix("covey: upload archive lacks 12 readings that only this gateway can send."))
     }
 
+    @Test func `leave names the readings that peers did not copy`() async throws {
+        let orders = CommandAnswers([#"{"state":"left","readings":0,"reason":null,"not_copied":7,"not_uploaded":{}}"#])
+        let outcome = try await ask(FakeDaemon(commands: orders), ["leave"])
+        #expect(outcome.code == 0)
+        #expect(outcome.errors.hasPrefix("covey: 7 readings have too few copies"))
+    }
+
     @Test func `forget prints the forgotten gateway, and a refusal exits with 2`() async throws {
         let orders = CommandAnswers([#"{"forgotten":"shed b","node":"00ff"}"#])
         let outcome = try await ask(FakeDaemon(commands: orders), ["forget", "shed b"])

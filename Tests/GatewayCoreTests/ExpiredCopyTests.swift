@@ -43,6 +43,17 @@ struct ExpiredCopyTests {
         #expect(cluster.held(log, by: 1) == 2048)
     }
 
+    @Test("Readings that the peer does not fetch again do not keep a gateway from leaving")
+    func leaving() throws {
+        let (cluster, log) = try site(count: 3000)
+        try expire(log, in: cluster)
+        #expect(cluster.core(0).heldHereAlone == 3000 - 2048)
+        #expect(cluster.core(0).isDispensable)
+        cluster.kill(1)
+        cluster.run(seconds: 60)
+        #expect(!cluster.core(0).isDispensable)
+    }
+
     @Test("A copy that returns does not count as pending")
     func returns() throws {
         let (cluster, log) = try site(count: 100)

@@ -8,14 +8,15 @@ import Testing
 @Suite("Leaving a cluster")
 struct LeaveTests {
     /// The second in which the plan stops the uploads.
-    private func departure(backlog: (_ second: Int64) -> UInt64) -> Int64? {
+    private func departure(copies: UInt64 = 0, backlog: (_ second: Int64) -> UInt64) -> Int64? {
         let log = LogName(node: ClusterBench.node(0), log: LogID(1))
         var plan = LeavePlan()
         return (0..<600).first { second in
             let ranges = OffsetRanges(.zero..<Offset(backlog(second)))
             return plan.step(
                 isEmpty: true, optional: [OptionalBacklog(upload: "archive", logs: [(log, ranges)])],
-                isAnnounced: false, now: MonotonicInstant(nanoseconds: second * ClusterBench.second)
+                optionalCopies: copies, isAnnounced: false,
+                now: MonotonicInstant(nanoseconds: second * ClusterBench.second)
             ).contains(.stopUploads)
         }
     }
@@ -24,6 +25,7 @@ struct LeaveTests {
     func waiting() {
         #expect(departure { _ in 0 } == 0)
         #expect(departure { _ in 5 } == 30)
+        #expect(departure(copies: 5) { _ in 0 } == 30)
         #expect(departure { UInt64(5 - $0 / 20) } == 100)
         #expect(departure { UInt64(max(3, 5 - $0 / 20)) } == 70)
         #expect(departure { UInt64(5 + $0 % 2) } == 30)

@@ -53,6 +53,7 @@ extension GatewayBackend {
             json.member("state", state.rawValue)
             json.member("readings", Int64(clamping: readings))
             json.member("reason", state == .emptying && readings > 0 ? Self.reason(core) : nil)
+            json.member("not_copied", Int64(clamping: departure.notCopied))
             json.key("not_uploaded")
             json.object { json in
                 for backlog in state == .emptying ? core.optionalBacklogs : departure.notUploaded {

@@ -10,10 +10,12 @@ import Synchronization
 /// announces its departure, and then stays idle. It does not exit, as systemd would start it again, and it would join again.
 final class ClusterLeave: Sendable {
     private let held = Mutex(ClusterDocument.Departure.staying)
-    private let abandoned = Mutex<[OptionalBacklog]>([])
+    private let abandoned = Mutex<(uploads: [OptionalBacklog], copies: UInt64)>(([], 0))
 
     /// Readings that optional uploads lacked when the uploads were stopped.
-    var notUploaded: [OptionalBacklog] { abandoned.withLock(\.self) }
+    var notUploaded: [OptionalBacklog] { abandoned.withLock { $0.uploads } }
+    /// Readings that had too few copies at that time.
+    var notCopied: UInt64 { abandoned.withLock { $0.copies } }
     var state: ClusterDocument.Departure { held.withLock(\.self) }
 
     /// Returns `false` if the gateway is leaving already.
@@ -27,7 +29,9 @@ final class ClusterLeave: Sendable {
 
     fileprivate func enter(_ state: ClusterDocument.Departure) { held.withLock { $0 = state } }
 
-    fileprivate func abandon(_ backlogs: [OptionalBacklog]) { abandoned.withLock { $0 = backlogs } }
+    fileprivate func abandon(_ backlogs: [OptionalBacklog], uncopied: UInt64) {
+        abandoned.withLock { $0 = (backlogs, uncopied) }
+    }
 
     /// The cluster has the announcement.
     func announced() { enter(.left) }
@@ -48,12 +52,15 @@ extension Gateway {
             var plan = LeavePlan()
             while true {
                 // Only the first stage needs them.
-                let (isEmpty, optional) =
+                let (isEmpty, optional, copies) =
                     plan.stage == .emptying
-                    ? await parts.gateway.read { ($0.isDispensable, $0.optionalBacklogs) } : (true, [])
+                    ? await parts.gateway.read { ($0.isDispensable, $0.optionalBacklogs, $0.optionalCopies) }
+                    : (true, [], 0)
                 let isAnnounced = parts.departure.state == .left
-                let actions = plan.step(isEmpty: isEmpty, optional: optional, isAnnounced: isAnnounced, now: clock.now)
-                if actions.contains(.stopUploads) { report(optional) }
+                let actions = plan.step(
+                    isEmpty: isEmpty, optional: optional, optionalCopies: copies, isAnnounced: isAnnounced,
+                    now: clock.now)
+                if actions.contains(.stopUploads) { report(optional, uncopied: copies) }
                 for action in actions {
                     await perform(action)
                 }
@@ -64,8 +71,11 @@ extension Gateway {
             logger.notice("this gateway has left its cluster and is idle: stop it, or restart it to join again")
         }
 
-        private func report(_ backlogs: [OptionalBacklog]) {
-            parts.departure.abandon(backlogs)
+        private func report(_ backlogs: [OptionalBacklog], uncopied: UInt64) {
+            parts.departure.abandon(backlogs, uncopied: uncopied)
+            if uncopied > 0 {
+                logger.warning("leaving with \(uncopied) readings that peers do not copy: covey ring export saves them")
+            }
             for backlog in backlogs {
                 logger.warning(
                     """

@@ -1,5 +1,6 @@
 // Pure.
 package import Environment
+import Membership
 package import Model
 import Replication
 
@@ -7,7 +8,7 @@ import Replication
 ///
 /// | stage | next stage | condition |
 /// |---|---|---|
-/// | emptying | announcing | all readings of its sources are durable, the cluster loses none with this disk, and optional uploads are complete or stalled |
+/// | emptying | announcing | all readings of its sources are durable, the cluster loses none with this disk, and optional uploads and copies are complete or stalled |
 /// | announcing | closing | peers have the announcement, or ``announcementTimeout`` has passed, as the link may be down |
 /// | closing | left | ``closingDelay`` has passed, so that the last messages are sent |
 ///
@@ -28,15 +29,15 @@ package struct LeavePlan: Hashable, Sendable {
         case stopLink
     }
 
-    /// Time without progress after which optional uploads are given up, as their sinks may never return.
+    /// Time without progress after which optional uploads and copies are given up, as they may never complete.
     package static let optionalUploadTimeout = Duration.seconds(30)
     package static let announcementTimeout = Duration.seconds(10)
     package static let closingDelay = Duration.seconds(1)
-    /// Time between two calls of ``step(isEmpty:optional:isAnnounced:now:)``.
+    /// Time between two calls of ``step(isEmpty:optional:optionalCopies:isAnnounced:now:)``.
     package static let interval = Duration.milliseconds(250)
 
     package private(set) var stage = Stage.emptying
-    /// The smallest backlog of optional uploads so far, and when it was reached.
+    /// The smallest backlog of optional uploads and copies so far, and when it was reached.
     private var leastOptional = UInt64.max
     private var progressAt = MonotonicInstant(nanoseconds: 0)
 
@@ -45,14 +46,15 @@ package struct LeavePlan: Hashable, Sendable {
     /// - Parameters:
     ///   - isEmpty: ``GatewayCore/isDispensable``. Used in the first stage only.
     ///   - optional: ``GatewayCore/optionalBacklogs``. Used in the first stage only.
+    ///   - optionalCopies: ``GatewayCore/optionalCopies``. Used in the first stage only.
     ///   - isAnnounced: `true` once the core has returned ``GatewayDirective/left``.
     /// - Returns: The actions to perform now, in this order.
     package mutating func step(
-        isEmpty: Bool, optional: [OptionalBacklog], isAnnounced: Bool, now: MonotonicInstant
+        isEmpty: Bool, optional: [OptionalBacklog], optionalCopies: UInt64, isAnnounced: Bool, now: MonotonicInstant
     ) -> [Action] {
         switch stage {
         case .emptying:
-            let backlog = optional.reduce(0) { $0 + $1.readings }
+            let backlog = optional.reduce(optionalCopies) { $0 + $1.readings }
             if backlog < leastOptional { (leastOptional, progressAt) = (backlog, now) }
             guard isEmpty, backlog == 0 || progressAt.advanced(by: Self.optionalUploadTimeout) <= now else { return [] }
             stage = .announcing(until: now.advanced(by: Self.announcementTimeout))
@@ -88,6 +90,15 @@ extension GatewayCore {
         }
     }
 
-    /// `true` if the cluster loses no readings for a required sink with this gateway's disk.
-    package var isDispensable: Bool { isQuiet && heldHereAlone == 0 }
+    /// Readings with too few copies while a peer is alive and no gateway requires a sink. Peers may never fetch them: they do not fetch
+    /// again what has expired or made room there.
+    package var optionalCopies: UInt64 {
+        guard let cluster, !cluster.replicator.areSinksRequired, peers.contains(where: { $0.state == .alive }) else {
+            return 0
+        }
+        return heldHereAlone
+    }
+
+    /// `true` if the cluster loses no readings with this gateway's disk, except for ``optionalCopies``.
+    package var isDispensable: Bool { isQuiet && heldHereAlone == optionalCopies }
 }

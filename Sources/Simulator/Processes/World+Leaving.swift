@@ -36,8 +36,10 @@ extension World {
         // Its sources are stopped, and everything that they submitted before is acknowledged.
         let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false
         let optional = has(.hastyLeave) ? [] : gateway.withCore { $0.optionalBacklogs } ?? []
+        let copies = gateway.withCore { $0.optionalCopies } ?? 0
         let actions = gateway.leaving?.step(
-            isEmpty: isEmpty, optional: optional, isAnnounced: gateway.isAnnounced, now: now(gateway))
+            isEmpty: isEmpty, optional: optional, optionalCopies: copies, isAnnounced: gateway.isAnnounced,
+            now: now(gateway))
         for action in actions ?? [] {
             switch action {
             case .stopUploads: gateway.notUploaded = optional

@@ -35,6 +35,11 @@ struct LeaveCommand: ParsableCommand {
                         "\(backlog) that only this gateway can send. It is not required, and made no progress. "
                             + "To send them, repair it and restart this gateway")
                 }
+                if let uncopied = answer["not_copied"]?.integer, uncopied > 0 {
+                    printMessage(
+                        "\(grouped(Int(uncopied))) readings have too few copies, as they have expired at other gateways or do not fit there. "
+                            + "No upload requires them. To keep them, run covey ring export")
+                }
                 let output = Output()
                 for line in Self.instructions { try output.line(line) }
                 return try output.flush()
