@@ -24,9 +24,12 @@ extension GatewayCore {
                 withdraw(StateName(ClusterSpace.holdings, log.key), now: now)
             case .release(let log, let ranges):
                 guard let start = ring.ranges(of: log.log).first?.lowerBound else { break }
-                ring.setReleased(log.log, upTo: ranges.end(of: start))
+                // Uploaded readings need no hold, so the granted ranges may begin behind them.
+                let firstPending = max(start, cluster?.coordinator.releasableHere(log) ?? start)
+                ring.setReleased(log.log, upTo: ranges.end(of: firstPending))
             case .retain(let log):
-                ring.retractRelease(log.log, to: cluster?.coordinator.releasableHere(log) ?? .zero)
+                ring.retractRelease(
+                    log.log, to: cluster?.coordinator.releasableHere(log) ?? releasable(log.log) ?? .zero)
             case .keepHold(let id, let log, let ranges): storeHold(id, log, ranges, now: now)
             case .alarm(let text): report(.warning, text)
             }
