@@ -106,6 +106,17 @@ struct KeyRotationTests {
         #expect(machine.state.keys == [new, old])
     }
 
+    @Test("Other gateways ignore a report with the id of their change and another key")
+    func reusedIDOfPeer() {
+        var machine = machine(KeyState(keys: [old, new]), others: [one, two])
+        _ = keep(machine.step(.reported(one, says(.installed, by: one)), now: at(1)), &machine, at: 1)
+        let before = machine.wanted
+        let earlier = KeyReport(id: says(.done, by: one).id, target: old.id, stage: .done, start: StartID(8))
+        _ = machine.step(.reported(two, earlier), now: at(2))
+        #expect(machine.wanted == before)
+        #expect(machine.waitsFor.map(\.node) == [two])
+    }
+
     @Test("A rotation waits for an absent gateway unless it is skipped, and keeps the old key until it is back")
     func away() {
         var machine = machine(others: [one, two])

@@ -78,8 +78,10 @@ extension KeyRotation {
             directives.append(.notice("change \(report.id.number) of the cluster's key has begun"))
         } else if let rotation = wanted.rotation, rotation.id == report.id {
             guard rotation.target != report.target else { return skip(report.skipped) }
-            // A gateway on a new card has used the id again, before it had heard of earlier changes.
-            if rotation.stage != .done { change(to: rotation.target, skipping: rotation.skipped) }
+            // A gateway on a new card has used the id again, before it had heard of earlier changes. Only that one renumbers.
+            if rotation.id.node == node, rotation.stage != .done {
+                change(to: rotation.target, skipping: rotation.skipped)
+            }
         }
     }
 
@@ -129,11 +131,11 @@ extension KeyRotation {
     }
 
     private func hasReported(_ other: NodeID, _ rotation: Rotation, _ stage: KeyStage) -> Bool {
-        report(of: other).map { $0.id == rotation.id && $0.stage >= stage } ?? false
+        report(of: other).map { $0.isAbout(rotation) && $0.stage >= stage } ?? false
     }
 
     private func maySpeak(_ rotation: Rotation) -> Bool {
-        if reports.contains(where: { $0.report.id == rotation.id && $0.report.stage >= .using }) { return true }
+        if reports.contains(where: { $0.report.isAbout(rotation) && $0.report.stage >= .using }) { return true }
         guard let wanted = wanted.rotation else { return false }
         return wanted.awaited.allSatisfy { wanted.skipped.contains($0) || hasReported($0, rotation, .installed) }
     }
@@ -159,7 +161,7 @@ extension KeyRotation {
     private mutating func requestKey(_ rotation: Rotation, now: MonotonicInstant, _ directives: inout [KeyDirective]) {
         if let moment = asksAt, moment > now { return }
         let holders = reports.filter { entry in
-            entry.report.id == rotation.id && entry.report.stage >= .installed
+            entry.report.isAbout(rotation) && entry.report.stage >= .installed
                 && alive.contains(entry.node)
         }
         asksAt = now.advanced(by: Self.pause)
@@ -179,7 +181,11 @@ extension KeyRotation {
                 return nil
             }
             let report = report(of: other)
-            return (other, report?.id == rotation.id ? report?.stage : nil)
+            return (other, report?.isAbout(rotation) == true ? report?.stage : nil)
         }
     }
+}
+
+extension KeyReport {
+    fileprivate func isAbout(_ rotation: Rotation) -> Bool { id == rotation.id && target == rotation.target }
 }
