@@ -19,8 +19,8 @@ struct BacklogWatch: Sendable {
     /// First message and number of messages since the last acknowledgement.
     private var first = MonotonicInstant(nanoseconds: 0)
     private var count = 0
-    /// No message with QoS 1 has arrived since the last acknowledgement.
-    private var awaitsAnswer = false
+    /// The time of the last acknowledgement, until the next message with QoS 1 arrives.
+    private var acknowledgedAt: MonotonicInstant?
 
     /// `away`: time since the gateway last read messages of this broker. Reading the queue takes less time than that,
     /// or no gateway would ever catch up.
@@ -35,14 +35,16 @@ struct BacklogWatch: Sendable {
     mutating func isQueued(qos: UInt8 = 1, now: MonotonicInstant, roundTrip: () -> Duration) -> Bool {
         guard let end else { return false }
         // QoS 0 does not wait for acknowledgements, so it may be a round trip ahead of the next part of the queue.
-        if qos > 0, awaitsAnswer {
-            awaitsAnswer = false
+        if qos > 0, acknowledgedAt != nil {
+            acknowledgedAt = nil
             count = 0
         }
         if count == 0 { first = now }
         count += 1
         let isLate = last.duration(to: now) > Self.pause && last.duration(to: now) > Self.pause + roundTrip() * 2
-        let isSpaced = count >= Self.sample && first.duration(to: now) > Self.spacing * (count - 1)
+        let isSpaced =
+            count >= Self.sample && first.duration(to: now) > Self.spacing * (count - 1)
+            && acknowledgedAt.map { $0.duration(to: now) > roundTrip() * 2 } ?? true
         last = now
         guard now < end, !isLate, !isSpaced else {
             self.end = nil
@@ -57,6 +59,6 @@ struct BacklogWatch: Sendable {
         if count > 0 { end = end.map { min($0.advanced(by: last.duration(to: now)), latestEnd) } }
         last = now
         count = 0
-        awaitsAnswer = true
+        acknowledgedAt = now
     }
 }

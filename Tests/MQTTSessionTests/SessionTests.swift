@@ -90,7 +90,7 @@ struct SessionTests {
         classifier.connecting(away: .seconds(60), now: at(0))
         #expect(queued(Array(2...21), at: 100) == 20)
         classifier.acknowledged(now: at(1100))
-        _ = queued([0, 0, 0, 0], at: 1100)
+        for milliseconds in stride(from: 1100 as Int64, to: 1200, by: 10) { _ = queued([0], at: milliseconds) }
         #expect(queued(Array(22...41), at: 1200) == 20)
     }
 
