@@ -48,7 +48,7 @@ struct SeedTests {
         "Seeds that once failed break no property, with all faults that they draw",
         arguments: [
             406_040_098, 406_040_176, 542_732_695, 542_732_776, 542_733_095, 542_733_153, 771_001_436, 771_002_068,
-            771_002_533, 771_002_806,
+            771_002_533, 771_002_806, 771_002_986,
             1_054_392_474,
         ]
             as [UInt64])

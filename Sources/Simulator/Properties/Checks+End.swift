@@ -26,8 +26,12 @@ extension World {
         return core.ring.logs.allSatisfy { log in
             let from = core.sinks[sink].machine.releasable(log.log)
             guard from < log.end else { return true }
+            // Evicted readings cannot follow it any more. `checkEnd` checks that they are counted.
+            let held = OffsetRanges(core.ring.ranges(of: log.log))
             return (from.rawValue..<log.end.rawValue).allSatisfy { offset in
-                guard let fate = reference.state(Key(log.log, offset)) else { return true }
+                guard held.contains(Offset(offset)), let fate = reference.state(Key(log.log, offset)) else {
+                    return true
+                }
                 return fate.sinks & bit != 0 || fate.flags.contains(.poison)
             }
         }
