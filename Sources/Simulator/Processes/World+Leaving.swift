@@ -32,7 +32,7 @@ extension World {
     func goOnLeaving(_ gateway: SimulatedGateway, life: Int) {
         guard gateway.run == life, gateway.leaving != nil else { return }
         schedule(LeavePlan.interval.nanoseconds, .leaving(gateway: gateway.index, life: life))
-        guard gateway.parked == nil else { return }
+        guard gateway.parked == nil, endSiteLink(of: gateway) else { return }
         // Its sources are stopped, and everything that they submitted before is acknowledged.
         let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false
         let optional = has(.hastyLeave) ? [] : gateway.withCore { $0.optionalBacklogs } ?? []

@@ -60,7 +60,7 @@ extension World {
 
     /// Offers a closed batch to the feed, and commits this gateway's share.
     func decide(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        guard gateway.process?.site === link, gateway.leaving == nil, let claims = link.undecided,
+        guard gateway.process?.site === link, let claims = link.undecided,
             let (decisions, batch) = link.broker.admit(claims, now: now(gateway))
         else { return }
         link.undecided = nil

@@ -38,6 +38,14 @@ extension World {
         for index in before..<site.copies.count { site.copies[index].isOverdue = true }
     }
 
+    /// Disconnects a gateway that leaves. Returns `false` while its last batch is open: the daemon finishes that first.
+    func endSiteLink(of gateway: SimulatedGateway) -> Bool {
+        guard let site, let link = gateway.process?.site else { return true }
+        guard !link.isBusy else { return false }
+        if link.isConnected { disconnect(gateway, link, site) }
+        return true
+    }
+
     func closeSiteLink(of gateway: SimulatedGateway) {
         site?.sessions[gateway.index].disconnect()
         site?.record.noteLoss(of: gateway.index, at: time)
@@ -122,7 +130,7 @@ extension World {
     // MARK: The connection
 
     private func connect(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        guard !link.isConnected else { return }
+        guard !link.isConnected, gateway.leaving == nil else { return }
         // The link notices the end of a connection only after its batch.
         guard !link.isBusy else { return schedule(SimulatedTime.second, gateway, .site(.connect)) }
         let isPresent = site.sessions[gateway.index].isPresent
