@@ -148,7 +148,17 @@ extension World {
         }
     }
 
+    /// If all cards were replaced during a rotation, each gateway has got both keys and none knows of the rotation. The
+    /// operator begins another one.
+    private func repeatForgottenRotation() {
+        guard hasKeys, let first = present.first, first.keys.keys.count > 1,
+            present.allSatisfy({ $0.history.wasRolledBack && $0.keys.rotation == nil })
+        else { return }
+        rotateKey(at: first)
+    }
+
     func checkKeys() {
+        repeatForgottenRotation()
         skipLostGateways()
         waitUntil(within: Self.keyTime) { $0.openKeyChange == nil }
         guard let text = openKeyChange else { return }
