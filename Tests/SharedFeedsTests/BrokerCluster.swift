@@ -114,7 +114,9 @@ struct BrokerCluster {
     }
 
     private mutating func sendViews() {
-        for index in brokers.indices where !unheard.contains(index) { heardPages[index] = pages[index] }
+        for index in brokers.indices where !unheard.contains(index) && !strangers.contains(index) {
+            heardPages[index] = pages[index]
+        }
         for index in brokers.indices {
             let others = brokers.indices.filter { $0 != index && strangers.isDisjoint(with: [$0, index]) }
             let all = others.flatMap { other in

@@ -97,7 +97,10 @@ struct RouteTests {
         let arrival = cluster.now
         cluster.receive(0..<20, at: 0)
         cluster.run(3000)
+        // The first gateway gets the progress of the second before its announcement.
+        cluster.unheard = [1]
         cluster.meet()
+        cluster.unheard = []
         cluster.run(5000)
         cluster.receive(0..<20, at: 1, arrival: arrival)
         expectOnce(0..<20, &cluster)
