@@ -34,7 +34,7 @@ extension World {
         schedule(LeavePlan.interval.nanoseconds, .leaving(gateway: gateway.index, life: life))
         guard gateway.parked == nil, endSiteLink(of: gateway) else { return }
         // Its sources are stopped, and everything that they submitted before is acknowledged.
-        let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false
+        let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false || isGivenUp(gateway)
         let optional = has(.hastyLeave) ? [] : gateway.withCore { $0.optionalBacklogs } ?? []
         let copies = gateway.withCore { $0.optionalCopies } ?? 0
         let actions = gateway.leaving?.step(
@@ -47,6 +47,18 @@ extension World {
             case .stopLink: leave(gateway)
             }
         }
+    }
+
+    /// A refusal counts only after the sink has accepted another reading, and a leaving gateway may have none left. If
+    /// full rings of peers cannot hold the refused readings either, it is right to wait. The operator ends that.
+    private func isGivenUp(_ gateway: SimulatedGateway) -> Bool {
+        guard healedAt > 0, time - healedAt > 1800 * SimulatedTime.second, let core = gateway.core, core.isQuiet else {
+            return false
+        }
+        let refused = reference.logs.reduce(0) { count, book in
+            count + book.readings.count { $0?.disks == gateway.bit && $0?.flags.contains(.poison) == true }
+        }
+        return core.heldHereAlone <= refused
     }
 
     private func firstReadingLost(with gateway: SimulatedGateway) -> Key? {
