@@ -83,8 +83,13 @@ extension World {
             guard let key = reference.keyOfValue[value], let fate = reference.state(key) else {
                 return checkRefused(message, by: gateway)
             }
+            let isOnDisk = fate.flags.contains(.durable) || gateway.unsynced.contains(key)
+            // An earlier process had it in memory only. It has come again, and has no new key.
+            if !isOnDisk, ringOptions.retention == .rejectNew, reference.logHistory(key.log)?.run != gateway.run {
+                return checkRefused(message, by: gateway)
+            }
             reference.logHistory(key.log)?.readings[Int(key.offset)]?.flags.insert(.acknowledged)
-            if fate.flags.contains(.durable) || gateway.unsynced.contains(key) { continue }
+            if isOnDisk { continue }
             // A reload may have changed which sinks this gateway requires.
             let uploads = gateway.process?.core.sinks ?? []
             let awaited = uploads.contains(where: \.isRequired) ? uploads.filter(\.isRequired) : uploads
