@@ -107,7 +107,9 @@ extension World {
     /// `true` if the broker kept the message for all gateways, or if one of them received it and went on reading.
     private func mustBeStored(_ number: Int, _ site: SharedSite) -> Bool {
         let (message, record) = (site.messages[number], site.record)
-        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }) { return true }
+        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record) {
+            return true
+        }
         return record.receipts[number].contains { gateway, received in
             let span = received...received + Self.rescueTime
             // The route of a queued message may have been removed meanwhile.
@@ -118,6 +120,18 @@ extension World {
                         && change.removed.contains { $0.match(message.topic) != nil }
                 }
         }
+    }
+
+    /// After a failure of all gateways, each leaves its backlog to the best rank and only remembers it. That is wrong if
+    /// the best rank has changed since it acknowledged the message: by a new card, or as it was just starting. The message is
+    /// then rescued a minute later, unless its last holder fails again.
+    private func isLostInSecondFailure(_ number: Int, _ record: SiteRecord) -> Bool {
+        guard let first = record.receipts[number].first, let last = record.receipts[number].last else { return false }
+        let outage = first.at...last.at
+        let haveRanksChanged =
+            gateways.contains { $0.history.wasRolledBack || !record.wasReading($0.index, at: first.at) }
+        return haveRanksChanged && gateways.allSatisfy { record.losses(of: $0.index, in: outage) > 0 }
+            && record.losses(of: last.gateway, in: last.at...last.at + Self.rescueTime) > 0
     }
 
     /// The last of nine gateways processes a message that nobody has reported after 140 s.
