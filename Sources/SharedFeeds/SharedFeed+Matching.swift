@@ -96,8 +96,10 @@ extension SharedFeed {
         var rule = ReportRule()
         guard !isFromQueue(message) else { return rule }
         let simultaneity = Duration.zero - settings.simultaneousArrivalSkew
-        // Until the hand-over, a broker may still be working through its queue for this gateway.
-        if let confirmedAt, message.arrival >= confirmedAt { rule.since = early(message.earliestArrival) }
+        // Until the hand-over, a broker may still be working through its queue for this gateway. So it may afterwards
+        // while QoS 1 arrives without a pause: a repeated payload can match a later report, and only seem to be live.
+        let mayBeLate = message.isQueued && message.messageID > 0
+        if let confirmedAt, message.arrival >= confirmedAt, !mayBeLate { rule.since = early(message.earliestArrival) }
         if let added = addedAt[message.route.id] {
             let subscribed = min(added, message.earliestArrival).advanced(by: simultaneity)
             rule.since = max(rule.since ?? subscribed, subscribed)

@@ -82,14 +82,16 @@ struct BrokerCluster {
         deliver()
     }
 
-    /// Gives the gateway one QoS 0 message on a topic of its own for each number.
+    /// Gives the gateway one message on a topic of its own for each number.
     mutating func receive(
-        _ numbers: Range<Int>, on route: SharedRoute = plugs, at index: Int, arrival: MonotonicInstant? = nil
+        _ numbers: Range<Int>, on route: SharedRoute = plugs, at index: Int, arrival: MonotonicInstant? = nil,
+        qos: UInt8 = 0, isQueued: Bool = false
     ) {
         let messages = numbers.map {
             SharedMessage(
-                route: route, topic: UInt64($0), hash: UInt64($0), bytes: 9, arrival: arrival ?? now, messageID: 0,
-                isRedelivery: false, payload: $0)
+                route: route, topic: UInt64($0), hash: UInt64($0), bytes: 9, arrival: arrival ?? now,
+                messageID: qos == 0 ? 0 : UInt16($0 + 1),
+                isRedelivery: false, isQueued: isQueued, payload: $0)
         }
         guard let (decisions, batch) = brokers[index].admit(messages, now: now) else {
             preconditionFailure("the messages must wait")

@@ -106,6 +106,17 @@ struct RouteTests {
         expectOnce(0..<20, &cluster)
     }
 
+    @Test("Reports count for a slow gateway that is still reading its queue, although it has seemed to be up to date")
+    func slowReader() {
+        var cluster = BrokerCluster(2)
+        for index in 0..<2 { cluster.receive(0..<20, at: index, qos: 1) }
+        cluster.run(500)
+        cluster.receive(20..<40, at: 0, qos: 1)
+        cluster.run(15_000)
+        cluster.receive(20..<40, at: 1, qos: 1, isQueued: true)
+        expectOnce(0..<40, &cluster)
+    }
+
     @Test("Of the gateways that have a message which its owner never received, one processes it")
     func rescue() {
         var cluster = BrokerCluster(3)
