@@ -67,7 +67,7 @@ extension World {
     /// Fails if a durable reading is neither at every sink nor counted as lost.
     func checkEnd() {
         var evicted = reference.evictedByLeavers
-        var uploadedGaps: Set<Key> = []
+        var uploadedGaps = reference.releasedByLeavers
         for gateway in gateways {
             guard let ring = gateway.process?.core.ring else { continue }
             let scan = scan(ring, of: gateway)

@@ -116,6 +116,8 @@ final class ReferenceModel {
     var storedAgain: [Int] = []
     /// Readings that gateways had evicted, and counted as lost, before they left the cluster.
     var evictedByLeavers: Set<Key> = []
+    /// Readings that they had overwritten because all required sinks had them. Optional sinks count these as evicted.
+    var releasedByLeavers: Set<Key> = []
     /// Readings that optional uploads did not get, according to gateways that have left.
     var reportedByLeavers: [OptionalBacklog] = []
     /// Number of readings that sinks reject, by device.
