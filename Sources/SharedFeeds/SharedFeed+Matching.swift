@@ -12,7 +12,15 @@ extension SharedFeed {
         // Brokers always queue QoS 1, so each of these reports has its message, however live the messages seem.
         let isInBacklog = isFromQueue(message) || (message.messageID > 0 && mayBeQueued(message))
         if isInBacklog, backlogReports.use(message) != nil { return true }
-        if message.wasInFlight, redeliveryReports.use(message) != nil { return true }
+        if message.wasInFlight, let arrival = redeliveryReports.use(message) {
+            unacknowledgedSince = max(unacknowledgedSince ?? arrival, arrival)
+            return true
+        }
+        // A slow gateway was behind its reported progress. It has acknowledged nothing after the redelivered messages.
+        if isInBacklog, message.messageID > 0, let since = unacknowledgedSince {
+            let earliest = since.advanced(by: .zero - settings.simultaneousArrivalSkew)
+            if redeliveryReports.use(message, where: { $0 >= earliest }) != nil { return true }
+        }
         let rule = reportRule(for: message)
         guard let arrival = earlyReports.use(message, where: rule.applies) else { return false }
         noteMatch(message, arrivalAtOwner: arrival)

@@ -94,6 +94,7 @@ extension SharedFeed {
         connectedAt = now
         backlogReports = EarlyReports()
         redeliveryReports = EarlyReports()
+        unacknowledgedSince = nil
         coveringPeers = []
         needsReview = true
     }

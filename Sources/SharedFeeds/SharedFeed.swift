@@ -214,8 +214,10 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// later ones with the same content.
     var backlogReports = EarlyReports()
     /// Reports about messages from before this gateway went away. It may not have acknowledged these, so the reports
-    /// apply to redeliveries only.
+    /// apply only to redeliveries, and to queued messages from ``unacknowledgedSince`` on.
     var redeliveryReports = EarlyReports()
+    /// When the latest of the redelivered messages reached its owner.
+    var unacknowledgedSince: MonotonicInstant?
     /// Gateways that have all messages of their routes from before ``connectedAt``, and have reported them.
     var coveringPeers: [NodeID] = []
     /// Gateways that have reported completely since ``connectedAt``.
