@@ -76,10 +76,14 @@ extension SharedFeed {
         }
     }
 
-    /// Number of gateways that read the route and rank before this one; 0 for the owner.
+    /// Number of gateways that rank before this one; 0 for the owner. A peer without the route may have removed it too,
+    /// and still remember the message.
     func rank(_ message: SharedMessage<Payload>) -> Int {
-        let own = ownRank(message.route, message.topic)
-        return ranks(message.route, message.topic).count { $0 > own }
+        let (route, topic) = (message.route, message.topic)
+        let own = ownRank(route, topic)
+        return peers.count {
+            isPresent($0.node) && rank(of: $0.node, role(of: $0, route) ?? .former, route, topic) > own
+        }
     }
 
     /// The present owner of a topic, as far as this gateway can see; `nil` if there is none.

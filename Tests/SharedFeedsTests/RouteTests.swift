@@ -117,6 +117,21 @@ struct RouteTests {
         expectOnce(0..<40, &cluster)
     }
 
+    @Test("Gateways that have removed a route rescue its messages one after the other")
+    func rescueByFormerReaders() {
+        var cluster = BrokerCluster(3)
+        for index in 0..<3 { cluster.step(index, .routes([plugs, pumps])) }
+        for index in 1..<3 {
+            cluster.receive(0..<20, on: pumps, at: index)
+            cluster.step(index, .routes([plugs]))
+        }
+        cluster.run(59_000)
+        cluster.isHeld = true
+        cluster.run(3000)
+        cluster.isHeld = false
+        expectOnce(0..<20, &cluster)
+    }
+
     @Test("Of the gateways that have a message which its owner never received, one processes it")
     func rescue() {
         var cluster = BrokerCluster(3)
