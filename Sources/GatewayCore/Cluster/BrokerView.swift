@@ -73,6 +73,12 @@ extension GatewayCore {
         guard let entries = cluster?.servedBrokers.set(pages, of: broker) else { return }
         for (name, page) in entries.new { publish(page, as: name, now: now) }
         for name in entries.old { withdraw(name, now: now) }
+        // Gossip to random members may miss one for longer than a gateway waits before it reads.
+        guard cluster?.stage.hasStarted ?? false else { return }
+        for peer in cluster?.announcedMembers.alive ?? []
+        where peer != cluster?.node && cluster?.pushes.contains(peer) == false {
+            cluster?.pushes.append(peer)
+        }
     }
 
     /// Publishes all pages again, as the gossiped state begins anew when the gateway joins again.
