@@ -141,6 +141,25 @@ struct MemoryOnlyTests {
         #expect(bench.core.holds(broker: "b", message: 3, hash: 99))
     }
 
+    @Test("Readings that leave the RAM are no longer pending at an optional sink that lacks them")
+    func optionalSinkWithoutDisk() throws {
+        let bench = try Bench()
+        bench.setups.append(Bench.setup("spare", required: false))
+        try bench.restart(on: bench.disk)
+        bench.disk.refuse(.readOnly)
+        bench.submit(bench.readings(160), ticket: 1)
+        bench.advance(by: .seconds(5))
+        while !bench.sends.isEmpty {
+            let send = bench.sends.removeFirst()
+            let readings = send.source.perform(on: bench.disk, cache: &bench.blocks).readings
+            let outcome: SendOutcome = send.sink == 0 ? .accepted : .unavailable(reason: "503", retryAfter: nil)
+            bench.step(.sent(sink: send.sink, send.request.id, outcome, SendDevices(readings)))
+        }
+        #expect(bench.acknowledged == [Ticket(1)])
+        #expect(bench.core.sinks[1].machine.counts.pending == 0)
+        #expect(bench.core.sinks[1].machine.counts.evictedTotal == 160)
+    }
+
     @Test("Sources wait while the RAM is full, and continue after uploads")
     func backPressure() throws {
         let bench = try Bench()

@@ -113,8 +113,13 @@ extension GatewayCore {
         guard isMemoryOnly, !commits.isWriting, let log = ring.currentLog else { return }
         let required = sinks.filter(\.isRequired)
         guard let end = (required.isEmpty ? sinks : required).map({ $0.machine.releasable(log) }).min() else { return }
-        ring.releaseWaiting(upTo: max(end, ring.durableEnd))
+        let start = ring.durableEnd
+        ring.releaseWaiting(upTo: max(end, start))
         markDurable(log, upTo: ring.durableEnd, now: now)
+        // Optional sinks may lack them. In a cluster they would never notice, as nobody sends what no gateway holds.
+        if start < ring.durableEnd {
+            reportLoss(Gap(log: log, range: start..<ring.durableEnd, reason: .uploaded), now: now)
+        }
         // Counters can wait for the disk, sources cannot.
         intake.tickets.cut(version: 0)
         answerTickets(upTo: ring.durableEnd, version: .max)
