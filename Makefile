@@ -96,7 +96,7 @@ lab: setup-test
 
 lint:
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks Examples
-	@for suite in $(notdir $(wildcard Tests/*Tests)); do grep -q "\"$$suite\"" Package.swift || \
+	@for suite in $$(find Tests -mindepth 1 -type d -name '*Tests' -printf '%f '); do grep -q "\"$$suite\"" Package.swift || \
 	    { echo "Package.swift does not name $$suite: its tests would never run"; exit 1; }; done
 
 # Starts boards, with the kernel of `make lab`.

@@ -24,7 +24,7 @@ let fast: [SwiftSetting] = [
 /// For what handles no readings: less code in a small board's memory.
 let small: [SwiftSetting] = [.unsafeFlags(["-Xfrontend", "-Osize"], .when(configuration: .release))]
 
-/// A target of ours, named after its folder.
+/// A library target of ours.
 func module(_ name: String, _ dependencies: [Target.Dependency] = [], _ more: [SwiftSetting] = []) -> Target {
     .target(name: name, dependencies: dependencies, swiftSettings: strict + more)
 }
@@ -63,8 +63,23 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics.git", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
     ],
-    targets: [
-        // Layer 0: C and C++
+    cxxLanguageStandard: .cxx17
+)
+
+/// Adds targets that are in `Sources/FOLDER`, and tests that are in `Tests/FOLDER`.
+@MainActor
+func addFolder(_ folder: String, _ targets: [Target]) {
+    for target in targets where target.path == nil {
+        target.path = "\(target.isTest ? "Tests" : "Sources")/\(folder)/\(target.name)"
+    }
+    package.targets += targets
+}
+
+// The folders are the layers of Documentation/Architecture.md, from the lowest to the highest.
+
+addFolder(
+    "C",
+    [
         .target(name: "CCovey"),
         .target(name: "CGPIOD", cSettings: [.define("_GNU_SOURCE")]),
         .target(name: "CAvahi", cSettings: [.define("_GNU_SOURCE")]),
@@ -78,73 +93,158 @@ let package = Package(
         .systemLibrary(name: "CMosquitto"),
         .systemLibrary(name: "CSQLite"),
         .systemLibrary(name: "CZlib"),
+    ])
 
-        // Layer 1: words, and the seams to the machine
+addFolder(
+    "Base",
+    [
         .target(name: "Model", swiftSettings: strict + fast, linkerSettings: [.linkedLibrary("m")]),
         module("Environment", ["Model"], fast),
         module("Threads"),
+        module("Posix", ["CCovey", "Environment", "Model"], small),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
-
-        // Layer 2: pure codecs and state machines
-        module("LogFormat", ["CCovey", "CZlib", "Model"], fast),
         module("SupervisionCore", ["Environment", "Model"], fast + small),
+        module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
+        tests("ModelTests", ["Model"]),
+        tests("ThreadsTests", ["TestKit", "Threads"]),
+        tests("PosixTests", ["CCovey", "Environment", "Model", "Posix"]),
+        tests("TLSTests", ["TLS", nioTLS, .product(name: "NIOEmbedded", package: "swift-nio")] + nio),
+        tests("SupervisionCoreTests", ["Environment", "Model", "SupervisionCore"]),
+        tests("SupervisionTests", ["Environment", "Model", "Supervision", "SupervisionCore", "TestKit", "Threads"]),
+    ])
+
+addFolder(
+    "Storage",
+    [
+        module("LogFormat", ["CCovey", "CZlib", "Model"], fast),
+        module("RingLog", ["Environment", "LogFormat", "Model"], fast),
+        module("KeyValue", [], small),
+        module("SQLiteStore", ["CSQLite", "KeyValue", "Threads"], small),
+        tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
+        tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
+        tests("KeyValueTests", ["KeyValue", "TestKit"]),
+        .target(name: "CSQLiteTrace", path: "Tests/Storage/CSQLiteTrace", linkerSettings: [.linkedLibrary("sqlite3")]),
+        tests("SQLiteStoreTests", ["CSQLite", "CSQLiteTrace", "KeyValue", "SQLiteStore", "TestKit"]),
+    ])
+
+addFolder(
+    "Cluster",
+    [
         module("Membership", ["Environment", "Model"], fast + small),
         module("GossipState", ["Environment", "Model"], fast + small),
         module("Replication", ["Environment", "Model"], fast),
-        module("SharedState", ["Environment", "Model"], small),
+        module("MDNS", ["CAvahi", "Model"], small),
+        tests("MembershipTests", ["Environment", "Membership", "Model"]),
+        tests("GossipStateTests", ["Environment", "GossipState", "Model"]),
+        tests("ReplicationTests", ["Environment", "Model", "Replication", "Sinks"]),
+    ])
 
-        // Layer 3: what decides, and the shells that need no machine
-        module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
-        module("RingLog", ["Environment", "LogFormat", "Model"], fast),
-        module("KeyValue", [], small),
-        module("PrometheusMetrics", [metrics], small),
+addFolder(
+    "Upload",
+    [
+        module("Sinks", ["Environment", "Model"], fast),
+        tests("SinksTests", ["Environment", "Model", "Sinks"]),
+    ])
+
+addFolder(
+    "Ingest",
+    [
         module("Devices", ["Environment", "Model"]),
         module("MQTTSession", ["Devices", "Environment", "Model"], fast),
-        module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
-        module("Sinks", ["Environment", "Model"], fast),
-        module("Commands", ["Model", "SharedState"], small),
-        module("Rules", ["Model"], small),
-        module("Outputs", ["Devices", "Environment", "Model"], small),
-        module(
-            "GatewayCore",
-            [
-                "Environment", "GossipState", "LogFormat", "Membership", "Model", "Replication", "RingLog", "Sinks",
-            ], fast),
-
-        // Layer 4: the machine
-        module("Posix", ["CCovey", "Environment", "Model"], small),
-        module("SQLiteStore", ["CSQLite", "KeyValue", "Threads"], small),
-        module("GPIODriver", ["CGPIOD", "Devices", "Environment", "Model", "Threads"]),
         module(
             "MQTTLink",
             ["CMosquitto", "COpenSSL", "Devices", "Environment", "MQTTSession", "Model", "TLS", "Threads"]),
-        module("LocalSinks", ["Model", "Sinks", "Threads"], small),
-        module("HTTPSinks", ["CCurl", "CZlib", "Model", "Sinks", "TLS", "Threads"], small),
+        module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
+        tests("DevicesTests", ["Devices", "Environment", "Model"]),
+        tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession", "Model"]),
+        tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
+        tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
+    ])
+
+addFolder(
+    "State",
+    [
+        module("SharedState", ["Environment", "Model"], small),
+        module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
+        module("StateSimulator", ["Environment", "Model", "SharedState"]),
+        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
+    ])
+
+addFolder(
+    "API",
+    [
         .target(
             name: "WebPage",
             resources: ["index.html", "style.css", "elements.js", "views.js", "connection.js"].map {
                 .embedInCode("Page/" + $0)
             }, swiftSettings: strict),
         module("ControlAPI", ["Model", "TLS", "WebPage"] + nio, small),
-        module("DatabaseSinks", ["COptional", "Model", "Posix", "Sinks", "Threads"], small),
-        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Sinks", "Supervision"], small),
+        module("PrometheusMetrics", [metrics], small),
+        tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
+        tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit", metrics]),
+    ])
+
+addFolder(
+    "Connectors/Drivers",
+    [
+        module("GPIODriver", ["CGPIOD", "Devices", "Environment", "Model", "Threads"]),
         module(
             "LocalDrivers",
             ["CCovey", "COptional", "ControlAPI", "Devices", "Environment", "Model", "Posix", "Threads"], small),
-        module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
-        module("MDNS", ["CAvahi", "Model"], small),
-        module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
+        tests("GPIODriverTests", ["Environment", "GPIODriver", "Model"]),
+        tests(
+            "GPIOChipTests",
+            ["Devices", "Environment", "GPIODriver", "Model", "Posix", "TestKit", "Threads", "covey"]),
+    ])
+
+addFolder(
+    "Connectors/Sinks",
+    [
+        module("LocalSinks", ["Model", "Sinks", "Threads"], small),
+        module("HTTPSinks", ["CCurl", "CZlib", "Model", "Sinks", "TLS", "Threads"], small),
+        module("DatabaseSinks", ["COptional", "Model", "Posix", "Sinks", "Threads"], small),
+        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Sinks", "Supervision"], small),
+        tests("LocalSinksTests", ["LocalSinks", "Model", "Sinks"]),
+        tests("HTTPSinksTests", ["Environment", "HTTPSinks", "Model", "Sinks", "TestKit"]),
+        tests("BrokerSinksTests", ["BrokerSinks", "Model", "Sinks"]),
+    ])
+
+addFolder(
+    "Control",
+    [
+        module("Commands", ["Model", "SharedState"], small),
+        module("Rules", ["Model"], small),
+        module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIODriver", "Model", "Outputs", "Posix", "Threads"], small),
+        tests("CommandsTests", ["CommandSimulator", "Commands", "Environment", "GatewayControl", "Outputs"]),
+        tests("RulesTests", ["Environment", "Model", "Rules"]),
+    ])
+
+addFolder(
+    "Configuration",
+    [
         module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Rules"], small),
+        module("Commissioning", ["Devices", "Model", "TOMLConfiguration"], small),
+        tests("TOMLConfigurationTests", ["Environment", "Model", "TOMLConfiguration"]),
+        tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
+    ])
+
+addFolder(
+    "Daemon",
+    [
+        module(
+            "GatewayCore",
+            [
+                "Environment", "GossipState", "LogFormat", "Membership", "Model", "Replication", "RingLog", "Sinks",
+            ], fast),
+        module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module(
             "GatewaySetup",
             [
                 "Devices", "GatewayCore", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks",
                 "TOMLConfiguration",
             ], small),
-
-        // Layer 5: status documents, and wiring
         module(
             "GatewayStatus",
             [
@@ -170,9 +270,44 @@ let package = Package(
                 "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration", "Threads",
                 logging,
             ]),
-        module("Commissioning", ["Devices", "Model", "TOMLConfiguration"], small),
+        tests(
+            "GatewayCoreTests",
+            [
+                "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership", "Model",
+                "Replication", "RingLog", "Simulator", "Sinks",
+            ]),
+        tests(
+            "ClusterLinkTests",
+            ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
+        tests(
+            "GatewayTests",
+            [
+                "ClusterLink", "Devices", "Environment", "Gateway", "GatewayCore", "GatewaySetup", "GatewayStatus",
+                "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "PrometheusMetrics",
+                "Replication", "RingLog", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore",
+                "TOMLConfiguration", "TestKit", "covey", logging,
+            ]),
+    ])
 
-        // Layer 6: programs
+addFolder(
+    "Testing",
+    [
+        module(
+            "Simulator",
+            [
+                "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
+                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks", "TOMLConfiguration",
+            ], fast),
+        module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
+        module(
+            "TestKit",
+            ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "TLS", "Threads"] + nio),
+        tests("SimulatorTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "covey-sim"]),
+    ])
+
+addFolder(
+    "Programs",
+    [
         program(
             "covey",
             [
@@ -183,102 +318,37 @@ let package = Package(
                 argumentParser, logging,
             ] + nio, small),
         program("covey-demo", ["TestKit"]),
-
-        // For development
-        module(
-            "Simulator",
-            [
-                "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
-                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks", "TOMLConfiguration",
-            ], fast),
-        module("StateSimulator", ["Environment", "Model", "SharedState"]),
-        module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         program("covey-sim", ["CommandSimulator", "Model", "Simulator", "StateSimulator", argumentParser]),
-        module(
-            "TestKit",
-            ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "TLS", "Threads"] + nio),
-        .target(
-            name: "BenchmarkKit", dependencies: ["Environment", "Model", "TestKit"], path: "Benchmarks/Kit",
-            swiftSettings: strict),
-        program("ingest-benchmark", ["BenchmarkKit", "CMosquitto", "TestKit"], path: "Benchmarks/Ingest"),
-        program(
-            "store-benchmark",
-            [
-                "BenchmarkKit", "CSQLite", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog",
-                "Sinks",
-                "TestKit",
-            ], path: "Benchmarks/Store"),
-        program(
-            "footprint-benchmark",
-            ["BenchmarkKit", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit"],
-            path: "Benchmarks/Footprint"),
-        program("membership-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Membership"),
-        program("covey-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
-        program(
-            "integration-benchmark", ["BenchmarkKit", "Devices", "Model", "TestKit"], path: "Benchmarks/Integrations"),
-        program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
-
-        tests("ModelTests", ["Model"]),
-        tests(
-            "ClusterLinkTests",
-            ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
-        tests("TLSTests", ["TLS", nioTLS, .product(name: "NIOEmbedded", package: "swift-nio")] + nio),
-        tests("ThreadsTests", ["TestKit", "Threads"]),
-        tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
-        tests("SupervisionCoreTests", ["Environment", "Model", "SupervisionCore"]),
-        tests("SupervisionTests", ["Environment", "Model", "Supervision", "SupervisionCore", "TestKit", "Threads"]),
-        tests("MembershipTests", ["Environment", "Membership", "Model"]),
-        tests("GossipStateTests", ["Environment", "GossipState", "Model"]),
-        tests("ReplicationTests", ["Environment", "Model", "Replication", "Sinks"]),
-        tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
-        tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
-        tests("KeyValueTests", ["KeyValue", "TestKit"]),
-        tests("DevicesTests", ["Devices", "Environment", "Model"]),
-        tests("RulesTests", ["Environment", "Model", "Rules"]),
-        tests("SinksTests", ["Environment", "Model", "Sinks"]),
-        tests(
-            "GatewayCoreTests",
-            [
-                "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership", "Model",
-                "Replication", "RingLog", "Simulator", "Sinks",
-            ]),
-        tests("SimulatorTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "covey-sim"]),
-        tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit", metrics]),
-        tests("PosixTests", ["CCovey", "Environment", "Model", "Posix"]),
-        .target(
-            name: "CSQLiteTrace", path: "Tests/CSQLiteTrace", linkerSettings: [.linkedLibrary("sqlite3")]),
-        tests("SQLiteStoreTests", ["CSQLite", "CSQLiteTrace", "KeyValue", "SQLiteStore", "TestKit"]),
-        tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
-        tests("GPIODriverTests", ["Environment", "GPIODriver", "Model"]),
-        tests(
-            "GPIOChipTests",
-            ["Devices", "Environment", "GPIODriver", "Model", "Posix", "TestKit", "Threads", "covey"]),
-        tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
-        tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession", "Model"]),
-        tests("BrokerSinksTests", ["BrokerSinks", "Model", "Sinks"]),
-        tests("LocalSinksTests", ["LocalSinks", "Model", "Sinks"]),
-        tests("HTTPSinksTests", ["Environment", "HTTPSinks", "Model", "Sinks", "TestKit"]),
-        tests("TOMLConfigurationTests", ["Environment", "Model", "TOMLConfiguration"]),
-        tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
         tests(
             "CommandLineTests",
             ["ControlAPI", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit", "covey"]),
-        tests(
-            "GatewayTests",
-            [
-                "ClusterLink", "Devices", "Environment", "Gateway", "GatewayCore", "GatewaySetup", "GatewayStatus",
-                "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "PrometheusMetrics",
-                "Replication", "RingLog", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore",
-                "TOMLConfiguration", "TestKit", "covey", logging,
-            ]),
-        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
-        tests("CommandsTests", ["CommandSimulator", "Commands", "Environment", "GatewayControl", "Outputs"]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests("IntegrationTests", ["DatabaseSinks", "Devices", "LocalDrivers", "Model", "Sinks", "TestKit", "covey"]),
         tests("FieldCaseTests", ["Model", "TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),
         tests("CoveyNetworkTests", ["Environment", "Model", "TestKit", "covey"]),
-    ],
-    cxxLanguageStandard: .cxx17
-)
+    ])
+
+package.targets += [
+    .target(
+        name: "BenchmarkKit", dependencies: ["Environment", "Model", "TestKit"], path: "Benchmarks/Kit",
+        swiftSettings: strict),
+    program("ingest-benchmark", ["BenchmarkKit", "CMosquitto", "TestKit"], path: "Benchmarks/Ingest"),
+    program(
+        "store-benchmark",
+        [
+            "BenchmarkKit", "CSQLite", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog",
+            "Sinks",
+            "TestKit",
+        ], path: "Benchmarks/Store"),
+    program(
+        "footprint-benchmark",
+        ["BenchmarkKit", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit"],
+        path: "Benchmarks/Footprint"),
+    program("membership-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Membership"),
+    program("covey-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
+    program(
+        "integration-benchmark", ["BenchmarkKit", "Devices", "Model", "TestKit"], path: "Benchmarks/Integrations"),
+    program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
+]

@@ -60,7 +60,7 @@ fetch() {
 
 for headers in /usr/include "$root/usr/include"; do
     for compiler in gcc clang; do
-        "$compiler" -std=c11 -Wall -Wextra -Werror -I"$headers" -I"$repository/Sources/CGPIOD" -fsyntax-only \
+        "$compiler" -std=c11 -Wall -Wextra -Werror -I"$headers" -I"$repository/Sources/C/CGPIOD" -fsyntax-only \
             "$here/gpiod-declarations.c" || fail "CGPIOD does not agree with $headers/gpiod.h"
     done
 done

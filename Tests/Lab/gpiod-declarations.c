@@ -1,4 +1,4 @@
-// Compiles only if Sources/CGPIOD declares libgpiod as the included gpiod.h does. check-gpiod2.sh compiles this file
+// Compiles only if Sources/C/CGPIOD declares libgpiod as the included gpiod.h does. check-gpiod2.sh compiles this file
 // once with the header of each generation.
 
 // The real header defines this structure too.

@@ -26,6 +26,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TARGETS = ["Membership", "Replication", "RingLog"]
+FOLDERS = {target: next(ROOT.glob(f"Sources/*/{target}")) for target in TARGETS}
 ABOVE = ["GatewayCoreTests", "simulator"]  # these run all targets, the faster one first
 MEMORY = 4 << 30  # bytes of address space, so that a mutant that allocates without end does not exhaust the machine
 BUILD = ["swift", "build", "-c", "release", "-Xswiftc", "-enable-testing"]  # release, as the runs take most of the time
@@ -129,7 +130,7 @@ def variants(line, can_drop):
 def sites():
     found = []
     for target in TARGETS:
-        for path in sorted((ROOT / "Sources" / target).rglob("*.swift")):
+        for path in sorted(FOLDERS[target].rglob("*.swift")):
             end_of_init = None
             for number, line in enumerate(path.read_text().splitlines()):
                 if re.search(r"\binit\??[(<]", line) and not line.endswith("}") and not line.strip().startswith(("self.", "//")):
@@ -169,12 +170,12 @@ class Results:
 def prepare(work):
     for folder in ["Sources", "Tests", "Benchmarks"]:
         for path in (ROOT / folder).rglob("*"):
-            if path.is_file() and not any(path.is_relative_to(ROOT / "Sources" / target) for target in TARGETS):
+            if path.is_file() and not any(path.is_relative_to(FOLDERS[target]) for target in TARGETS):
                 refresh(work / path.relative_to(ROOT), path.read_bytes())
     for path in ROOT.glob("Package*.swift"):
         # Mutants cause warnings, such as those about unused results.
         refresh(work / path.name, re.sub(rb"\.treatAllWarnings\(as: \.error\),?", b"", path.read_bytes()))
-    refresh(work / "Sources/Model/Mutant.swift", SWITCH.encode())
+    refresh(work / "Sources/Base/Model/Mutant.swift", SWITCH.encode())
 
 
 def refresh(path, content):
@@ -190,7 +191,7 @@ def write(work, chosen):
     for number, site in chosen.items():
         by_file.setdefault(site[0], []).append((site[1], site[2], number))
     for target in TARGETS:
-        for path in sorted((ROOT / "Sources" / target).rglob("*.swift")):
+        for path in sorted(FOLDERS[target].rglob("*.swift")):
             file = str(path.relative_to(ROOT))
             lines = path.read_text().splitlines()
             for place, new, number in by_file.get(file, []):

@@ -52,7 +52,7 @@ def check(operation, response):
     return response.status
 
 
-routes = set(re.findall(r'case "(/[a-z1/]+)"', (checkout / "Sources/ControlAPI/Route.swift").read_text()))
+routes = set(re.findall(r'case "(/[a-z1/]+)"', (checkout / "Sources/API/ControlAPI/Route.swift").read_text()))
 assert len(routes) > 15 and routes <= set(description["paths"]), routes - set(description["paths"])
 for path, item in description["paths"].items():
     shared = item.pop("parameters", [])

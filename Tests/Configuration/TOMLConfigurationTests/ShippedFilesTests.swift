@@ -6,7 +6,7 @@ import Testing
 @Suite struct ShippedFilesTests {
     private func text(_ name: String, here: String = #filePath) throws -> String {
         var folder = here[...]
-        for _ in 0..<3 { folder = folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)] }
+        for _ in 0..<4 { folder = folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)] }
         return String(decoding: try Paths.read("\(folder)/Config/\(name)", limit: 1 << 20).get(), as: UTF8.self)
     }
 

@@ -3,7 +3,7 @@ import Model
 import TestKit
 import Testing
 
-let checkout = URL(fileURLWithPath: #filePath + "/../../..").standardized.path
+let checkout = URL(fileURLWithPath: #filePath + "/../../../..").standardized.path
 
 /// Starts a script of `Tests/Counterparts` with the Python of `make lab`.
 func counterpart(_ name: String, _ arguments: String...) throws -> ChildProcess {

@@ -31,7 +31,7 @@ struct TripwireTests {
     private static let root: String = {
         let file = #filePath
         let parts = file.split(separator: "/", omittingEmptySubsequences: false)
-        return parts.dropLast(3).joined(separator: "/")
+        return parts.dropLast(4).joined(separator: "/")
     }()
 
     private static func files(in folder: String) -> [String] {
@@ -47,6 +47,10 @@ struct TripwireTests {
             if name.hasSuffix(".swift") { found.append(path) } else { found += files(in: path) }
         }
         return found.sorted()
+    }
+
+    private static func files(of target: String) -> [String] {
+        files(in: root + "/Sources").filter { $0.dropFirst(root.count).split(separator: "/")[2] == target }
     }
 
     private static func lines(of path: String) -> [Line] {
@@ -68,7 +72,7 @@ struct TripwireTests {
 
     @Test("No real time, no real randomness, no Foundation", arguments: targets)
     func words(target: String) {
-        let files = Self.files(in: Self.root + "/Sources/" + target)
+        let files = Self.files(of: target)
         #expect(!files.isEmpty, "\(target) has no files under \(Self.root)")
         for file in files {
             let lines = Self.lines(of: file)
@@ -85,7 +89,7 @@ struct TripwireTests {
 
     @Test("No iteration over a set or a dictionary in hash order", arguments: targets)
     func hashOrder(target: String) {
-        for file in Self.files(in: Self.root + "/Sources/" + target) {
+        for file in Self.files(of: target) {
             let lines = Self.lines(of: file)
             let names = lines.compactMap { Self.unorderedName($0.text) }
             for line in lines where !isAllowed(line) {

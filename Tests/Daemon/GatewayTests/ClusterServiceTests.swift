@@ -27,7 +27,7 @@ struct ClusterServiceTests {
         }
         let alive = page["covey_members"]?.samples.first { $0.labels["state"] == "alive" }
         #expect(alive?.value == 0)
-        let folder = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let folder = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         let words = try String(contentsOfFile: "/\(folder)/Documentation/Metrics.md", encoding: .utf8)
         for family in page.families {
             #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Metrics.md")

@@ -25,7 +25,7 @@ struct SystemCallFilter {
             return members.reduce(into: []) { $0.formUnion(calls($1)) }
         }
         allowed = calls("@default")
-        let folder = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let folder = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         for line in try String(contentsOfFile: "\(folder)/\(path)", encoding: .utf8).split(separator: "\n") {
             guard line.hasPrefix("SystemCallFilter=") else { continue }
             let words = line.dropFirst("SystemCallFilter=".count)

@@ -70,7 +70,7 @@ struct MetricsTests {
 
         let page = try PrometheusPage(try await HTTPGet.get("/metrics", socket: socket).body)
         #expect(page["covey_broker_connected"]?.samples.first?.value == 0)
-        let folder = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let folder = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         let words = try String(contentsOfFile: "/\(folder)/Documentation/Metrics.md", encoding: .utf8)
         for family in page.families {
             #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Metrics.md")

@@ -8,7 +8,7 @@ private final class InstalledTree {
     let root: String
     private(set) var gateway: ChildProcess?
 
-    private static let deploy = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/") + "/Deploy"
+    private static let deploy = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/Deploy"
     var key: String { "\(root)/etc/covey/cluster.key" }
     var socket: String { "\(root)/var/lib/covey/covey.sock" }
 

@@ -15,7 +15,7 @@ enum Matrix {
             logged once per source and minute, with the number of repetitions. `…` stands for variable text. Counters are members of
             `covey status --json`. Messages that name their remedy are not listed.
 
-            `COVEY_WRITE_PAGES=1 swift test --filter MatrixTests` writes this page from the tables in `Tests/BadInputTests`, which test each
+            `COVEY_WRITE_PAGES=1 swift test --filter MatrixTests` writes this page from the tables in `Tests/Programs/BadInputTests`, which test each
             case with the real program, broker and receiver.
 
             """
