@@ -41,10 +41,10 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd tzdata python3 mmdebstrap debian-archive-keyring \
     curl postgresql influxdb prometheus victoria-metrics kcat rtl-433 gnumeric socat python3-venv python3-dbus python3-gi \
     python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
-    python3-jsonschema python3-aiosmtpd $(GPIO_PACKAGES)
+    python3-jsonschema python3-aiosmtpd shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: test-program board-tree check-example
+.PHONY: test-program board-tree check-example lint-scripts
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -99,6 +99,10 @@ lint:
 	@for suite in $$(find Tests -mindepth 1 -type d -name '*Tests' -printf '%f '); do grep -q "\"$$suite\"" Package.swift || \
 	    { echo "Package.swift does not name $$suite: its tests would never run"; exit 1; }; done
 
+lint-scripts: setup-test
+	Tests/Lab/install-python.sh "$(CACHE)/lint" Tests/Lint/requirements.txt
+	Tests/Lint/lint.py "$(CACHE)/lint/bin/ruff"
+
 # Starts boards, with the kernel of `make lab`.
 BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
 TESTED := $(CURDIR)/$(BUILD)/whole/debug
@@ -118,7 +122,7 @@ check-example: setup-test
 test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
 test: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
 test: setup-test
-	@$(MAKE) --no-print-directory -j 2 lint test-program lab board-tree check-example
+	@$(MAKE) --no-print-directory -j 2 lint test-program lint-scripts lab board-tree check-example
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
 	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
 	printf '%s\n' power-cut outputs | xargs -n 1 -P $(JOBS) $(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs
