@@ -55,7 +55,7 @@ help:
 	@echo "make deb      Debian packages, and an apt repository: KEY=FINGERPRINT signs it"
 	@echo "make test-deb the package in new trees of Debian 12 and 13: install, upgrade, return, remove, purge"
 	@echo "make install  into DESTDIR=/ PREFIX=/usr, with unit, users, udev rule and a first config"
-	@echo "make bench    the figures of Documentation/Benchmarks.md"
+	@echo "make bench    the figures of Documentation/Reference/Benchmarks.md"
 	@echo "make bench-covey  clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)"
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
@@ -212,7 +212,7 @@ bench: setup-test
 	$(call apt_install,$(STORE_PACKAGES) chromium-headless-shell)
 	for program in covey ingest-benchmark store-benchmark footprint-benchmark integration-benchmark; do \
 	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
-	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Benchmarks.md" && \
+	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Reference/Benchmarks.md" && \
 	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
 	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
 	Benchmarks/Browsers/browsers.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
@@ -230,7 +230,7 @@ bench-covey: setup-test
 	for program in covey covey-benchmark membership-benchmark; do \
 	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && \
-	    page="COVEY_BENCH_PAGE=$(CURDIR)/Documentation/Benchmarks.md" && \
+	    page="COVEY_BENCH_PAGE=$(CURDIR)/Documentation/Reference/Benchmarks.md" && \
 	    $(SUDO) env "$$page" ./covey-benchmark durable $(DURABLE) && \
 	    $(SUDO) env "$$page" ./covey-benchmark takeover $(TAKEOVERS) && \
 	    $(SUDO) env "$$page" ./covey-benchmark repair $(REPAIRS) && \

@@ -75,7 +75,7 @@ func addFolder(_ folder: String, _ targets: [Target]) {
     package.targets += targets
 }
 
-// The folders are the layers of Documentation/Architecture.md, from the lowest to the highest.
+// The folders are the layers of Documentation/Internals/Architecture.md, from the lowest to the highest.
 
 addFolder(
     "C",

@@ -5,7 +5,7 @@ import TestKit
 struct Repair: Sendable {
     private static let gateways = 3
     private static let devices = 100
-    /// The program's limit for chunks in bytes per second: see Documentation/Cluster.md.
+    /// The program's limit for chunks in bytes per second: see Documentation/Internals/Cluster.md.
     private static let limit = 512.0 * 1024
 
     /// Numbers of missed readings, measured one after the other.

@@ -1,7 +1,7 @@
 import Glibc
 import TestKit
 
-/// A table of results. It is printed, and can be inserted into `Documentation/Benchmarks.md`.
+/// A table of results. It is printed, and can be inserted into `Documentation/Reference/Benchmarks.md`.
 package struct Report {
     /// The name of its section in the page: the lines between `<!-- NAME -->` and `<!-- /NAME -->`.
     package let name: String

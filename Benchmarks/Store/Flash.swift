@@ -23,7 +23,7 @@ struct Flash {
         var counts: MeteredDisk.Counts?
 
         /// For the ring, its own count of whole pages. The kernel would account whole folios of its file, see
-        /// Documentation/Benchmarks.md.
+        /// Documentation/Reference/Benchmarks.md.
         var process: Int { counts?.steady ?? used.bytesWritten }
         var handed: Int { counts?.steady ?? used.bytesHanded }
 

@@ -8,7 +8,7 @@ import jsonschema
 import yaml
 from gateways import CONTROL, READ, SECURE, Broker, Gateway, checkout, free_port, until
 
-description = yaml.safe_load((checkout / "Documentation/openapi.yaml").read_text())
+description = yaml.safe_load((checkout / "Documentation/Reference/openapi.yaml").read_text())
 resolver = jsonschema.RefResolver.from_schema(description)
 seed = f"127.0.0.1:{free_port()}"
 peer = Gateway("south", f'[cluster]\nlisten = "{seed}"')

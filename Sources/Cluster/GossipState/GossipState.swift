@@ -2,7 +2,7 @@
 package import Environment
 package import Model
 
-/// One member's copy of the cluster's replicated key-value state. See `Documentation/Cluster.md`.
+/// One member's copy of the cluster's replicated key-value state. See `Documentation/Internals/Cluster.md`.
 package struct GossipState: Sendable {
     package let node: NodeID
     let settings: GossipSettings

@@ -28,9 +28,9 @@ struct ClusterServiceTests {
         let alive = page["covey_members"]?.samples.first { $0.labels["state"] == "alive" }
         #expect(alive?.value == 0)
         let folder = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-        let words = try String(contentsOfFile: "/\(folder)/Documentation/Metrics.md", encoding: .utf8)
+        let words = try String(contentsOfFile: "/\(folder)/Documentation/Reference/Metrics.md", encoding: .utf8)
         for family in page.families {
-            #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Metrics.md")
+            #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Reference/Metrics.md")
         }
 
         #expect(try await HTTPGet.get("/v1/forget?node=nobody", socket: socket, method: "POST").status == 404)

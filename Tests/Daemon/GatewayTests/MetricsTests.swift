@@ -71,9 +71,9 @@ struct MetricsTests {
         let page = try PrometheusPage(try await HTTPGet.get("/metrics", socket: socket).body)
         #expect(page["covey_broker_connected"]?.samples.first?.value == 0)
         let folder = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-        let words = try String(contentsOfFile: "/\(folder)/Documentation/Metrics.md", encoding: .utf8)
+        let words = try String(contentsOfFile: "/\(folder)/Documentation/Reference/Metrics.md", encoding: .utf8)
         for family in page.families {
-            #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Metrics.md")
+            #expect(words.contains("`\(family.name)"), "\(family.name) is not in Documentation/Reference/Metrics.md")
             #expect(family.help?.hasSuffix(".") == true, "\(family.name) has no help")
         }
         await site.end()

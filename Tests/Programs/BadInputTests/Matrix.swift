@@ -6,7 +6,7 @@ enum Matrix {
         PayloadRow.rows.map(\.page) + FloodRow.rows.map(\.page) + ConfigurationRow.rows.map(\.page)
         + RingRow.rows.map(\.page) + BrokerRow.rows.map(\.page) + SinkRow.rows.map(\.page)
 
-    /// `Documentation/BadInput.md`.
+    /// `Documentation/Reference/BadInput.md`.
     static var page: String {
         var text = """
             # Bad input: messages and remedies

@@ -5,7 +5,7 @@ import Testing
 @Suite("The matrix of bad input")
 struct MatrixTests {
     private static let page =
-        #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/Documentation/BadInput.md"
+        #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/Documentation/Reference/BadInput.md"
 
     @Test("The page says what the tables say")
     func pageIsWritten() throws {

@@ -13,7 +13,7 @@ func counterpart(_ name: String, _ arguments: String...) throws -> ChildProcess 
 
 /// The code block of the recipes that contains `mark`.
 func recipe(_ mark: String) throws -> String {
-    let parts = try String(contentsOfFile: checkout + "/Documentation/Recipes.md", encoding: .utf8).split(
+    let parts = try String(contentsOfFile: checkout + "/Documentation/Guides/Recipes.md", encoding: .utf8).split(
         separator: "```")
     let block = parts.enumerated().first { $0.offset % 2 == 1 && $0.element.contains(mark) }?.element
     return String(try #require(block).drop { $0 != "\n" })

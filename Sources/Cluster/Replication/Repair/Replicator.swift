@@ -4,7 +4,7 @@ package import Model
 // Pure: no clock, randomness, I/O or unordered iteration of its own.
 
 /// Keeps each reading on as many live gateways as it should be: tracks the holders of every log, and decides what this
-/// gateway fetches, serves, publishes and evicts. See `Documentation/Cluster.md`.
+/// gateway fetches, serves, publishes and evicts. See `Documentation/Internals/Cluster.md`.
 package struct Replicator: Sendable {
     package let node: NodeID
     let settings: ReplicatorSettings

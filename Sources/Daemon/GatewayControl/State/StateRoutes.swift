@@ -4,7 +4,7 @@ import Model
 import SharedState
 import Supervision
 
-/// `/v1/state`, as described in Documentation/State.md.
+/// `/v1/state`, as described in Documentation/Guides/State.md.
 struct StateRoutes {
     let buckets: [HostedBucket]
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs three gateways (a normal, an empty and a failing one) with a broker, asks them in a terminal of 80 columns, and prints what
-# Documentation/CommandLine.md shows. Fails if a line is wider than 80 columns. Needs mosquitto, mosquitto-clients and tmux.
-#   Documentation/capture-command-line.sh .build/debug/covey
+# Documentation/Reference/CommandLine.md shows. Fails if a line is wider than 80 columns. Needs mosquitto, mosquitto-clients and tmux.
+#   Documentation/Reference/capture-command-line.sh .build/debug/covey
 set -u
 program=$(realpath "$1")
 export LC_ALL=C.UTF-8 TZ=UTC
