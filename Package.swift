@@ -302,6 +302,7 @@ addFolder(
         module(
             "TestKit",
             ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "TLS", "Threads"] + nio),
+        tests("StructureTests", []),
         tests("SimulatorTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "covey-sim"]),
     ])
 
@@ -313,7 +314,7 @@ addFolder(
             [
                 "BrokerSinks", "CAvahiSearch", "Commissioning", "ControlAPI", "Devices", "Environment", "GPIODriver",
                 "Gateway",
-                "GatewayCore", "GatewayStatus", "HTTPSinks", "MQTTLink", "Model", "OutputService",
+                "GatewayCore", "GatewayStatus", "HTTPSinks", "LogFormat", "MQTTLink", "Model", "OutputService",
                 "Posix", "RingLog", "SharedState", "Sinks", "StateRuntime", "TOMLConfiguration", "Threads",
                 argumentParser, logging,
             ] + nio, small),
