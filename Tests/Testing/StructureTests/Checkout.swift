@@ -23,10 +23,18 @@ enum Checkout {
         try FileManager.default.contentsOfDirectory(atPath: root + folder).filter { !$0.hasPrefix(".") }.sorted()
     }
 
+    static func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: root + path) }
+
+    static func paths(in folder: String, withSuffix suffix: String) throws -> [String] {
+        try FileManager.default.subpathsOfDirectory(atPath: root + folder).filter { $0.hasSuffix(suffix) }.sorted()
+            .map { folder + "/" + $0 }
+    }
+
     /// The lines of all Swift files below a folder, without those that are comments.
     static func code(in folder: String) throws -> [[Line]] {
-        try FileManager.default.subpathsOfDirectory(atPath: root + folder).filter { $0.hasSuffix(".swift") }.sorted()
-            .map { try lines(of: folder + "/" + $0).filter { !$0.text.drop { $0 == " " }.hasPrefix("//") } }
+        try paths(in: folder, withSuffix: ".swift").map { path in
+            try lines(of: path).filter { !$0.text.drop { $0 == " " }.hasPrefix("//") }
+        }
     }
 
     static func lines(of path: String) throws -> [Line] {

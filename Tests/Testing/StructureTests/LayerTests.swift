@@ -26,8 +26,14 @@ struct LayerTests {
     }
 
     private static func importedModule(_ line: String) -> String? {
-        let pattern = #/\s*(?:(?:@\S+|public|package|internal|private)\s+)*import\s+(?:[a-z]+\s+)?(\w+)/#
-        return line.prefixMatch(of: pattern).map { String($0.1) }
+        let words = line.utf8.split(separator: UInt8(ascii: " "), maxSplits: 5).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        .drop { $0.hasPrefix("@") || ["public", "package", "internal", "private"].contains($0) }
+        guard words.first == "import" else { return nil }
+        // `import struct A.B` has a kind before the module.
+        let name = words.dropFirst().first { $0.first?.isUppercase ?? false }
+        return name.map { String($0.prefix { $0 != "." }) }
     }
 
     @Test("The table names every folder and every module")
