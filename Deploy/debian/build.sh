@@ -129,8 +129,8 @@ Section: net
 Priority: optional
 Description: sensor gateway that stores readings before it uploads them
  Covey reads sensors over MQTT and GPIO, stores every reading on its own disk
- before acknowledging it, and uploads each one once, across failures of power,
- brokers and links. Several gateways copy readings and upload for each other.
+ before acknowledging it, and uploads it, across failures of power, brokers
+ and links. Several gateways copy readings and upload for each other.
  .
  Removing the package keeps the readings in /var/lib/covey. Purging it deletes
  them, also those that are not uploaded yet.

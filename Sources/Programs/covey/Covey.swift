@@ -7,7 +7,7 @@ import Posix
 struct Covey: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "covey",
-        abstract: "A gateway daemon for sensors: stores every reading and uploads each one once.",
+        abstract: "A gateway daemon for sensors: stores readings until they are uploaded.",
         discussion: """
             Exit codes: 0 success, 1 failure or a problem found, 2 invalid request, 3 no daemon answers.
             """,
