@@ -203,7 +203,7 @@ install: release
 	install -D -m 644 $(BUILD)/covey.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/covey
 	install -D -m 644 $(BUILD)/covey.zsh $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_covey
 	install -D -m 644 $(BUILD)/covey.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/covey.fish
-	install -D -m 644 README.md $(DESTDIR)$(PREFIX)/share/doc/covey/README.md
+	Deploy/install-manual.sh $(DESTDIR)$(PREFIX)/share/doc/covey
 	@if [ -z "$(DESTDIR)" ]; then systemd-sysusers; systemd-tmpfiles --create; chgrp covey /etc/covey/covey.toml; \
 	    udevadm control --reload && udevadm trigger --subsystem-match=gpio; systemctl daemon-reload || true; fi
 

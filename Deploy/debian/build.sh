@@ -92,7 +92,7 @@ add Deploy/covey.sysusers usr/lib/sysusers.d/covey.conf
 add Deploy/covey.tmpfiles usr/lib/tmpfiles.d/covey.conf
 add Deploy/60-covey-gpio.rules usr/lib/udev/rules.d/60-covey-gpio.rules
 add Config/covey.toml usr/share/covey/covey.toml
-add README.md usr/share/doc/covey/README.md
+Deploy/install-manual.sh "$stage/usr/share/doc/covey"
 add Deploy/debian/copyright usr/share/doc/covey/copyright
 add CHANGELOG.md usr/share/doc/covey/CHANGELOG.md
 cat >"$stage/usr/share/doc/covey/changelog" <<TEXT

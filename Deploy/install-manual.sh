@@ -1,0 +1,11 @@
+#!/bin/sh
+# Installs the manual. Its files keep their paths in the repository, so that the links between them work.
+#
+#   install-manual.sh FOLDER
+set -eu
+
+folder=$(realpath --canonicalize-missing "${1:?usage: install-manual.sh FOLDER}")
+cd "$(dirname "$0")/.."
+
+find README.md CONTRIBUTING.md Config/covey.toml Deploy/README.md Deploy/monitoring Documentation -type f ! -name '*.sh' \
+    -exec install -D -m 644 {} "$folder/{}" ';'
