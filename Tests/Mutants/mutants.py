@@ -301,7 +301,7 @@ class Runner:
 
     def judge(self, number, site):
         """Returns the tests that detect the mutant, and their failure."""
-        for who in [site[0].split("/")[1] + "Tests"] + ABOVE:
+        for who in [site[0].split("/")[2] + "Tests"] + ABOVE:
             found = self.first_failure(who, number)
             if found:
                 return who, found
