@@ -58,12 +58,30 @@ extension SharedFeed {
             updateRoles(now: now, &out)
             review(&out)
         }
+        for former in twins.first(where: { $0.contains(node) }) ?? [] where former != node {
+            replace(former, with: node, now: now, &out)
+        }
         let missedSince = missedSince(node)
         listeners.append(
             Listener(
                 node: node, epoch: epoch, since: now, missedSince: missedSince,
                 next: firstReport(since: neededSince(missedSince)), handOverEnd: nextTaken,
                 isAbsenceCovered: coversAbsence(of: node), askedAt: now))
+    }
+
+    /// A board has returned with another node id. Its backlog at the broker is that of the former id, so what is known
+    /// about that absence applies to the new one.
+    private mutating func replace(
+        _ former: NodeID, with node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+    ) {
+        listeners.removeAll { $0.node == former }
+        if peers.contains(where: { $0.node == former }) {
+            receiveEntry(nil, of: former, now: now)
+            updateRoles(now: now, &out)
+            review(&out)
+        }
+        for index in absentees.indices where absentees[index].node == former { absentees[index].node = node }
+        if let until = missedSince(former) { noteRead(node, until: until) }
     }
 
     /// `true` if the answer is due: all messages from before the listener's arrival are durable, here or elsewhere.

@@ -71,7 +71,7 @@ extension SharedFeed {
         }
     }
 
-    private mutating func noteRead(_ node: NodeID, until: MonotonicInstant) {
+    mutating func noteRead(_ node: NodeID, until: MonotonicInstant) {
         if let known = readUntil.firstIndex(where: { $0.node == node }) {
             readUntil[known].until = max(readUntil[known].until, until)
         } else {

@@ -123,6 +123,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     // Members
     /// Other members that are alive or suspect, ascending.
     var present: [NodeID] = []
+    /// See ``SharedFeedEvent/twins(_:)``.
+    var twins: [[NodeID]] = []
     var peers: [Peer] = []
     var answers: [NodeID: Answer] = [:]
 
@@ -239,6 +241,7 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         steppedAt = now
         switch event {
         case .members(let own, let present): setMembers(own, present, now: now, &out)
+        case .twins(let groups): twins = groups
         case .entry(let entry, let node): receiveEntry(entry, of: node, now: now)
         case .routes(let routes): setRoutes(routes, now: now, &out)
         case .linkUp(let epoch, let hasSession): linkUp(epoch, hasSession, now: now)

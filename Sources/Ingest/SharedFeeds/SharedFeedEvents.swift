@@ -21,6 +21,9 @@ package enum SharedDecision: Hashable, Sendable {
 package enum SharedFeedEvent: Sendable {
     /// The id of this gateway, and the other members that are present.
     case members(own: NodeID, present: [NodeID])
+    /// Groups of node ids of which each belongs to one board. With a new card it has a new id, but the same session at
+    /// the broker.
+    case twins([[NodeID]])
     /// The announcement of another gateway; `nil` if withdrawn.
     case entry(SharedFeedEntry?, of: NodeID)
     /// The routes that this gateway reads from now on.

@@ -13,7 +13,7 @@ struct FeedWorld {
 
     /// One gateway, and its session at the broker.
     struct Gateway {
-        let node: NodeID
+        var node: NodeID
         var feed: SharedFeed<Int>?
         /// `true` if `feed` is set. Reading `feed` itself would copy all of it.
         var isAlive = false
@@ -286,6 +286,16 @@ struct FeedWorld {
             let wait = Int64.random(in: 4000...12_000, using: &random)
             later(wait, .presence(of: index, isThere: false, to: other, life: gateways[index].run))
         }
+    }
+
+    /// Gives a dead gateway a new node id. Its session at the broker stays.
+    ///
+    /// - Parameter isRecognized: `false` if the others take it for another board.
+    mutating func replaceCard(of index: Int, isRecognized: Bool) {
+        let former = gateways[index].node
+        for other in gateways.indices where other != index { setPresence(of: index, false, at: other) }
+        gateways[index].node = NodeID(high: 2, low: former.low)
+        for other in gateways.indices where isRecognized { step(other, .twins([[former, gateways[index].node]])) }
     }
 
     private mutating func start(_ index: Int) {

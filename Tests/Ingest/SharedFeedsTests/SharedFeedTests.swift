@@ -125,6 +125,26 @@ struct SharedFeedTests {
         #expect(world.gateways[1].feed?.status.waiting == 0)
     }
 
+    @Test("A board with a new card leaves its backlog to peers that know it by name and address")
+    func newCard() {
+        func doubled(isRecognized: Bool) -> Int {
+            var world = world()
+            world.later(0, .kill(1))
+            world.run(20_000)
+            world.replaceCard(of: 1, isRecognized: isRecognized)
+            // The peers are behind with their reports while the backlog arrives.
+            world.longestCommit = 2000
+            world.inFlight = 1000
+            world.load(every: 10, for: 40_000)
+            world.later(10_000, .start(1))
+            world.run(180_000)
+            #expect(world.missing.isEmpty)
+            return world.doubled
+        }
+        #expect(doubled(isRecognized: false) > 0)
+        #expect(doubled(isRecognized: true) == 0)
+    }
+
     @Test("A gateway that was away for longer than reports are kept processes no missed messages")
     func longAbsence() {
         var world = world(2)

@@ -11,6 +11,8 @@ package struct BrokerView: Hashable, Sendable {
     package let present: [NodeID]
     /// Names of the other members, ascending.
     package let names: [String]
+    /// Groups of other members with the same name and address: one board that has returned with another card.
+    package let twins: [[NodeID]]
     /// Pages of others, ascending by broker, node and page.
     package let entries: [Entry]
 
@@ -63,7 +65,15 @@ extension Cluster {
         }
         return BrokerView(
             own: node, present: announcedMembers.alive.filter { $0 != node },
-            names: membership.members.map(\.identity.name).sorted(), entries: entries)
+            names: membership.members.map(\.identity.name).sorted(), twins: twins, entries: entries)
+    }
+
+    private var twins: [[NodeID]] {
+        let members = membership.members
+        return members.compactMap { member in
+            let group = members.filter { $0.address == member.address && $0.identity.name == member.identity.name }
+            return group.count > 1 && group[0].node == member.node ? group.map(\.node) : nil
+        }
     }
 }
 

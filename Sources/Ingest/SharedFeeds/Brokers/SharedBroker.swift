@@ -17,7 +17,8 @@ package struct BrokerPage: Hashable, Sendable {
 
 package enum SharedBrokerEvent: Sendable {
     /// The id of this gateway, the other members that are present, and their pages of all brokers in a stable order.
-    case cluster(own: NodeID, present: [NodeID], pages: [BrokerPage])
+    /// For `twins` see ``SharedFeedEvent/twins(_:)``.
+    case cluster(own: NodeID, present: [NodeID], pages: [BrokerPage], twins: [[NodeID]] = [])
     /// A message of another gateway. It is ignored if it concerns another broker.
     case message([UInt8], from: NodeID)
     /// Messages to that node may have been lost.
@@ -130,10 +131,10 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
     ) -> [SharedFeedEvent] {
         switch event {
-        case .cluster(let own, let present, let pages):
+        case .cluster(let own, let present, let pages, let twins):
             self.present = present
             self.pages = pages
-            return findPeers(now: now) + [.members(own: own, present: present)]
+            return findPeers(now: now) + [.members(own: own, present: present)] + (twins.isEmpty ? [] : [.twins(twins)])
         case .message(let bytes, let node): return open(bytes, from: node, now: now)
         case .lost(let node): return [.lost(node)]
         case .routes(let routes):
