@@ -136,27 +136,33 @@ addFolder(
         module("MDNS", ["CAvahi", "Model"], small),
         tests("MembershipTests", ["Environment", "Membership", "Model"]),
         tests("GossipStateTests", ["Environment", "GossipState", "Model"]),
-        tests("ReplicationTests", ["Environment", "Model", "Replication", "Sinks"]),
+        tests("ReplicationTests", ["Environment", "Model", "Replication", "Uploads"]),
     ])
 
 addFolder(
     "Upload",
     [
-        module("Sinks", ["Environment", "Model"], fast),
-        tests("SinksTests", ["Environment", "Model", "Sinks"]),
+        module("Uploads", ["Environment", "Model"], fast),
+        module("HTTPClient", ["CCurl", "CZlib", "Model", "TLS", "Threads", "Uploads"], small),
+        tests("UploadsTests", ["Environment", "Model", "Uploads"]),
+        tests("HTTPClientTests", ["Environment", "HTTPClient", "Model", "TestKit", "Uploads"]),
     ])
 
 addFolder(
     "Ingest",
     [
         module("Devices", ["Environment", "Model"]),
-        module("MQTTSession", ["Devices", "Environment", "Model"], fast),
+        module("MQTTSession", ["Devices", "Environment"], fast),
         module(
             "MQTTLink",
             ["CMosquitto", "COpenSSL", "Devices", "Environment", "MQTTSession", "Model", "TLS", "Threads"]),
         module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
+        module("GPIOLines", ["CGPIOD", "Devices", "Environment", "Model", "Threads"]),
+        tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
+        tests(
+            "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
         tests("DevicesTests", ["Devices", "Environment", "Model"]),
-        tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession", "Model"]),
+        tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
         tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
     ])
@@ -185,49 +191,35 @@ addFolder(
     ])
 
 addFolder(
-    "Connectors/Drivers",
-    [
-        module("GPIODriver", ["CGPIOD", "Devices", "Environment", "Model", "Threads"]),
-        module(
-            "LocalDrivers",
-            ["CCovey", "COptional", "ControlAPI", "Devices", "Environment", "Model", "Posix", "Threads"], small),
-        tests("GPIODriverTests", ["Environment", "GPIODriver", "Model"]),
-        tests(
-            "GPIOChipTests",
-            ["Devices", "Environment", "GPIODriver", "Model", "Posix", "TestKit", "Threads", "covey"]),
-    ])
-
-addFolder(
-    "Connectors/Sinks",
-    [
-        module("LocalSinks", ["Model", "Sinks", "Threads"], small),
-        module("HTTPSinks", ["CCurl", "CZlib", "Model", "Sinks", "TLS", "Threads"], small),
-        module("DatabaseSinks", ["COptional", "Model", "Posix", "Sinks", "Threads"], small),
-        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Sinks", "Supervision"], small),
-        tests("LocalSinksTests", ["LocalSinks", "Model", "Sinks"]),
-        tests("HTTPSinksTests", ["Environment", "HTTPSinks", "Model", "Sinks", "TestKit"]),
-        tests("BrokerSinksTests", ["BrokerSinks", "Model", "Sinks"]),
-    ])
-
-addFolder(
     "Control",
     [
         module("Commands", ["Model", "SharedState"], small),
         module("Rules", ["Model"], small),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
-            "OutputService", ["Devices", "Environment", "GPIODriver", "Model", "Outputs", "Posix", "Threads"], small),
+            "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),
         tests("CommandsTests", ["CommandSimulator", "Commands", "Environment", "GatewayControl", "Outputs"]),
         tests("RulesTests", ["Environment", "Model", "Rules"]),
     ])
 
 addFolder(
+    "Connectors",
+    [
+        module(
+            "LocalDrivers",
+            ["CCovey", "COptional", "ControlAPI", "Devices", "Environment", "Model", "Posix", "Threads"], small),
+        module("LocalSinks", ["Model", "Threads", "Uploads"], small),
+        module("DatabaseSinks", ["COptional", "Model", "Posix", "Threads", "Uploads"], small),
+        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Supervision", "Uploads"], small),
+        tests("LocalSinksTests", ["LocalSinks", "Model", "Uploads"]),
+        tests("BrokerSinksTests", ["BrokerSinks", "Model", "Uploads"]),
+    ])
+
+addFolder(
     "Configuration",
     [
-        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Rules"], small),
-        module("Commissioning", ["Devices", "Model", "TOMLConfiguration"], small),
+        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Posix", "Rules"], small),
         tests("TOMLConfigurationTests", ["Environment", "Model", "TOMLConfiguration"]),
-        tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
     ])
 
 addFolder(
@@ -235,22 +227,21 @@ addFolder(
     [
         module(
             "GatewayCore",
-            [
-                "Environment", "GossipState", "LogFormat", "Membership", "Model", "Replication", "RingLog", "Sinks",
-            ], fast),
+            ["Environment", "GossipState", "LogFormat", "Membership", "Model", "Replication", "RingLog", "Uploads"],
+            fast),
         module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module(
             "GatewaySetup",
             [
-                "Devices", "GatewayCore", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks",
-                "TOMLConfiguration",
+                "Devices", "GatewayCore", "Model", "Replication", "RingLog", "SharedFeeds", "TOMLConfiguration",
+                "Uploads",
             ], small),
         module(
             "GatewayStatus",
             [
                 "ClusterLink", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS", "MQTTLink",
                 "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules", "SharedFeeds",
-                "SharedState", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", logging, metrics,
+                "SharedState", "Supervision", "SupervisionCore", "TOMLConfiguration", "Uploads", logging, metrics,
             ], small),
         module(
             "GatewayControl",
@@ -258,23 +249,66 @@ addFolder(
                 "Commands", "ControlAPI", "Devices", "Environment", "GatewayStatus", "MQTTLink", "Model",
                 "OutputService", "Outputs", "SharedState", "StateRuntime", "Supervision", "TOMLConfiguration", logging,
             ], small),
+        module("GatewayLog", ["Devices", "Environment", "GatewayCore", "Model", "SupervisionCore", logging], small),
+        module(
+            "GatewayRuntime",
+            [
+                "BrokerSinks", "DatabaseSinks", "Devices", "Environment", "GPIOLines", "GatewayCore", "GatewayLog",
+                "GatewaySetup", "GatewayStatus", "HTTPClient", "KeyValue", "LocalSinks", "LogFormat", "MQTTLink",
+                "Model", "OutputService", "Posix", "RingLog", "Rules", "SQLiteStore", "Supervision",
+                "TOMLConfiguration", "Threads", "Uploads", logging,
+            ]),
+        module(
+            "BrokerIngest",
+            [
+                "BrokerSinks", "Devices", "Environment", "GatewayCore", "GatewayLog", "GatewayRuntime", "GatewaySetup",
+                "GatewayStatus", "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "RingLog",
+                "SharedFeeds", "Supervision", "TOMLConfiguration", logging,
+            ]),
+        module(
+            "GatewayPeers",
+            [
+                "ClusterLink", "Environment", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayRuntime",
+                "GatewaySetup", "GatewayStatus", "KeyValue", "MDNS", "Membership", "Model", "Posix", "Supervision",
+                "TOMLConfiguration", "Threads", logging,
+            ], small),
+        module(
+            "GatewayRules",
+            [
+                "BrokerIngest", "BrokerSinks", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
+                "GatewayRuntime", "GatewaySetup", "GatewayStatus", "HTTPClient", "LogFormat", "MQTTLink", "Model",
+                "RingLog", "Rules", "SharedFeeds", "Supervision", "TOMLConfiguration", "Uploads", logging,
+            ]),
+        module(
+            "GatewayTasks",
+            [
+                "BrokerIngest", "ControlAPI", "Devices", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
+                "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "HTTPClient",
+                "KeyValue", "LocalDrivers", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Supervision",
+                "SupervisionCore", "TOMLConfiguration", "Uploads", logging,
+            ]),
+        module(
+            "GatewayAPI",
+            [
+                "BrokerIngest", "ClusterLink", "ControlAPI", "Devices", "Environment", "GatewayControl", "GatewayCore",
+                "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewayStatus",
+                "GatewayTasks", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "RingLog", "Supervision",
+                "SupervisionCore", "TLS", "TOMLConfiguration", "Uploads", logging,
+            ]),
         module(
             "Gateway",
             [
-                "BrokerSinks", "ClusterLink", "ControlAPI", "DatabaseSinks", "Devices", "Environment", "GPIODriver",
-                "GatewayControl", "GatewayCore",
-                "GatewaySetup", "GatewayStatus", "HTTPSinks", "KeyValue", "LocalDrivers", "LocalSinks", "LogFormat",
-                "MDNS", "MQTTLink",
-                "MQTTSession", "Membership", "Model", "OutputService", "Posix", "Replication", "RingLog", "Rules",
-                "SQLiteStore",
-                "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration", "Threads",
-                logging,
+                "BrokerIngest", "BrokerSinks", "ClusterLink", "ControlAPI", "Devices", "Environment", "GatewayAPI",
+                "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime",
+                "GatewaySetup", "GatewayStatus", "GatewayTasks", "HTTPClient", "KeyValue", "LocalDrivers", "LogFormat",
+                "MQTTLink", "Membership", "Model", "Posix", "Replication", "RingLog", "Supervision", "SupervisionCore",
+                "TOMLConfiguration", "Uploads", logging,
             ]),
         tests(
             "GatewayCoreTests",
             [
                 "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership", "Model",
-                "Replication", "RingLog", "Simulator", "Sinks",
+                "Replication", "RingLog", "Simulator", "Uploads",
             ]),
         tests(
             "ClusterLinkTests",
@@ -282,11 +316,36 @@ addFolder(
         tests(
             "GatewayTests",
             [
-                "ClusterLink", "Devices", "Environment", "Gateway", "GatewayCore", "GatewaySetup", "GatewayStatus",
-                "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "PrometheusMetrics",
-                "Replication", "RingLog", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore",
-                "TOMLConfiguration", "TestKit", "covey", logging,
+                "BrokerIngest", "ClusterLink", "Devices", "Environment", "Gateway", "GatewayAPI", "GatewayCore",
+                "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "GatewayTasks",
+                "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "SharedFeeds",
+                "Simulator", "Supervision", "SupervisionCore", "TOMLConfiguration", "TestKit", "covey", logging,
             ]),
+    ])
+
+addFolder(
+    "Tools",
+    [
+        module("Console", ["Model"], small),
+        module("ControlClient", ["Console", "Model"], small),
+        module("Windows", ["Console", "Model"], small),
+        module(
+            "RingTools",
+            ["Console", "ControlAPI", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog"], small),
+        module(
+            "Commissioning",
+            [
+                "CAvahiSearch", "Console", "Devices", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog",
+                "GatewayPeers", "GatewayRuntime", "MQTTLink", "Model", "Posix", "TOMLConfiguration", "Threads", logging,
+            ], small),
+        module(
+            "Doctor",
+            [
+                "BrokerSinks", "Commissioning", "Console", "ControlClient", "Devices", "GPIOLines", "Gateway",
+                "GatewayRuntime", "GatewaySetup", "HTTPClient", "MQTTLink", "Model", "Posix", "TOMLConfiguration",
+                "Uploads",
+            ] + nio, small),
+        tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
     ])
 
 addFolder(
@@ -296,7 +355,7 @@ addFolder(
             "Simulator",
             [
                 "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
-                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "Sinks", "TOMLConfiguration",
+                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "TOMLConfiguration", "Uploads",
             ], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
@@ -312,20 +371,23 @@ addFolder(
         program(
             "covey",
             [
-                "BrokerSinks", "CAvahiSearch", "Commissioning", "ControlAPI", "Devices", "Environment", "GPIODriver",
-                "Gateway",
-                "GatewayCore", "GatewayStatus", "HTTPSinks", "LogFormat", "MQTTLink", "Model", "OutputService",
-                "Posix", "RingLog", "SharedState", "Sinks", "StateRuntime", "TOMLConfiguration", "Threads",
-                argumentParser, logging,
-            ] + nio, small),
+                "Commissioning", "Console", "ControlAPI", "ControlClient", "Devices", "Doctor", "Environment",
+                "Gateway", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup",
+                "GatewayStatus", "LogFormat", "MQTTLink", "Model", "OutputService", "Posix", "RingLog", "RingTools",
+                "SharedState", "StateRuntime", "TOMLConfiguration", "Threads", "Windows", argumentParser, logging,
+            ], small),
         program("covey-demo", ["TestKit"]),
         program("covey-sim", ["CommandSimulator", "Model", "Simulator", "StateSimulator", argumentParser]),
         tests(
             "CommandLineTests",
-            ["ControlAPI", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit", "covey"]),
+            [
+                "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup", "LogFormat", "Model", "Posix",
+                "RingLog", "Simulator", "TestKit", "Windows", "covey",
+            ]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
-        tests("IntegrationTests", ["DatabaseSinks", "Devices", "LocalDrivers", "Model", "Sinks", "TestKit", "covey"]),
-        tests("FieldCaseTests", ["Model", "TestKit", "covey"]),
+        tests(
+            "IntegrationTests", ["DatabaseSinks", "Devices", "LocalDrivers", "Model", "TestKit", "Uploads", "covey"]),
+        tests("FieldCaseTests", ["TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),
         tests("CoveyNetworkTests", ["Environment", "Model", "TestKit", "covey"]),

@@ -15,7 +15,7 @@ shift 2
 # The targets that take longest start first, so that none of them runs alone at the end.
 real='FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests IntegrationTests BadInputTests GatewayTests'
 real+=' GPIOChipTests MQTTLinkTests ClusterLinkTests'
-long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests SinksTests SharedFeedsTests'
+long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests UploadsTests SharedFeedsTests'
 processors=$(nproc)
 
 # Without this the library records the stack for each thrown error, which takes up to half of the time in tests of bad input.

@@ -3,7 +3,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 import TestKit
 
 /// One gateway's core, whose directives are performed at once.

@@ -1,5 +1,5 @@
 import Environment
-package import GPIODriver
+package import GPIOLines
 import Model
 package import Outputs
 

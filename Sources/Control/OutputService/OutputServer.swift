@@ -1,5 +1,5 @@
 import Environment
-import GPIODriver
+import GPIOLines
 import Model
 import Outputs
 package import Posix

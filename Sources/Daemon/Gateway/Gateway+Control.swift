@@ -1,6 +1,10 @@
 import Environment
 import GatewayControl
 import GatewayCore
+import GatewayLog
+import GatewayPeers
+import GatewayRuntime
+import GatewayTasks
 import Logging
 import MQTTLink
 import Membership

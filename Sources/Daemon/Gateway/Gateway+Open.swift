@@ -1,24 +1,30 @@
+import BrokerIngest
 import ClusterLink
 import ControlAPI
 package import Devices
 import Environment
 import GatewayControl
 import GatewayCore
+package import GatewayLog
+import GatewayPeers
+import GatewayRules
+import GatewayRuntime
 import GatewaySetup
 import GatewayStatus
-import HTTPSinks
+import GatewayTasks
+import HTTPClient
 import KeyValue
 import LogFormat
 package import Logging
+import MQTTLink
 import Membership
 package import Model
-import MQTTLink
 import Posix
 import Replication
 import RingLog
-import Sinks
 import Supervision
 package import TOMLConfiguration
+import Uploads
 
 extension Gateway {
     /// Opens the data directory and makes all parts. None of them runs yet. Throws a ``GatewayError`` or an ``InstanceLockError``, whose texts say
@@ -71,7 +77,7 @@ private struct Assembly {
 
     private var name: String { configuration.gateway.name }
 
-    func make(transport: HTTPTransport, seed: UInt64) async throws -> Gateway.Parts {
+    func make(transport: HTTPTransport, seed: UInt64) async throws -> GatewayParts {
         let instruments = Instruments(
             brokers: configuration.brokers.map(\.name), sinks: configuration.uploads.map(\.name))
         let tails = TailHub()
@@ -148,7 +154,7 @@ private struct Assembly {
         }
         let control = ControlService(
             configuration, gateway: gateway, link: peerLink, publishers: publishers, clock: clock, log: log)
-        return Gateway.Parts(
+        return GatewayParts(
             name: name, live: live, node: storage.node,
             clock: clock, startedAt: clock.now, disk: storage.disk, threads: threads,
             gateway: gateway, peerLink: peerLink, departure: departure, joined: joined,

@@ -1,21 +1,27 @@
-import GatewayStatus
+import BrokerIngest
 import BrokerSinks
 import ControlAPI
 import Devices
 import Environment
+import GatewayAPI
 import GatewayControl
 import GatewayCore
+import GatewayPeers
+import GatewayRules
+import GatewayRuntime
 import GatewaySetup
+import GatewayStatus
+import GatewayTasks
 import KeyValue
 import LocalDrivers
 import Logging
-import Model
 import MQTTLink
+import Model
 import Posix
-import Sinks
 import Supervision
 import SupervisionCore
 import TOMLConfiguration
+import Uploads
 
 /// The supervision tree. A configured part that keeps failing does not affect the others: it is quarantined, and started again after a while.
 extension Gateway {
@@ -35,7 +41,7 @@ extension Gateway {
         let intake = parts.intake
         return [
             ChildSpec("housekeeping", heartbeat: Heartbeat(deadline: .seconds(90))) { try await housekeeper.run($0) },
-            ChildSpec("watchdog", restart: .transient) { _ in try await housekeeper.watch(supervisor) },
+            ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", children: uploadChildren),
             .supervisor("covey") { self.clusterChildren() },
@@ -257,7 +263,7 @@ extension Gateway {
                 [configuration, parts] _ in
                 await parts.firstContact.wait(clock: parts.clock)
                 let server = ControlServer(
-                    .unix(path: configuration.api.socket), version: Self.version, backend: backend)
+                    .unix(path: configuration.api.socket), version: programVersion, backend: backend)
                 try await server.run { endpoint in
                     logger.notice("gateway \(name) is ready; ask it over \(endpoint)")
                     manager.ready(status: "gateway \(name) runs")
@@ -271,7 +277,8 @@ extension Gateway {
                 // A page has its stream, and a second connection for requests.
                 limits.connections += 2 * EventFeed.clientLimit
                 let server = ControlServer(
-                    .tcp(host: listen.host, port: listen.port), version: Self.version, backend: backend, limits: limits,
+                    .tcp(host: listen.host, port: listen.port), version: programVersion, backend: backend,
+                    limits: limits,
                     access: try configuration.api.access())
                 try await server.run { logger.notice("HTTP on \($0)") }
             }

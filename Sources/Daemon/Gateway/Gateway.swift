@@ -3,77 +3,31 @@ import Devices
 import Environment
 import GatewayControl
 import GatewayCore
+import GatewayLog
+import GatewayRules
+import GatewayRuntime
 import GatewayStatus
+import GatewayTasks
 import Glibc
-import HTTPSinks
+import HTTPClient
 import KeyValue
 import LogFormat
 import Logging
-import Model
 import MQTTLink
+import Model
 import Posix
 import RingLog
-import Sinks
 import Supervision
 import SupervisionCore
 import TOMLConfiguration
+import Uploads
 
 /// One gateway. It connects the parts of the lower layers as the configuration says.
 package final class Gateway: Sendable {
-    package static let version = "0.1.0"
 
-    /// The parts of a running gateway.
-    struct Parts: Sendable {
-        let name: String
-        let live: LiveConfiguration
-        let node: NodeID
-        let clock: SystemClock
-        let startedAt: MonotonicInstant
-        let disk: FileDisk
-        let threads: StorageThreads
-        let gateway: GatewayActor
-        /// `nil` without `[cluster]`.
-        let peerLink: PeerLink?
-        let departure: ClusterLeave
-        let joined: JoinedSeeds
-        /// `nil` without `[cluster]`.
-        let configurations: ConfigurationCopies?
-        let directory: DeviceDirectory
-        let roster: DeviceRegistry
-        let store: any KeyValueStore
-        let deferred: DeferredWriter
-        let quietSeries: QuietSeries
-        let tails: TailHub
-        let queries: RunningQueries
-        let log: LimitedLog
-        let instruments: Instruments
-        let ingestLinks: IngestLinks
-        /// `nil` without `[cluster]`.
-        let sharing: SharedBrokers?
-        let publishLinks: [(name: String, link: PublishLink)]
-        let sinks: [SinkRunner]
-        let context: GatewayContext
-        let intake: Intake
-        let discovery: Discovery
-        let discoveryLinks: DiscoveryLinks
-        let firstContact: FirstSubscription
-        let findings: [String]
-        let control: ControlService
-        let rules: RuleService
-        let tracer: Tracer?
-        /// Has an element when the members may have changed.
-        let memberChanges: Mailbox<Void>
-
-        /// Runs `body` on a thread that may block on the disk.
-        func onReader<Result: Sendable>(_ body: @escaping @Sendable (any Disk) -> Result) async -> Result {
-            let disk = disk
-            return await Task(executorPreference: threads.reader) { body(disk) }.value
-        }
-    }
-
-    /// The configuration at the start. ``Parts/live`` has the present one.
+    /// The configuration at the start. ``GatewayParts/live`` has the present one.
     let configuration: GatewayConfiguration
-    let parts: Parts
+    let parts: GatewayParts
     let supervisor: Supervisor
     let manager = ServiceManager()
     let logger: Logger
@@ -87,7 +41,7 @@ package final class Gateway: Sendable {
     private let transport: HTTPTransport
 
     init(
-        configuration: GatewayConfiguration, parts: Parts, logger: Logger, drivers: [DeviceID: any Driver],
+        configuration: GatewayConfiguration, parts: GatewayParts, logger: Logger, drivers: [DeviceID: any Driver],
         patience: DriverTimeouts, threshold: LogThreshold, lock: InstanceLock, transport: HTTPTransport
     ) {
         self.configuration = configuration
@@ -181,7 +135,6 @@ package final class Gateway: Sendable {
 
     var housekeeper: PeriodicTasks {
         PeriodicTasks(
-            parts: parts, clock: parts.clock, manager: manager,
-            logger: logger, retention: configuration.storage.keep)
+            parts: parts, clock: parts.clock, logger: logger, retention: configuration.storage.keep)
     }
 }

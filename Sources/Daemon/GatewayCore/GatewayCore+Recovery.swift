@@ -2,7 +2,7 @@ package import Environment
 import LogFormat
 package import Model
 package import RingLog
-package import Sinks
+package import Uploads
 
 extension GatewayCore {
     /// The settings of one sink.

@@ -3,7 +3,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // Passes the ring's events on to the other parts: readings that have become durable, and readings that are lost.
 extension GatewayCore {

@@ -5,7 +5,7 @@ import Membership
 package import Model
 import Replication
 package import RingLog
-import Sinks
+import Uploads
 
 /// The state machine of one gateway.
 ///

@@ -2,7 +2,7 @@ package import Environment
 package import LogFormat
 package import Model
 package import RingLog
-package import Sinks
+package import Uploads
 
 /// Identifies the request of a source for an acknowledgement: ``GatewayDirective/acknowledge(_:)`` follows when everything that came with it is
 /// durable.

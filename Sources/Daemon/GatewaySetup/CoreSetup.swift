@@ -4,7 +4,7 @@ package import GatewayCore
 package import Model
 import Replication
 package import RingLog
-import Sinks
+import Uploads
 package import TOMLConfiguration
 
 // Converts the configuration to the settings of modules that do not depend on it.

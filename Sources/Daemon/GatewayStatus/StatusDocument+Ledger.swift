@@ -1,6 +1,6 @@
 package import GatewayCore
 package import Model
-import Sinks
+import Uploads
 
 // The two equations of the accounting: the member `ledger` of ``StatusDocument``.
 extension StatusDocument {

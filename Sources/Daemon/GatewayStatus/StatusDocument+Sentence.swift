@@ -1,5 +1,5 @@
 import GatewayCore
-import Sinks
+import Uploads
 import Supervision
 
 extension StatusDocument {

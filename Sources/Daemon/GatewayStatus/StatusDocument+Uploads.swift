@@ -1,7 +1,7 @@
 import Environment
 import GatewayCore
 package import Model
-import Sinks
+import Uploads
 
 // The member `uploads` of ``StatusDocument``, and the answer of `covey uploads --json`: an object for each sink.
 extension StatusDocument {

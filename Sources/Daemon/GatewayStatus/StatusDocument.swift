@@ -5,7 +5,7 @@ package import GatewaySetup
 package import Model
 import MQTTLink
 import RingLog
-import Sinks
+import Uploads
 package import Supervision
 import SupervisionCore
 import TOMLConfiguration

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Console
 import TOMLConfiguration
 
 /// Names the closest command for a mistyped one, which the parser would report as an unexpected argument.

@@ -1,5 +1,7 @@
 import ArgumentParser
+import Console
 import Gateway
+import GatewaySetup
 import Glibc
 import Posix
 
@@ -22,9 +24,6 @@ struct Covey: AsyncParsableCommand {
             JoinCommand.self, LeaveCommand.self, ForgetCommand.self, VersionCommand.self,
         ])
 }
-
-/// The program's version, as in `covey version` and `/v1/version`.
-let programVersion = Gateway.version
 
 @main
 enum Program {

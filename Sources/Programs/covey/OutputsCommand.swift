@@ -1,5 +1,8 @@
 import ArgumentParser
+import Console
 import Gateway
+import GatewayLog
+import GatewayRuntime
 import Glibc
 import Logging
 import OutputService

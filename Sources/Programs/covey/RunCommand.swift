@@ -1,5 +1,7 @@
 import ArgumentParser
+import Console
 import Gateway
+import GatewayLog
 import Glibc
 import Logging
 import Posix

@@ -1,6 +1,6 @@
 import Environment
 import Model
-import Sinks
+import Uploads
 
 @testable import Replication
 

@@ -1,6 +1,6 @@
 import Environment
 import Model
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

@@ -2,7 +2,7 @@ import Environment
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 import Simulator
 import Testing
 

@@ -5,7 +5,7 @@ import Model
 import Replication
 import RingLog
 import Simulator
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

@@ -2,7 +2,7 @@ import Environment
 import Model
 import RingLog
 import Simulator
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

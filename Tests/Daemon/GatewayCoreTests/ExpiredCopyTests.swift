@@ -1,7 +1,7 @@
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

@@ -3,7 +3,7 @@ import LogFormat
 import Model
 import RingLog
 import Simulator
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

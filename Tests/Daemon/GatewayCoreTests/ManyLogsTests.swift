@@ -3,7 +3,7 @@ import GossipState
 import Membership
 import Model
 import RingLog
-import Sinks
+import Uploads
 import Testing
 
 @testable import GatewayCore

@@ -1,3 +1,4 @@
+import BrokerIngest
 import Devices
 import GatewaySetup
 import Model

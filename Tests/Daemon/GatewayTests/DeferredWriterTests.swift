@@ -1,4 +1,6 @@
 import Environment
+import GatewayLog
+import GatewayRuntime
 import KeyValue
 import Logging
 import Synchronization

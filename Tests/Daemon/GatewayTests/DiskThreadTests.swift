@@ -1,5 +1,6 @@
 import Environment
 import GatewayCore
+import GatewayRuntime
 import Glibc
 import LogFormat
 import Model

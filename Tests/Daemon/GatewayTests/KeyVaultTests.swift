@@ -1,10 +1,11 @@
 import ClusterLink
-import Glibc
 import GatewayCore
+import Glibc
 import Model
 import Testing
 
 @testable import Gateway
+@testable import GatewayPeers
 
 @Suite("Stored keys of the cluster")
 struct KeyVaultTests {

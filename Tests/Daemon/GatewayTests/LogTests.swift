@@ -9,6 +9,7 @@ import TestKit
 import Testing
 
 @testable import Gateway
+@testable import GatewayLog
 
 @Suite("Limits of the log")
 struct LogTests {

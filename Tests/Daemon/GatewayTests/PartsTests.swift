@@ -1,7 +1,10 @@
 import Devices
 import Environment
+import GatewayAPI
 import GatewayCore
+import GatewayRuntime
 import GatewaySetup
+import GatewayTasks
 import Glibc
 import KeyValue
 import LogFormat
@@ -12,6 +15,7 @@ import RingLog
 import TestKit
 import Testing
 
+@testable import BrokerIngest
 @testable import Gateway
 @testable import GatewayStatus
 @testable import MQTTLink

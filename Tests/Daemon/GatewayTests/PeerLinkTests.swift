@@ -1,4 +1,5 @@
 import ClusterLink
+import GatewayPeers
 import Model
 import Testing
 

@@ -1,3 +1,6 @@
+import GatewayPeers
+import GatewayRuntime
+import GatewayTasks
 import Model
 import Testing
 

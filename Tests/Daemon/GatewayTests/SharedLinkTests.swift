@@ -1,4 +1,6 @@
+import GatewayRuntime
 import GatewaySetup
+import GatewayTasks
 import KeyValue
 import Logging
 import Model
@@ -6,6 +8,7 @@ import Synchronization
 import TestKit
 import Testing
 
+@testable import BrokerIngest
 @testable import Gateway
 @testable import GatewayCore
 @testable import MQTTLink

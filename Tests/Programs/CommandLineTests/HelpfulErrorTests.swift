@@ -1,7 +1,10 @@
+import Console
 import ControlAPI
+import GatewaySetup
 import Model
 import Testing
 
+@testable import ControlClient
 @testable import covey
 
 @Suite struct HelpfulErrorTests {

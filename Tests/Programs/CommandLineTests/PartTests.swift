@@ -1,6 +1,9 @@
+import ControlClient
 import Model
+import Simulator
 import Testing
 
+@testable import Console
 @testable import covey
 
 @Suite struct PartTests {

@@ -1,3 +1,4 @@
+import Console
 import Environment
 import Glibc
 import LogFormat

@@ -1,7 +1,7 @@
 import DatabaseSinks
 import Glibc
 import Model
-import Sinks
+import Uploads
 import TestKit
 import Testing
 

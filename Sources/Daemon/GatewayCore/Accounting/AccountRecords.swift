@@ -1,5 +1,5 @@
 import Model
-import Sinks
+import Uploads
 
 // The stored form of the sinks' accounts. Total: arbitrary bytes give `nil`, never a trap.
 //

@@ -2,7 +2,7 @@ package import Environment
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// Finds out the devices of evicted readings that a sink lacked. Their blocks stay readable until the ring writes the segment again, which is
 /// at least some commits later.

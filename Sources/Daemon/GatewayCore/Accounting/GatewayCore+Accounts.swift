@@ -1,7 +1,7 @@
 import Environment
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 // Attributes readings that came to an end at a sink to their streams. Uploads are attributed by their sends, evicted readings by a read of
 // the ring, and the rest by subtraction.

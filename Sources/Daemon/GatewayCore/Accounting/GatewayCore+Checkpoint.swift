@@ -2,7 +2,7 @@ import Environment
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// The changes of a sink's account since its records were stored.
 struct AccountCheckpoint {

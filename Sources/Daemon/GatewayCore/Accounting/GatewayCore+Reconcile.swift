@@ -2,7 +2,7 @@ import Environment
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 // At the start, accounts and upload progress may come from different blocks. Readings that were completed in between are read again and counted. If
 // they cannot be read any more, they have no stream. All sums are checked against the counts of the sink and of the first equation.

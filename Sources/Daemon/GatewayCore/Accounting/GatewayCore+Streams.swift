@@ -1,6 +1,6 @@
 import LogFormat
 package import Model
-package import Sinks
+package import Uploads
 
 // The second equation of each stream. Completed readings are counted one by one, stored ones come from the first equation, and the difference is
 // pending. It is still a check: the sums over all streams must be equal to the counts of the sink's upload machine, which come from offsets alone.

@@ -1,5 +1,5 @@
 package import Model
-package import Sinks
+package import Uploads
 
 /// The completed readings of each stream at one sink, for the second equation of the accounting. These counts come from the readings, and those of
 /// the upload machine from ranges of offsets, so that each checks the other.

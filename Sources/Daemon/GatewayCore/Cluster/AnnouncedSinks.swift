@@ -1,7 +1,7 @@
 import Environment
 import Model
 import Replication
-import Sinks
+import Uploads
 
 /// This gateway's sinks as last announced to peers and to the upload coordinator.
 struct AnnouncedSinks: Sendable {

@@ -3,7 +3,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // When sources are answered that wait for several disks (``ClusterSetup/acks``).
 //

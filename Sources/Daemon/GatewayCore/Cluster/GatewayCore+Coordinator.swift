@@ -4,7 +4,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // Who uploads which log: the coordinator decides, and the upload machines send.
 extension GatewayCore {

@@ -4,7 +4,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // Copies: logs of other gateways in this ring, and what peers copy from it.
 extension GatewayCore {

@@ -5,7 +5,7 @@ import Membership
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // How a gateway joins its cluster: at its start, and again under another node id or address.
 extension GatewayCore {

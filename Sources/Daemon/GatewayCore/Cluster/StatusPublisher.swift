@@ -3,7 +3,7 @@ import GossipState
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 /// Decides which devices and newest values a gateway publishes for people to see anywhere in the cluster: seldom, and few however much it
 /// measures.

@@ -2,7 +2,7 @@ package import Environment
 import Membership
 package import Model
 import Replication
-import Sinks
+import Uploads
 
 /// The gateways that upload to one sink, for the logs that this gateway stores.
 package struct UploadAssignments: Sendable {

@@ -2,7 +2,7 @@ import Environment
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 // When a block is written, and the small records that it carries. ``CommitSchedule`` decides when.
 extension GatewayCore {

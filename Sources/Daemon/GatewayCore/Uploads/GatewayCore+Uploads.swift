@@ -4,7 +4,7 @@ import Membership
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 // Steps the upload machines of the sinks, and performs their directives.
 extension GatewayCore {

@@ -2,7 +2,7 @@ import Environment
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 /// Own readings that were damaged and that one commit has restored from peers, log by log.
 struct RestoredReadings {

@@ -1,7 +1,7 @@
 import Environment
 import LogFormat
 import Model
-package import Sinks
+package import Uploads
 
 /// A sink with its upload progress and its account.
 package struct SinkState: Sendable {

@@ -1,5 +1,5 @@
 import Model
-import Sinks
+import Uploads
 
 /// The current log as the sinks have it: its end, and up to where its readings may be sent.
 struct UploadableLog: Sendable {

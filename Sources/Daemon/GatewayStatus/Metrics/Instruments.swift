@@ -1,7 +1,7 @@
 import CoreMetrics
 import Model
 import PrometheusMetrics
-package import Sinks
+package import Uploads
 import Synchronization
 
 /// The measurements that a gateway takes while it runs. All other metrics come from the same state as `covey status`, so that both agree.

@@ -7,7 +7,7 @@ import Model
 package import Posix
 import PrometheusMetrics
 import RingLog
-import Sinks
+import Uploads
 import Supervision
 import SupervisionCore
 

@@ -1,5 +1,7 @@
 import ArgumentParser
+import Console
 import Gateway
+import GatewayPeers
 import Model
 import RingLog
 import TOMLConfiguration
@@ -27,7 +29,7 @@ struct CheckCommand: ParsableCommand {
     func run() throws {
         let config = file ?? config ?? ""
         let output = Output()
-        switch GatewayConfiguration.load(path: config, inspect: { Gateway.inspect($0) }) {
+        switch GatewayConfiguration.load(path: config, inspect: { ClusterFiles.inspect($0) }) {
         case .failure(let faults):
             for line in faults.lines { try output.line(printable(line)) }
             try output.flush()

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Console
+import ControlClient
 import Glibc
 import Model
 

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Console
+import ControlClient
 import Model
 
 /// Prints one of the daemon's JSON arrays, as it is or as a table.

@@ -1,5 +1,7 @@
 import ArgumentParser
+import Console
 import ControlAPI
+import ControlClient
 import Model
 
 struct PlotCommand: ParsableCommand {

@@ -1,6 +1,10 @@
 import ArgumentParser
+import Console
 import ControlAPI
+import ControlClient
 import Model
+import RingTools
+import Windows
 
 struct QueryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -210,6 +214,6 @@ extension QueryRequest {
         if let until { others.append(("until", String(until.rawValue))) }
         if let limit { others.append(("limit", String(limit))) }
         others += gateways.map { ("gateway", $0) }
-        return covey.target("/v1/query", globs: globs.map(\.pattern), others)
+        return ControlClient.target("/v1/query", globs: globs.map(\.pattern), others)
     }
 }

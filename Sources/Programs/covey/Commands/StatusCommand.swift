@@ -1,4 +1,6 @@
 import ArgumentParser
+import Console
+import ControlClient
 import Model
 
 struct StatusCommand: ParsableCommand {

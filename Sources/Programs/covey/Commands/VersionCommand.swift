@@ -1,4 +1,6 @@
 import ArgumentParser
+import Console
+import GatewaySetup
 import Model
 
 struct VersionCommand: ParsableCommand {

@@ -1,3 +1,4 @@
+import Console
 import Glibc
 
 /// Questions on the terminal. Without one, or if everything is accepted, each answer is the default.

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Commissioning
+import Console
 import Gateway
+import GatewayPeers
 import Glibc
 import Model
 import TOMLConfiguration
@@ -141,7 +143,7 @@ struct InitCommand: AsyncParsableCommand {
     /// Reads the plan as `covey check` does.
     private func load(_ plan: SetupPlan) throws -> GatewayConfiguration {
         let bytes = Array(plan.text.utf8)
-        switch GatewayConfiguration.load(bytes: bytes, path: output, inspect: { Gateway.inspect($0) }) {
+        switch GatewayConfiguration.load(bytes: bytes, path: output, inspect: { ClusterFiles.inspect($0) }) {
         case .success(let configuration): return configuration
         case .failure(let faults):
             let texts = faults.faults.map { $0.message + ($0.suggestion.map { " (\($0))" } ?? "") }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Commissioning
+import Console
 import Glibc
 import Model
 import TOMLConfiguration

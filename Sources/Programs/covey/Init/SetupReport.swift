@@ -1,4 +1,5 @@
 import Commissioning
+import Console
 import Devices
 import MQTTLink
 import Model

@@ -1,6 +1,7 @@
-import Model
 import ArgumentParser
+import Console
 import Glibc
+import Model
 import SharedState
 
 extension StateCommand {

@@ -1,6 +1,8 @@
-import Model
 import ArgumentParser
+import Console
+import ControlClient
 import Glibc
+import Model
 import SharedState
 
 struct StateCommand: ParsableCommand {

@@ -1,3 +1,5 @@
+import Console
+
 /// The meaning of a cell, shown by colour if the terminal has colours.
 enum CellStyle {
     case plain, good, warning, bad, dim

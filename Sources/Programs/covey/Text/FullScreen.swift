@@ -1,3 +1,4 @@
+import Console
 import Glibc
 
 /// The terminal's alternate screen, with input key by key. Signals that end the program restore the terminal.

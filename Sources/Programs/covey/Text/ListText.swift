@@ -1,3 +1,4 @@
+import Console
 import Model
 
 /// The tables of `devices`, `uploads`, `peers` and `latest`.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Console
 import Model
 
 /// The output formats of readings.

@@ -1,3 +1,4 @@
+import Console
 import Model
 
 /// A table of a stream of readings of any length. Columns are as wide as the values so far, and grow with later ones

@@ -1,3 +1,4 @@
+import Console
 import Model
 
 /// The text of `covey ring info`: totals, segments by use, and logs with their gaps.

@@ -1,3 +1,4 @@
+import Console
 import Model
 
 /// Buckets and their entries for people.

@@ -1,3 +1,4 @@
+import Console
 import Model
 
 extension StatusText {
@@ -169,12 +170,5 @@ extension StatusText {
         guard let root = status["tree"], !root.members.isEmpty else { return }
         section(nil)
         add(TreeText(root).table)
-    }
-}
-
-extension JSONValue {
-    /// The warnings about shared brokers in a status document, a sentence each.
-    var brokerWarnings: [String] {
-        (self["brokers"]?.elements ?? []).flatMap { $0["shared"]?["warnings"]?.elements ?? [] }.map(\.plain)
     }
 }

@@ -1,3 +1,5 @@
+import Console
+import ControlClient
 import Model
 
 /// The text of `covey status`: the health and its reason on the first line, then what to do about it, then the figures.

@@ -1,3 +1,5 @@
+import Console
+
 /// Rows under headings, never wider than the terminal. If there is too little room, columns that may shrink do so, the
 /// widest first. If that is not enough, counts become short, then optional columns disappear, the last first, and only
 /// then is everything cut.
@@ -80,7 +82,7 @@ struct Table {
         for (index, cell) in cells.enumerated() {
             guard let width = layout.widths[index] else { continue }
             let text = Self.fitted(cell, width, layout)
-            let space = width - covey.columns(text)
+            let space = width - Console.columns(text)
             // No line ends in spaces.
             if text.isEmpty {
                 pending += width + Self.gap
@@ -95,7 +97,7 @@ struct Table {
 
     private static func fitted(_ cell: Cell, _ width: Int, _ layout: Layout) -> String {
         let text = layout.isShort ? cell.short ?? cell.text : cell.text
-        guard cell.keepsEnd, covey.columns(text) > width else { return cut(text, to: width) }
+        guard cell.keepsEnd, Console.columns(text) > width else { return cut(text, to: width) }
         return String(text.suffix(width))
     }
 }
@@ -138,8 +140,8 @@ extension Table {
 
         mutating func note(_ row: [Cell]) {
             for (index, cell) in row.enumerated() {
-                full[index] = max(full[index], covey.columns(cell.text))
-                let short = covey.columns(cell.short ?? cell.text)
+                full[index] = max(full[index], Console.columns(cell.text))
+                let short = Console.columns(cell.short ?? cell.text)
                 self.short[index] = max(self.short[index], short)
                 data[index] = max(data[index], short)
             }
@@ -147,7 +149,7 @@ extension Table {
     }
 
     func naturalWidths() -> NaturalWidths {
-        let titles = columns.map { covey.columns($0.title) }
+        let titles = columns.map { Console.columns($0.title) }
         var natural = NaturalWidths(full: titles, short: titles, data: titles.map { _ in 0 })
         for row in rows { natural.note(row) }
         return natural

@@ -1,5 +1,5 @@
 import Environment
-import Sinks
+import Uploads
 
 /// Options of a history besides its seed. The seed draws each value that is `nil`.
 package struct RunOptions: Hashable, Sendable {

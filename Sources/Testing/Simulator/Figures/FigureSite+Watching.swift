@@ -5,7 +5,7 @@ import Membership
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 /// A gateway that lost its power, and the times at which the others detected that.
 struct FigureKill {

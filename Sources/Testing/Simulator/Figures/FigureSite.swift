@@ -4,7 +4,7 @@ import LogFormat
 import Membership
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// An event of a ``FigureSite``.
 enum FigureEvent {

@@ -3,7 +3,7 @@ import Membership
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 extension Figures {
     // MARK: Detection

@@ -4,7 +4,7 @@ import GatewaySetup
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// An event for one process of a gateway. It is dropped if that process has ended.
 enum ProcessEvent {

@@ -2,7 +2,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// Gateways that leave the cluster for good, as with `covey leave`. The disk of such a gateway is gone too.
 extension World {

@@ -3,7 +3,7 @@ import LogFormat
 import Model
 import RingLog
 import SharedFeeds
-import Sinks
+import Uploads
 
 extension World {
     /// `true` if the sources are silent, the gateways idle and the uploads complete.

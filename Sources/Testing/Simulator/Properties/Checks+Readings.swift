@@ -3,7 +3,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 extension World {
     /// Records a reading under its key. A key must always have the same reading, and a reading only one key.

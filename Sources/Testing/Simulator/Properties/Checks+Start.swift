@@ -2,7 +2,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 extension World {
     /// Checks a new process: every durable reading is on its disk or in a named gap, and all counters are right.

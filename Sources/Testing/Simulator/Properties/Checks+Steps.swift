@@ -2,7 +2,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 extension World {
     /// Runs after every step, in constant time. All other checks run every five simulated seconds.

@@ -1,6 +1,6 @@
 import Environment
 import Model
-import Sinks
+import Uploads
 import TOMLConfiguration
 
 /// The part of a gateway's configuration file that changes during a history.

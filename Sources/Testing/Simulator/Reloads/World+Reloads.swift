@@ -5,7 +5,7 @@ import GatewaySetup
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 import TOMLConfiguration
 
 /// Configuration files that change while gateways run. The daemon's own code reads them, and decides which changes

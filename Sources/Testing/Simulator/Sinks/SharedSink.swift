@@ -1,7 +1,7 @@
 import GatewayCore
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// A sink that all gateways of the site can reach. ``ReferenceModel`` records what it has stored.
 struct SharedSink {

@@ -1,5 +1,5 @@
 import Model
-import Sinks
+import Uploads
 
 /// Receivers that answer 200 for a failure. Their uploads require a confirmation, which `HTTPResponse` looks for. Without
 /// it the core treats the sink as unavailable.

@@ -1,6 +1,6 @@
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// An event of the simulation.
 enum SimulatedEvent {

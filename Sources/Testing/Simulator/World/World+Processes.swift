@@ -3,7 +3,7 @@ import GatewayCore
 import LogFormat
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 extension World {
     func start(_ gateway: SimulatedGateway) {

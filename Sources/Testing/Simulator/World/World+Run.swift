@@ -3,7 +3,7 @@ import LogFormat
 import Replication
 import Model
 import RingLog
-import Sinks
+import Uploads
 
 /// The order in which a site is repaired after the fault phase.
 enum Ending: CaseIterable, Sendable {

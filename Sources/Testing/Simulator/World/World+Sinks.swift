@@ -4,7 +4,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 extension World {
     /// Reads a chunk for a sink, and sends it.

@@ -5,7 +5,7 @@ import Membership
 import Model
 import Replication
 import RingLog
-import Sinks
+import Uploads
 
 /// A site in one thread: whole gateways with simulated disks, clocks, networks, brokers and sinks.
 /// One seed gives one history.

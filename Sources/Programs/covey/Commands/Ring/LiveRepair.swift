@@ -1,5 +1,8 @@
+import Console
+import ControlClient
 import Glibc
 import Model
+import RingTools
 
 /// `covey ring repair` for a running gateway: orders the repair, then shows its progress while the gateway reads the
 /// ring and restores damaged readings from peers.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import RingTools
 
 struct RingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,7 @@
 import ArgumentParser
+import Console
 import Model
+import RingTools
 
 struct RingExportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,10 @@
 import ArgumentParser
+import Console
+import ControlClient
 import GatewayStatus
 import Model
 import RingLog
+import RingTools
 
 struct RingInfoCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,9 +1,11 @@
 import ArgumentParser
+import Console
 import Environment
 import Glibc
 import LogFormat
 import Model
 import RingLog
+import RingTools
 
 struct RingVerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,0 +1,160 @@
+package import Devices
+package import Environment
+import GatewayCore
+package import GatewayLog
+import GatewayRuntime
+package import GatewaySetup
+import Logging
+package import MQTTLink
+import Model
+import Posix
+package import Supervision
+import Synchronization
+import TOMLConfiguration
+
+/// Performs the ``DiscoveryPlan`` of each broker, and keeps the announced devices. They are saved in files, because the
+/// messages that a broker has queued arrive before the announcements.
+package final class DiscoveryLinks: Sendable {
+    private struct Key: Hashable {
+        let broker: String
+        let source: AnnouncementSource
+    }
+
+    private struct State {
+        /// The catalogs in use, and those with the latest announcements.
+        var applied: [Key: DeviceCatalog] = [:]
+        var received: [Key: DeviceCatalog] = [:]
+        var unsaved: Set<Key> = []
+        var rejected = Tally<Rejection.Reason>()
+        var requests: [String: Mailbox<Message>] = [:]
+    }
+
+    private static let victronSerial = "N/+/system/0/Serial"
+    /// A device stops publishing after 60 s.
+    private static let victronInterval = Duration.seconds(25)
+    private static let victronLimit = 64
+
+    /// Has an element when announcements have arrived.
+    package let arrivals = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+    private let state = Mutex(State())
+    private let folder: String
+    private let log: LimitedLog
+    private let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
+
+    package init(folder: String, log: LimitedLog, events: @escaping @Sendable (String) -> @Sendable (LinkEvent) -> Void)
+    {
+        self.folder = folder
+        self.log = log
+        self.events = events
+    }
+
+    /// The first call reads the file.
+    package func catalog(_ source: AnnouncementSource, at broker: String) -> DeviceCatalog {
+        let key = Key(broker: broker, source: source)
+        if let known = state.withLock({ $0.applied[key] }) { return known }
+        let catalog = DeviceCatalog(source, saved: (try? File.read(path(key), limit: 32 << 20)) ?? [])
+        state.withLock { $0.applied.merge([key: catalog]) { known, _ in known } }
+        return catalog
+    }
+
+    /// `true` if devices of this broker are discovered.
+    func hasCatalogs(at broker: String) -> Bool { state.withLock { $0.applied.keys.contains { $0.broker == broker } } }
+
+    /// Applies the announcements so far.
+    package func apply() -> (changedBrokers: Set<String>, rejected: Tally<Rejection.Reason>) {
+        let (changed, rejected) = state.withLock { state in
+            let changed = state.received.filter { state.applied[$0.key] != $0.value }
+            state.applied.merge(changed) { $1 }
+            state.unsaved.formUnion(changed.keys)
+            return (changed.keys, exchange(&state.rejected, with: Tally()))
+        }
+        return (Set(changed.map(\.broker)), rejected)
+    }
+
+    /// Saves the applied announcements. Blocks on the disk.
+    package func save() {
+        let catalogs = state.withLock { state in
+            let unsaved = exchange(&state.unsaved, with: [])
+            return state.applied.filter { unsaved.contains($0.key) }
+        }
+        for (key, catalog) in catalogs {
+            do { try File.replace(path(key), with: catalog.saved) } catch {
+                log.line(.warning, source: "announcements", "the announced devices cannot be saved: \(error)")
+            }
+        }
+    }
+
+    /// Publishes a request to a device once the link is connected.
+    package func send(_ request: Message, to broker: String) { requests(broker).offer(request) }
+
+    /// The supervised child of one broker.
+    package func run(_ plan: DiscoveryPlan, clock: any Environment.Clock, context: ChildContext) async throws {
+        let name = plan.broker.name
+        let link = PublishLink(
+            settings: plan.broker.settings(clientSuffix: "discovery"), presence: nil, seed: .random(in: .min ... .max),
+            events: events(name + "/discovery"))
+        let portals = Portals()
+        let filters = plan.sources.flatMap(\.filters) + (plan.hasVictron ? [Self.victronSerial] : [])
+        var listener = PublishLink.Listener(filters: filters, orderFilters: []) { message in
+            guard message.topic.hasSuffix("/Serial") else { return self.receive(message, plan) }
+            let topic = "R/\(message.topic.dropFirst(2).prefix { $0 != "/" })/keepalive"
+            guard portals.topics.withLock({ $0.count < Self.victronLimit && $0.insert(topic).inserted }) else { return }
+            // An empty request is answered with all values.
+            self.send(Message(topic: topic, payload: []), to: name)
+        } notReadyReason: { _ in
+        }
+        listener.payloadBytes = AnnouncementSource.payloadBytes
+        link.listen(listener)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                while let request = try await self.requests(name).next(upTo: 1)?.first {
+                    while !link.sendOnce(topic: request.topic, payload: request.payload) {
+                        try await clock.sleep(for: .milliseconds(500))
+                    }
+                }
+            }
+            group.addTask {
+                let onlyChanges = Array(#"{"keepalive-options":["suppress-republish"]}"#.utf8)
+                while plan.hasVictron {
+                    try await clock.sleep(for: Self.victronInterval)
+                    for topic in portals.topics.withLock(\.self) { link.sendOnce(topic: topic, payload: onlyChanges) }
+                }
+            }
+            defer { group.cancelAll() }
+            try await link.run(heartbeat: context.heartbeat)
+        }
+    }
+
+    private final class Portals: Sendable {
+        let topics = Mutex<Set<String>>([])
+    }
+
+    private func receive(_ message: Message, _ plan: DiscoveryPlan) {
+        for source in plan.sources {
+            let (key, saved) = (Key(broker: plan.broker.name, source: source), catalog(source, at: plan.broker.name))
+            let rejections = state.withLock { state in
+                let rejections = state.received[key, default: saved].receive(message)
+                for rejection in rejections { state.rejected.add(1, rejection.reason) }
+                return rejections
+            }
+            let topic = String(message.topic.prefix(200))
+            for rejection in rejections {
+                log.line(.warning, source: "announcement", burst: 20, "announcement \(topic): \(rejection.detail)")
+            }
+        }
+        arrivals.offer(())
+    }
+
+    private func requests(_ broker: String) -> Mailbox<Message> {
+        state.withLock { state in
+            let mailbox = state.requests[broker] ?? Mailbox(capacity: 256, overflow: .dropNewest)
+            state.requests[broker] = mailbox
+            return mailbox
+        }
+    }
+
+    private func path(_ key: Key) -> String {
+        let hash = "\(key.broker) \(key.source.format.rawValue) \(key.source.base)".stableHash
+        return "\(folder)/announced-\(String(hash, radix: 16)).json"
+    }
+}

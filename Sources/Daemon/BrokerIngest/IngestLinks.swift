@@ -1,0 +1,288 @@
+package import Devices
+package import Environment
+import GatewayCore
+package import GatewayLog
+package import GatewayRuntime
+import GatewaySetup
+import Logging
+package import MQTTLink
+import Model
+import SharedFeeds
+import Synchronization
+package import TOMLConfiguration
+
+/// The links that read from brokers. A reload replaces those whose configuration has changed.
+package final class IngestLinks: Sendable {
+    /// The parts that all links share.
+    package struct Context: Sendable {
+        package typealias Events =
+            @Sendable (_ broker: String, _ sessionLost: @escaping @Sendable () -> Void) -> @Sendable (LinkEvent) -> Void
+
+        package let seed: UInt64
+        /// The time since the last stored reading; `nil` if there is none, or if the clock is not trusted.
+        package let away: Duration?
+        package let roster: DeviceRegistry
+        package let directory: DeviceDirectory
+        package let gateway: GatewayActor
+        package let clock: any Environment.Clock
+        /// The prefix of the topics that this gateway publishes.
+        package let ownTopics: String
+        package let log: LimitedLog
+        package let discovered: @Sendable (Discovery.Find) -> Void
+        /// `nil` without a cluster.
+        package let sharing: SharedBrokers?
+        /// Returns the handler for the events of a broker's link. It calls `sessionLost` if the broker has lost the session.
+        package let events: Events
+        package var discoveryLinks: DiscoveryLinks?
+
+        package init(
+            seed: UInt64, away: Duration?, roster: DeviceRegistry, directory: DeviceDirectory, gateway: GatewayActor,
+            clock: any Environment.Clock, ownTopics: String, log: LimitedLog,
+            discovered: @escaping @Sendable (Discovery.Find) -> Void, sharing: SharedBrokers?, events: @escaping Events,
+            discoveryLinks: DiscoveryLinks? = nil
+        ) {
+            self.seed = seed
+            self.away = away
+            self.roster = roster
+            self.directory = directory
+            self.gateway = gateway
+            self.clock = clock
+            self.ownTopics = ownTopics
+            self.log = log
+            self.discovered = discovered
+            self.sharing = sharing
+            self.events = events
+            self.discoveryLinks = discoveryLinks
+        }
+    }
+
+    private struct Entry: Sendable {
+        let feed: BrokerFeed
+        let link: IngestLink
+        let routes: CurrentRoutes
+        let reader: SharedReader?
+        let isShared: Bool
+    }
+
+    /// The present routes of a broker. A reload may replace them on the same connection.
+    private final class CurrentRoutes: Sendable {
+        private let routes: Mutex<[BrokerRoute]>
+
+        init(_ routes: [BrokerRoute]) {
+            self.routes = Mutex(routes)
+        }
+
+        var value: [BrokerRoute] {
+            get { routes.withLock(\.self) }
+            set { routes.withLock { $0 = newValue } }
+        }
+
+        func subscribed(by filter: String) -> [RouteID] {
+            value.filter { $0.topic.filter.subscription == filter }.map(\.shared.id)
+        }
+    }
+
+    /// The result of a reload for one broker.
+    package enum Exchange {
+        case nothing
+        /// Done: the same connection has other topics.
+        case routes
+        /// A new connection is needed. Call `take` once the old link has ended.
+        case link(take: @Sendable () async -> Void)
+    }
+
+    private let context: Context
+    private let memory: SubscriptionMemory
+    private let entries: Mutex<[String: Entry]>
+    /// Sessions under earlier client ids, whose messages are read once.
+    package let formerSessions: [FormerSession]
+
+    package init(
+        _ configuration: GatewayConfiguration, _ memory: SubscriptionMemory, _ context: Context
+    ) async throws {
+        self.context = context
+        self.memory = memory
+        var entries: [String: Entry] = [:]
+        var formerSessions: [FormerSession] = []
+        for broker in configuration.brokers {
+            let routes = try context.routes(from: broker.name, in: configuration)
+            guard configuration.reads(from: broker.name) else { continue }
+            let held = await memory.exchange(broker.name, for: routes.subscriptions)
+            entries[broker.name] = await Self.entry(broker, routes, held: held, configuration, context)
+            guard let client = await memory.formerClient(of: broker) else { continue }
+            formerSessions.append(
+                Self.formerSession(broker, client, routes, held: held, configuration, context) {
+                    await memory.storeClient(of: broker)
+                })
+        }
+        self.entries = Mutex(entries)
+        self.formerSessions = formerSessions
+    }
+
+    /// Sorted by the broker's name.
+    package var all: [(name: String, link: IngestLink)] {
+        entries.withLock { $0.map { (name: $0.key, link: $0.value.link) } }.sorted { $0.name < $1.name }
+    }
+
+    /// Messages of a broker that were stored although they may be redeliveries.
+    package func possibleDuplicates(_ broker: String) -> Int {
+        entries.withLock { $0[broker]?.feed }?.possibleDuplicates.load(ordering: .relaxed) ?? 0
+    }
+
+    package subscript(broker: String) -> IngestLink? { entries.withLock { $0[broker]?.link } }
+
+    package func remove(_ broker: String) async {
+        let old = entries.withLock { $0.removeValue(forKey: broker) }
+        if let reader = old?.reader { await context.sharing?.remove(reader) }
+    }
+
+    /// The link was stopped. Other gateways process the broker's messages now.
+    package func linkEnded(of broker: String) async { await entries.withLock { $0[broker]?.reader }?.linkEnded() }
+
+    /// Ends all takeovers for a gateway that leaves, as peers would rely on readings that leave with it. Returns when the last messages are durable.
+    package func endSharing() async {
+        for entry in entries.withLock({ Array($0.values) }) {
+            guard let reader = entry.reader else { continue }
+            await context.sharing?.remove(reader)
+            await entry.feed.waitUntilIdle()
+        }
+    }
+
+    /// The readers of shared brokers, sorted by the broker's name.
+    package var readers: [(name: String, reader: SharedReader)] {
+        entries.withLock { entries in
+            entries.compactMap { name, entry in entry.reader.map { (name: name, reader: $0) } }
+        }.sorted { $0.name < $1.name }
+    }
+
+    /// Applies a new configuration to the link of `broker`. Messages that are being processed use the old routes.
+    ///
+    /// - Parameter isUrgent: `true` waits neither for the disk nor for the end of those messages. Call ``saveFilters()`` afterwards.
+    package func exchange(
+        _ broker: BrokerConfiguration, in configuration: GatewayConfiguration, isUrgent: Bool = false
+    ) async throws -> Exchange {
+        let routes = try context.routes(from: broker.name, in: configuration)
+        let old = entries.withLock { $0[broker.name] }
+        let isSameBroker = old?.isShared == broker.shared && !hasMoved(broker)
+        guard let old, isSameBroker, old.link.settings == configuration.ingestSettings(of: broker) else {
+            let held = await memory.exchange(broker.name, for: routes.subscriptions)
+            // With the same reader, peers notice no more than a short loss of the connection.
+            let reader = isSameBroker ? old?.reader : nil
+            return .link {
+                if reader == nil { await self.remove(broker.name) }
+                let new = await Self.entry(broker, routes, held: held, reader: reader, configuration, self.context)
+                self.entries.withLock { $0[broker.name] = new }
+            }
+        }
+        if old.routes.value == routes {
+            // The broker may now accept filters that it refused.
+            old.link.resubscribe()
+            return .nothing
+        }
+        if !isUrgent { _ = await memory.exchange(broker.name, for: routes.subscriptions) }
+        // In this order, no part gets a message of a route that it does not know.
+        await old.reader?.setRoutes(routes.map(\.shared))
+        await old.feed.setRoutes(routes)
+        old.routes.value = routes
+        old.link.setFilters(routes.subscriptions)
+        if !isUrgent { await old.feed.waitUntilIdle() }
+        return .routes
+    }
+
+    /// Saves the present filters of all brokers. Waits for the disk.
+    package func saveFilters() async {
+        for (name, entry) in entries.withLock(\.self) {
+            _ = await memory.exchange(name, for: entry.routes.value.subscriptions)
+        }
+    }
+
+    /// `true` if the id of a shared broker has changed since the connection was made. A broker on a loopback address is identified by the address of
+    /// its gateway, which may change, or arrive long after the start.
+    package func hasMoved(_ broker: BrokerConfiguration) -> Bool {
+        guard let reader = entries.withLock({ $0[broker.name]?.reader }) else { return false }
+        return context.sharing?.id(of: broker, node: reader.node) != reader.id
+    }
+
+    /// - Parameter former: The reader of the link that this one replaces, if it stays in use.
+    private static func entry(
+        _ broker: BrokerConfiguration, _ routes: [BrokerRoute], held: [String], reader former: SharedReader? = nil,
+        _ configuration: GatewayConfiguration, _ shared: Context
+    ) async -> Entry {
+        var added: SharedReader?
+        if former == nil, broker.shared { added = await shared.sharing?.add(broker, routes: routes.map(\.shared)) }
+        await former?.setRoutes(routes.map(\.shared))
+        let reader = former ?? added
+        let settings = configuration.ingestSettings(of: broker)
+        await reader?.setCommitWindow(settings.effectiveCommitWindow)
+        let feed = BrokerFeed(
+            broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
+            gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
+            reader: reader, discoveryLinks: shared.discoveryLinks, discovered: shared.discovered)
+        if let reader {
+            await shared.sharing?.begin(reader) { await feed.takeOver($0, $1) }
+        }
+        let current = CurrentRoutes(routes)
+        let tell = shared.events(broker.name) { feed.sessionLost() }
+        let link = IngestLink(
+            settings: settings, filters: routes.subscriptions,
+            held: held, seed: shared.seed, away: shared.away,
+            events: { event in
+                tell(event)
+                switch event {
+                case .resolved(let addresses): reader?.link(.resolved(addresses))
+                case .connected(let sessionPresent, _):
+                    feed.reconnected()
+                    reader?.link(.up(hasSession: sessionPresent))
+                case .disconnected: reader?.link(.down)
+                case .refused(let filter, _): reader?.link(.refused(current.subscribed(by: filter)))
+                case .subscribed(let filter, _): reader?.link(.granted(current.subscribed(by: filter)))
+                default: break
+                }
+            },
+            deliver: { await feed.deliver($0) })
+        return Entry(feed: feed, link: link, routes: current, reader: reader, isShared: broker.shared)
+    }
+
+    private static func formerSession(
+        _ broker: BrokerConfiguration, _ client: String, _ routes: [BrokerRoute], held: [String],
+        _ configuration: GatewayConfiguration, _ shared: Context, finished: @escaping @Sendable () async -> Void
+    ) -> FormerSession {
+        let name = "\(broker.name)/\(client)"
+        // The session has message ids of its own, so the core treats it as another broker.
+        let feed = BrokerFeed(
+            broker: name, routes: routes, roster: shared.roster, directory: shared.directory, gateway: shared.gateway,
+            clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log, reader: nil,
+            discovered: shared.discovered)
+        var settings = configuration.ingestSettings(of: broker)
+        settings.name = name
+        settings.clientID = client
+        settings.silentAlarm = nil
+        let link = IngestLink(
+            settings: settings, filters: [], held: held, seed: shared.seed &+ 2, away: shared.away,
+            events: { [log = shared.log] event in
+                guard case .connected(true, _) = event else { return }
+                log.line(
+                    .notice, source: name,
+                    "broker \(broker.name): reading the messages that were kept for the former client id \(client)")
+            },
+            deliver: { await feed.deliver($0) })
+        return FormerSession(broker: name, link: link, clock: shared.clock, finished: finished)
+    }
+}
+
+extension IngestLinks.Context {
+    fileprivate func routes(from broker: String, in configuration: GatewayConfiguration) throws -> [BrokerRoute] {
+        try configuration.routes(from: broker) { discoveryLinks?.catalog($0, at: broker).feeds ?? [] }
+    }
+}
+
+extension GatewayConfiguration {
+    /// The commit window is the shortest of the broker's devices, those that are not announced yet included.
+    fileprivate func ingestSettings(of broker: BrokerConfiguration) -> BrokerSettings {
+        let windows = devices.compactMap { device -> Duration? in
+            guard case .mqtt(let source) = device.source, source.broker == broker.name else { return nil }
+            return device.commitWindow
+        }
+        return broker.settings(commitWindow: windows.min() ?? storage.commitWindow)
+    }
+}

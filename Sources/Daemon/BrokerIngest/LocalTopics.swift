@@ -1,0 +1,46 @@
+import BrokerSinks
+package import GatewayCore
+package import MQTTLink
+package import Model
+import RingLog
+
+/// The retained topics for other programs of the site: `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.
+package struct LocalTopics: Sendable {
+    package let gateway: String
+    package let publishers: [PublishLink]
+
+    package init(gateway: String, publishers: [PublishLink]) {
+        self.gateway = gateway
+        self.publishers = publishers
+    }
+
+    /// The prefix of all topics that the gateway publishes.
+    package static func prefix(_ gateway: String) -> String { "covey/\(gateway.asTopicLevel)/" }
+
+    package static func presence(_ gateway: String) -> PublishLink.Presence {
+        PublishLink.Presence(
+            topic: prefix(gateway) + "status", online: Array("online".utf8), offline: Array("offline".utf8))
+    }
+
+    /// Publishes the newest value of each series. Older ones of the same batch would be overwritten at once.
+    package func announce(_ readings: [StoredReading], latest: LatestTable) {
+        guard !publishers.isEmpty else { return }
+        var newest: [Series: Value] = [:]
+        for reading in readings.lazy.map(\.reading) {
+            if reading.deviceTime != nil, let current = latest.reading(of: reading.series),
+                reading.predates(current.reading)
+            {
+                continue
+            }
+            newest[reading.series] = reading.value
+        }
+        for (series, value) in newest.sorted(by: { $0.key < $1.key }) {
+            // Slashes in a device's name separate topic levels.
+            let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
+                String($0).asTopicLevel
+            }
+            let topic = Self.prefix(gateway) + "\(device.joined(separator: "/"))/\(series.metric.asTopicLevel)"
+            for publisher in publishers { publisher.offerLatest(topic: topic, payload: value.plainText) }
+        }
+    }
+}

@@ -1,0 +1,246 @@
+import Devices
+import Environment
+import GatewayCore
+import GatewayRuntime
+import GatewaySetup
+import MQTTLink
+import MQTTSession
+package import Model
+package import SharedFeeds
+import Synchronization
+
+/// A message that another gateway should process, kept here until it has done so.
+package struct StandbyMessage: Sendable {
+    let inbound: InboundMessage
+    let device: DeviceID
+    let route: BrokerRoute
+    /// Replaces that of its route.
+    var decoder: (any Devices.Decoder)?
+}
+
+/// The shell of ``SharedBroker``, for one broker that other gateways of the cluster may read as well.
+package actor SharedReader {
+    package typealias Shared = SharedMessage<StandbyMessage>
+    package typealias Takeover = @Sendable (BatchID, [Shared]) async -> Void
+
+    nonisolated let id: BrokerID
+    /// The node id of this gateway when the reader was made.
+    nonisolated let node: NodeID
+    private var broker: SharedBroker<StandbyMessage>
+    private let gateway: GatewayActor
+    private let clock: any Environment.Clock
+    private let locate: @Sendable ([String]) -> BrokerLocation
+    /// The IP addresses of the broker's host at the last connection.
+    private var addresses: [String] = []
+    /// Callers of ``admit(_:)`` that wait until the owners of their messages are known.
+    private var waiting: [CheckedContinuation<Void, Never>] = []
+    private var takeover: Takeover?
+    private var toTake: [(id: BatchID, messages: [Shared])] = []
+    private var taking: Task<Void, Never>?
+    /// Events for the core, in order.
+    private var outgoing: [GatewayEvent] = []
+    private var isSending = false
+    private var waker: Task<Void, Never>?
+    private var wakesAt: MonotonicInstant?
+    private var isRetired = false
+    /// The route and topic of each device's last message that another gateway processes. At most one entry for each device.
+    private var elsewhere: [DeviceID: (route: SharedRoute, topic: UInt64)] = [:]
+    /// Events from the link's thread, in order.
+    private nonisolated let linkNews = Mutex<[LinkNews]>([])
+    private nonisolated let foreign = Mutex<Set<String>>([])
+
+    enum LinkNews: Sendable {
+        case resolved([String])
+        case up(hasSession: Bool)
+        case down
+        case refused([RouteID])
+        case granted([RouteID])
+    }
+
+    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses.
+    init(
+        node: NodeID, routes: [SharedRoute], gateway: GatewayActor, clock: any Environment.Clock,
+        locate: @escaping @Sendable ([String]) -> BrokerLocation
+    ) {
+        self.node = node
+        self.gateway = gateway
+        self.clock = clock
+        self.locate = locate
+        var broker = SharedBroker<StandbyMessage>(location: locate([]), node: node, reporter: Self.randomNumber())
+        // Returns no directives before there is a connection.
+        _ = broker.step(.routes(routes), now: clock.now)
+        self.broker = broker
+        id = broker.id
+    }
+
+    private static func randomNumber() -> UInt64 { .random(in: .min ... .max) }
+
+    /// - Parameter takeover: Processes messages that other gateways did not.
+    func begin(_ view: BrokerView, takeover: @escaping Takeover) async {
+        self.takeover = takeover
+        step(.located(broker.location))
+        await receive(.view(view))
+    }
+
+    // MARK: From the link and the feed
+
+    /// Called on the link's thread. Does not block.
+    nonisolated func link(_ news: LinkNews) {
+        linkNews.withLock { $0.append(news) }
+        Task {
+            await applyLinkEvents()
+            await flush()
+        }
+    }
+
+    private func applyLinkEvents() {
+        for item in linkNews.withLock({ exchange(&$0, with: []) }) {
+            switch item {
+            case .resolved(let addresses):
+                self.addresses = addresses
+                step(.located(locate(addresses)))
+            case .up(let hasSession): step(.linkUp(epoch: Self.randomNumber(), hasSession: hasSession))
+            case .down: step(.linkDown)
+            case .refused(let routes): step(.refused(routes))
+            case .granted(let routes): step(.granted(routes))
+            }
+        }
+    }
+
+    /// Returns once the feed has decided which gateway processes each message.
+    func admit(_ messages: [Shared]) async -> (decisions: [SharedDecision], taken: BatchID?) {
+        // The connection on which the messages arrived must be known first.
+        applyLinkEvents()
+        while true {
+            if let admission = broker.admit(messages, now: clock.now) {
+                scheduleWake()
+                for (message, decision) in zip(messages, admission.decisions) where decision == .standBy {
+                    elsewhere[message.payload.device] = (message.route, message.topic)
+                }
+                return admission
+            }
+            guard !isRetired else { return (messages.map { _ in .process }, nil) }
+            await withCheckedContinuation { waiting.append($0) }
+        }
+    }
+
+    func finished(_ id: BatchID) async { await perform(.durable(id)) }
+
+    func setRoutes(_ routes: [SharedRoute]) async { await perform(.routes(routes)) }
+
+    func setCommitWindow(_ window: Duration) async { await perform(.commitWindow(window)) }
+
+    /// The link was stopped. Returns when the messages that this gateway takes over are durable.
+    func linkEnded() async {
+        applyLinkEvents()
+        step(.linkDown)
+        await perform(.stopping)
+        await taking?.value
+    }
+
+    func updateLocation() async {
+        let location = locate(addresses)
+        if location != broker.location { await perform(.located(location)) }
+    }
+
+    /// The broker is not read any more, or has another id.
+    func retire() async {
+        applyLinkEvents()
+        isRetired = true
+        // The feed has this reader, too.
+        takeover = nil
+        waker?.cancel()
+        wakeWaiters()
+        await taking?.value
+        outgoing += broker.withdrawal.compactMap(\.coreEvent)
+        await flush()
+    }
+
+    // MARK: From the cluster
+
+    func receive(_ news: BrokerNews) async {
+        if case .view(let view) = news { foreign.withLock { $0 = Set(view.names) } }
+        await perform(SharedBrokerEvent(news))
+    }
+
+    // MARK: Status
+
+    /// `true` for names of other gateways, which publish their own values below these.
+    nonisolated func isForeign(_ name: String) -> Bool { foreign.withLock { $0.contains(name) } }
+
+    package var status: SharedFeedStatus { broker.status }
+
+    /// The other gateways that process messages which arrived here too, by device.
+    package var owners: [DeviceID: NodeID] {
+        elsewhere.compactMapValues { broker.owner($0.route, $0.topic) }
+    }
+
+    // MARK: Steps
+
+    private func perform(_ event: SharedBrokerEvent) async {
+        step(event)
+        await flush()
+    }
+
+    private func step(_ event: SharedBrokerEvent) {
+        guard !isRetired else { return }
+        for directive in broker.step(event, now: clock.now) {
+            if case .process(let id, let messages) = directive { toTake.append((id, messages)) }
+            if let event = directive.coreEvent { outgoing.append(event) }
+        }
+        scheduleWake()
+        wakeWaiters()
+        takeOver()
+    }
+
+    /// One caller at a time passes the events on, as calls of an actor may overtake each other.
+    private func flush() async {
+        guard !isSending else { return }
+        isSending = true
+        defer { isSending = false }
+        while !outgoing.isEmpty { await gateway.handle(exchange(&outgoing, with: [])) }
+    }
+
+    private func wakeWaiters() {
+        let woken = waiting
+        waiting.removeAll()
+        for waiter in woken { waiter.resume() }
+    }
+
+    /// Processes one part after the other, so that messages of a device keep their order.
+    private func takeOver() {
+        guard taking == nil, !toTake.isEmpty, let takeover else { return }
+        taking = Task {
+            while let next = nextToTake() { await takeover(next.id, next.messages) }
+        }
+    }
+
+    private func nextToTake() -> (id: BatchID, messages: [Shared])? {
+        guard !toTake.isEmpty else {
+            taking = nil
+            return nil
+        }
+        return toTake.removeFirst()
+    }
+
+    private func scheduleWake() {
+        guard !isRetired, let moment = broker.wake else {
+            waker?.cancel()
+            waker = nil
+            wakesAt = nil
+            return
+        }
+        if wakesAt == moment { return }
+        wakesAt = moment
+        waker?.cancel()
+        waker = Task { [clock, weak self] in
+            do { try await clock.sleep(until: moment) } catch { return }
+            await self?.wake()
+        }
+    }
+
+    private func wake() async {
+        wakesAt = nil
+        await perform(.tick)
+    }
+}

@@ -1,0 +1,64 @@
+package import KeyValue
+package import Logging
+import TOMLConfiguration
+
+/// Saves the subscriptions at each broker. A broker keeps them with the session while the gateway is away or its configuration changes, so the gateway
+/// must unsubscribe from filters that it no longer uses.
+package struct SubscriptionMemory: Sendable {
+    package let store: any KeyValueStore
+    package let logger: Logger
+
+    package init(store: any KeyValueStore, logger: Logger) {
+        self.store = store
+        self.logger = logger
+    }
+
+    /// Earlier filters that are saved, beside as many as there are present ones.
+    private static let spare = 64
+
+    /// Saves the present filters, and returns those that may be subscribed to already.
+    package func exchange(_ broker: String, for filters: [String]) async -> [String] {
+        let key = "filters/" + broker
+        do {
+            let known =
+                try await store.text(for: key, in: .identity).map { $0.split(separator: "\n").map(String.init) } ?? []
+            // Earlier filters stay for a while, as the broker may be away whenever the gateway wants to unsubscribe.
+            let all = Set(known).union(filters).sorted()
+            let kept = all.count > 2 * filters.count + Self.spare ? filters : all
+            if kept != known { try await store.put(text: Self.text(kept), for: key, in: .identity) }
+            return known
+        } catch {
+            logger.warning("broker \(broker): earlier subscriptions cannot be read: \(error.message)")
+            return []
+        }
+    }
+
+    /// The earlier client id under which the broker may still keep messages; `nil` if there is none.
+    func formerClient(of broker: BrokerConfiguration) async -> String? {
+        let known = try? await store.text(for: "client/" + broker.name, in: .identity)
+        let parts = (known ?? nil)?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
+        if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID { return parts[1] }
+        if parts.isEmpty || parts[0] != "\(broker.address)" { await storeClient(of: broker) }
+        return nil
+    }
+
+    /// Saves the present client id.
+    func storeClient(of broker: BrokerConfiguration) async {
+        do {
+            try await store.put(
+                text: "\(broker.address) \(broker.clientID)", for: "client/" + broker.name, in: .identity)
+        } catch {
+            logger.warning("broker \(broker.name): the client id could not be saved: \(error.message)")
+        }
+    }
+
+    /// One filter a line: brokers refuse filters with line feeds. Filters beyond the limit of a value are left out.
+    private static func text(_ filters: [String]) -> String {
+        var text = ""
+        for filter in filters {
+            guard text.utf8.count + filter.utf8.count < KeyValueLimits.valueBytes else { break }
+            text += filter + "\n"
+        }
+        return text
+    }
+}

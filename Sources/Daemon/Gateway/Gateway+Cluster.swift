@@ -1,0 +1,29 @@
+import Environment
+package import GatewayCore
+import GatewayPeers
+import GatewayRuntime
+import GatewayStatus
+import GatewayTasks
+import KeyValue
+import Logging
+import Model
+import Posix
+
+extension Gateway {
+    /// Tells the cluster the configuration that this gateway uses, as text of its file.
+    package func use(configuration text: [UInt8]) async { await parts.configurations?.use(text) }
+
+    /// The configurations that the cluster has of its gateways; `nil` without a cluster.
+    package func configurationView() async -> ConfigurationView? {
+        await parts.gateway.read { $0.cluster?.configurationView }
+    }
+
+    /// Announces that this gateway leaves its cluster, without a wait for its readings. Returns once others know it, or after `limit`.
+    package func leave(within limit: Duration) async {
+        await parts.gateway.handle(.leave)
+        let end = parts.clock.now.advanced(by: limit)
+        while parts.departure.state != .left, parts.clock.now < end {
+            try? await parts.clock.sleep(for: .milliseconds(50))
+        }
+    }
+}

@@ -1,0 +1,207 @@
+import BrokerIngest
+package import ControlAPI
+import Devices
+import Environment
+import GatewayControl
+import GatewayCore
+import GatewayLog
+import GatewayPeers
+import GatewayRules
+import GatewayRuntime
+import GatewaySetup
+package import GatewayStatus
+package import GatewayTasks
+import LogFormat
+package import Logging
+import MQTTLink
+package import Model
+import Posix
+import RingLog
+package import Supervision
+import SupervisionCore
+
+/// The answers of the gateway to requests of the control API.
+package struct GatewayBackend: ControlBackend {
+    package let parts: GatewayParts
+    package let supervisor: Supervisor
+    package let logger: Logger
+    /// `nil` for the backend that makes its updates.
+    package var feed: EventFeed?
+
+    package init(parts: GatewayParts, supervisor: Supervisor, logger: Logger, feed: EventFeed? = nil) {
+        self.parts = parts
+        self.supervisor = supervisor
+        self.logger = logger
+        self.feed = feed
+    }
+
+    package func status() async throws -> [UInt8] {
+        let document = await document()
+        var json = JSONWriter(reserving: 8192)
+        document.write(to: &json)
+        return json.bytes
+    }
+
+    package func uploads() async throws -> [UInt8] {
+        let document = await document()
+        var json = JSONWriter()
+        document.writeUploads(to: &json)
+        return json.bytes
+    }
+
+    package func peers() async throws -> [UInt8] {
+        let core = await parts.gateway.read { $0 }
+        var json = JSONWriter()
+        core.writePeers(to: &json, now: parts.clock.now)
+        return json.bytes
+    }
+
+    package func ring() async throws -> [UInt8] {
+        let core = await parts.gateway.read { $0 }
+        let owners = core.owners(node: parts.node, name: parts.name)
+        return RingDocument(
+            gateway: parts.name, node: parts.node.description, inventory: core.ring.inventory, recovery: parts.findings,
+            repair: RepairDocument(core: core)
+        ) { log in
+            let owner = owners[log.log]
+            return log.isOwn || log.node != nil ? (owner.node.description, owner.name) : ("", "")
+        }.json
+    }
+
+    package func health() async throws -> HealthReport {
+        let (health, reasons) = await document().verdict
+        return HealthReport(HealthReport.State(rawValue: health.rawValue) ?? .failed, reasons: reasons)
+    }
+
+    package func metrics() async throws -> [UInt8] {
+        var queues = parts.sinks.map { (name: "uploads/\($0.label)", waiting: $0.orders.counts.waiting) }
+        queues.append(("drivers", parts.intake.waiting))
+        queues.append(("discovery", parts.discovery.finds.counts.waiting))
+        return MetricsPage(
+            status: await document(), queues: queues, process: ProcessFacts.read(), instruments: parts.instruments,
+            log: parts.log.counts
+        ).bytes
+    }
+
+    package func devices() async throws -> [UInt8] {
+        let now = parts.clock.now
+        let wall = parts.clock.stamp.wall
+        let core = await parts.gateway.read { $0 }
+        let tree = await supervisor.tree()["devices"]
+        var owners: [DeviceID: NodeID] = [:]
+        for (_, reader) in parts.ingestLinks.readers { owners.merge(await reader.owners) { first, _ in first } }
+        var documents: [DeviceDocument] = []
+        for (id, entry) in parts.directory.all {
+            let owner = owners[id].flatMap { $0 == parts.node ? nil : core.name(of: $0) }
+            documents.append(
+                DeviceDocument(
+                    id, driver: entry.driver, status: await entry.device.status, child: tree?[id.rawValue],
+                    owner: owner))
+        }
+        var json = JSONWriter()
+        json.array { json in
+            for document in documents { document.write(to: &json, ledger: core.ledger, now: now, wall: wall) }
+        }
+        return json.bytes
+    }
+
+    package func latest(_ globs: [Glob], history: Int) async throws -> [UInt8] {
+        let (name, node) = (parts.name, parts.node)
+        let (entries, clock, owners) = await parts.gateway.read {
+            let own = $0.latest.entries(matching: globs, values: history)
+            let others = $0.copiedLatest.entries(matching: globs, values: history)
+            return (own + others, $0.ring.clock, $0.owners(node: node, name: name))
+        }
+        let shown = Set(entries.map(\.stored.reading.series))
+        let retained = await retained(globs).filter { !shown.contains($0.series) }
+        let own = LogOwners.Owner(node: node, name: name)
+        var json = JSONWriter(reserving: entries.count * (160 + 8 * history))
+        json.array { json in
+            for reading in retained { reading.writeRetained(to: &json, owner: own, clock: clock) }
+            for entry in entries {
+                entry.stored.write(
+                    to: &json, owner: owners[entry.stored.log], clock: clock,
+                    history: history > 0 ? entry.history : nil)
+            }
+        }
+        return json.bytes
+    }
+
+    /// Values that brokers retain.
+    private func retained(_ globs: [Glob]) async -> [Reading] {
+        var readings: [Reading] = []
+        for (_, entry) in parts.directory.all { readings += await entry.device.retainedReadings }
+        return readings.filter { reading in globs.isEmpty || globs.contains { $0.matches(reading.series) } }
+    }
+
+    package func respond(to request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
+        try await parts.control.respond(to: request)
+    }
+
+    package func events(after id: UInt64?, withLatest: Bool) throws(ControlError) -> LineStream {
+        guard let feed else { throw ControlError(.notFound, "there are no events here") }
+        return try feed.follow(after: id, withLatest: withLatest)
+    }
+
+    package func tail(_ globs: [Glob]) async throws -> LineStream { try parts.tails.follow(globs) }
+
+    package func query(_ request: QueryRequest) async throws -> LineStream {
+        let pages = QueryPages(parts: parts, request: request, nodes: try await nodes(named: request.gateways))
+        return LineStream { try await pages.next() }
+    }
+
+    /// The node ids of these gateways; `nil` if there are no names.
+    private func nodes(named names: [String]) async throws(ControlError) -> Set<NodeID>? {
+        guard !names.isEmpty else { return nil }
+        let (name, node) = (parts.name, parts.node)
+        let owners = await parts.gateway.read { $0.owners(node: node, name: name) }
+        var nodes: Set<NodeID> = []
+        for name in names {
+            var found = owners.all.filter { $0.name == name }
+            if found.isEmpty, name.utf8.count >= 4 {
+                found = owners.all.filter { $0.node.description.hasPrefix(name.lowercased()) }
+            }
+            guard !found.isEmpty else {
+                throw ControlError(
+                    .notFound, "no gateway of the cluster is called that", hint: "covey peers shows their names")
+            }
+            nodes.formUnion(found.map(\.node))
+        }
+        return nodes
+    }
+
+    /// The present state of all parts.
+    package func document() async -> StatusDocument {
+        let links = parts.ingestLinks.all.map { (name: $0.name, status: $0.link.status) }
+        let core = await parts.gateway.read { $0 }
+        let age = await parts.gateway.commitAge
+        let tree = await supervisor.tree()
+        var shared: [String: SharedBrokerDocument] = [:]
+        for (name, reader) in parts.ingestLinks.readers {
+            shared[name] = SharedBrokerDocument(await reader.status, core: core)
+        }
+        var (unreadable, stale) = ([(device: DeviceID, fault: Rejection)](), [DeviceID]())
+        for (id, entry) in parts.directory.all {
+            let health = await entry.device.health
+            if let fault = health.unreadable { unreadable.append((id, fault)) }
+            if health.isStale { stale.append(id) }
+        }
+        let monitoring = await parts.rules.document
+        return StatusDocument(
+            gateway: parts.name, node: parts.node, version: programVersion,
+            uptime: parts.startedAt.duration(to: parts.clock.now), core: core, commitAge: age, tree: tree,
+            brokers: links.map { name, status in
+                BrokerDocument(
+                    name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared[name])
+            },
+            unreadable: unreadable + parts.directory.failures,
+            cluster: parts.peerLink.map { link in
+                ClusterDocument(
+                    core: core, address: link.address, link: link.counts,
+                    linkFailure: tree["covey"]?["link"]?.lastFailure, departure: parts.departure.state,
+                    discovery: link.watch?.state, certificateRemark: link.certificateRemark)
+            },
+            control: parts.control.document, monitoring: monitoring, staleDevices: stale, recovery: parts.findings,
+            configuration: parts.live.snapshot, now: parts.clock.now)
+    }
+}

@@ -1,0 +1,38 @@
+import Environment
+import GatewayCore
+import GatewayStatus
+import GatewayTasks
+import Model
+package import Posix
+import Supervision
+import Uploads
+
+/// Writes the status line of `systemctl status`: every ten seconds at most, and only if it has changed.
+package struct StatusLine: Sendable {
+    package let backend: GatewayBackend
+    package let manager: ServiceManager
+
+    package init(backend: GatewayBackend, manager: ServiceManager) {
+        self.backend = backend
+        self.manager = manager
+    }
+
+    private static let interval = Duration.seconds(10)
+
+    package func run() async throws {
+        let clock = backend.parts.clock
+        var written = ""
+        var received = await backend.document().core.ledger.total.received
+        while true {
+            let began = clock.now
+            try await clock.sleep(for: Self.interval)
+            let document = await backend.document()
+            let total = document.core.ledger.total.received
+            let rate = Double(total &- received) / began.duration(to: clock.now).inSeconds
+            received = total
+            let text = document.sentence(readingsPerSecond: rate)
+            if text != written { manager.status(text) }
+            written = text
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import Environment
+package import GatewayCore
+package import GatewayStatus
+import Logging
+import Posix
+import Supervision
+import Synchronization
+
+/// The state of a gateway that leaves its cluster for good. It accepts no more readings, waits until other gateways hold all of its readings,
+/// announces its departure, and then stays idle. It does not exit, as systemd would start it again, and it would join again.
+package final class ClusterLeave: Sendable {
+    private let held = Mutex(ClusterDocument.Departure.staying)
+    private let abandoned = Mutex<(uploads: [OptionalBacklog], copies: UInt64)>(([], 0))
+
+    package init() {}
+
+    /// Readings that optional uploads lacked when the uploads were stopped.
+    package var notUploaded: [OptionalBacklog] { abandoned.withLock { $0.uploads } }
+    /// Readings that had too few copies at that time.
+    package var notCopied: UInt64 { abandoned.withLock { $0.copies } }
+    package var state: ClusterDocument.Departure { held.withLock(\.self) }
+
+    /// Returns `false` if the gateway is leaving already.
+    package func begin() -> Bool {
+        held.withLock { state in
+            guard state == .staying else { return false }
+            state = .emptying
+            return true
+        }
+    }
+
+    package func enter(_ state: ClusterDocument.Departure) { held.withLock { $0 = state } }
+
+    package func abandon(_ backlogs: [OptionalBacklog], uncopied: UInt64) {
+        abandoned.withLock { $0 = (backlogs, uncopied) }
+    }
+
+    /// The cluster has the announcement.
+    package func announced() { enter(.left) }
+}

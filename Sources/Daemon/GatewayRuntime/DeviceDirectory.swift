@@ -1,0 +1,104 @@
+package import Devices
+package import Environment
+import GatewaySetup
+package import Model
+import Synchronization
+package import TOMLConfiguration
+
+/// All devices of this gateway, configured and discovered ones. The broker feeds, the intake and the control API share it.
+package final class DeviceDirectory: Sendable {
+    package struct Entry: Sendable {
+        package let device: Device
+        /// Its name in the configuration.
+        package let driver: String
+        /// How long its readings may wait for a commit.
+        package let window: Duration
+        /// The id of its element in the configuration, perhaps with `{device}`.
+        package let pattern: String
+    }
+
+    private struct Slot {
+        var entry: Entry
+        /// The next check for silence; `nil` for none.
+        var silenceCheck: MonotonicInstant?
+    }
+
+    private let slots = Mutex<[DeviceID: Slot]>([:])
+    private let budget = SeriesBudget()
+    private let patternFailures = Mutex<[String: Rejection]>([:])
+    /// Shared by all devices.
+    package let pressure = RingPressure()
+
+    package init() {}
+
+    package subscript(id: DeviceID) -> Entry? { slots.withLock { $0[id]?.entry } }
+
+    /// All devices, sorted by name.
+    package var all: [(id: DeviceID, entry: Entry)] {
+        slots.withLock { $0.map { (id: $0.key, entry: $0.value.entry) } }.sorted { $0.id < $1.id }
+    }
+
+    /// Returns the device with this name, and makes it if there is none. The caller has added the name to the roster before.
+    package func findOrMake(_ id: DeviceID, _ configured: DeviceConfiguration, now: MonotonicInstant) -> (
+        entry: Entry, isNew: Bool
+    ) {
+        slots.withLock { slots in
+            if let slot = slots[id] { return (slot.entry, false) }
+            let device = Device(
+                id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
+            let entry = Entry(device, configured)
+            slots[id] = Slot(entry: entry, silenceCheck: now)
+            return (entry, true)
+        }
+    }
+
+    /// Replaces the configuration of the device with this name, and makes the device if there is none. Its series and counts stay.
+    @discardableResult
+    package func place(_ id: DeviceID, _ configured: DeviceConfiguration, now: MonotonicInstant) -> Entry {
+        slots.withLock { slots in
+            let device =
+                slots[id]?.entry.device
+                ?? Device(id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
+            let entry = Entry(device, configured)
+            slots[id] = Slot(entry: entry, silenceCheck: now)
+            return entry
+        }
+    }
+
+    package func remove(_ id: DeviceID) {
+        slots.withLock { $0[id] = nil }
+    }
+
+    /// Records why the driver of an element with `{device}` finds no device.
+    package func setFailure(_ failure: Rejection?, of pattern: String) {
+        patternFailures.withLock { $0[pattern] = failure }
+    }
+
+    package var failures: [(device: DeviceID, fault: Rejection)] {
+        patternFailures.withLock(\.self).sorted { $0.key < $1.key }.compactMap { pattern, fault in
+            DeviceID(validating: pattern).map { ($0, fault) }
+        }
+    }
+
+    // MARK: Silence
+
+    /// Devices whose check for silence is due.
+    package func dueForSilenceCheck(now: MonotonicInstant) -> [Device] {
+        slots.withLock { slots in
+            slots.values.filter { slot in slot.silenceCheck.map { $0 <= now } ?? false }.map(\.entry.device)
+        }
+    }
+
+    /// - Parameter next: `nil` for no further check.
+    package func setSilenceCheck(of id: DeviceID, at next: MonotonicInstant?) {
+        slots.withLock { $0[id]?.silenceCheck = next }
+    }
+}
+
+extension DeviceDirectory.Entry {
+    fileprivate init(_ device: Device, _ configured: DeviceConfiguration) {
+        self.init(
+            device: device, driver: configured.source.driver.rawValue, window: configured.commitWindow,
+            pattern: configured.id)
+    }
+}

@@ -1,0 +1,57 @@
+import Devices
+import Environment
+package import GatewayLog
+package import KeyValue
+import Logging
+package import Model
+package import Supervision
+import TOMLConfiguration
+
+/// Adds devices that were found by a topic with `{device}` to the supervision tree, and saves them. After a restart they are there, and reported as
+/// silent, before their first message.
+package struct Discovery: Sendable {
+    package struct Find: Sendable {
+        package let device: DeviceID
+        /// The configured id that matches it, such as `z-{device}`.
+        package let pattern: String
+
+        package init(device: DeviceID, pattern: String) {
+            self.device = device
+            self.pattern = pattern
+        }
+    }
+
+    package let store: any KeyValueStore
+    package let deferred: DeferredWriter
+    package let log: LimitedLog
+    /// Has room for all devices of a gateway, so that none is lost.
+    package let finds = Mailbox<Find>(capacity: Limits.devices, overflow: .refuse)
+
+    package init(store: any KeyValueStore, deferred: DeferredWriter, log: LimitedLog) {
+        self.store = store
+        self.deferred = deferred
+        self.log = log
+    }
+
+    /// The supervised child. It adds and saves the devices in batches.
+    package func run(_ context: ChildContext, place: @Sendable (DeviceID) async throws -> Void) async throws {
+        while let batch = try await finds.next(upTo: 256) {
+            context.heartbeat()
+            for find in batch {
+                log.line(
+                    .info, source: "discovery", burst: 20, "device \(find.device) appeared (\(find.pattern))")
+                try await place(find.device)
+            }
+            deferred.write(batch.map { .put(.devices, key: $0.device.rawValue, value: Array($0.pattern.utf8)) })
+        }
+    }
+
+    /// The devices that earlier processes found, sorted by name.
+    package func remembered() async throws(KeyValueError) -> [Find] {
+        try await store.scan(.devices, prefix: "", limit: Limits.devices).compactMap { entry in
+            DeviceID(validating: entry.key).map {
+                Find(device: $0, pattern: String(decoding: entry.value, as: UTF8.self))
+            }
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package import Environment
+package import GatewayCore
+import LogFormat
+package import Model
+package import RingLog
+package import Threads
+package import Uploads
+
+/// Owns the core: steps it, performs its directives, and resumes waiting sources. Everything that blocks runs elsewhere, so the actor is never busy
+/// for long.
+package actor GatewayActor {
+    /// A send and the source of its readings.
+    package struct SendOrder: Sendable {
+        package let request: SendRequest
+        package let source: SendSource
+    }
+
+    package private(set) var core: GatewayCore
+    private let disk: any Disk
+    nonisolated let blocks = SharedBlockCache()
+    private let clock: any Environment.Clock
+    private let threads: StorageThreads
+    private let outlets: DirectiveHandlers
+
+    private var waiting: [Ticket: CheckedContinuation<Void, Never>] = [:]
+    private var waitingForRoom: [CheckedContinuation<Void, Never>] = []
+    private var waitingForQuiet: [CheckedContinuation<Void, Never>] = []
+    private var nextTicket: UInt64 = 0
+    private var inFlight: [Int: Set<SendID>] = [:]
+    private var waker: Task<Void, Never>?
+    private var writeBegan: MonotonicInstant?
+    private var writtenReadings = 0
+    private var reportedPressure = 0
+
+    /// Handlers for directives that other parts perform.
+    package struct DirectiveHandlers: Sendable {
+        package let send: @Sendable (_ sink: Int, SendOrder) -> Bool
+        package let stored: @Sendable ([StoredReading], LatestTable, ClockTable) -> Void
+        package let report: @Sendable (Report) -> Void
+        package let committed: @Sendable (_ readings: Int, Duration) -> Void
+        package var datagram: @Sendable ([UInt8], PeerAddress) -> Void = { _, _ in }
+        /// Returns `false` if there is no link to peers.
+        package var frame: @Sendable ([UInt8], PeerAddress) -> Bool = { _, _ in false }
+        /// The cluster has the announcement that this gateway leaves.
+        package var left: @Sendable () -> Void = {}
+        /// Stores keys and uses them. Returns the error; `nil` for success. Blocks.
+        package var storeKeys: @Sendable (KeyState) -> String? = { _ in "there is no link" }
+        package var peersWithPrimaryKey: @Sendable ([PeerAddress]) -> Void = { _ in }
+        package var brokers: @Sendable (BrokerNews) -> Void = { _ in }
+        package var query: @Sendable (QueryNews) -> Void = { _ in }
+        /// The part of the ring with readings that some sink lacks, in percent.
+        package var pressure: @Sendable (Int) -> Void = { _ in }
+
+        package init(
+            send: @escaping @Sendable (_ sink: Int, SendOrder) -> Bool,
+            stored: @escaping @Sendable ([StoredReading], LatestTable, ClockTable) -> Void,
+            report: @escaping @Sendable (Report) -> Void,
+            committed: @escaping @Sendable (_ readings: Int, Duration) -> Void,
+            datagram: @escaping @Sendable ([UInt8], PeerAddress) -> Void = { _, _ in },
+            frame: @escaping @Sendable ([UInt8], PeerAddress) -> Bool = { _, _ in false },
+            left: @escaping @Sendable () -> Void = {},
+            storeKeys: @escaping @Sendable (KeyState) -> String? = { _ in "there is no link" },
+            peersWithPrimaryKey: @escaping @Sendable ([PeerAddress]) -> Void = { _ in },
+            brokers: @escaping @Sendable (BrokerNews) -> Void = { _ in },
+            query: @escaping @Sendable (QueryNews) -> Void = { _ in },
+            pressure: @escaping @Sendable (Int) -> Void = { _ in }
+        ) {
+            self.send = send
+            self.stored = stored
+            self.report = report
+            self.committed = committed
+            self.datagram = datagram
+            self.frame = frame
+            self.left = left
+            self.storeKeys = storeKeys
+            self.peersWithPrimaryKey = peersWithPrimaryKey
+            self.brokers = brokers
+            self.query = query
+            self.pressure = pressure
+        }
+    }
+
+    package init(
+        core: GatewayCore, disk: any Disk, clock: any Environment.Clock, threads: StorageThreads,
+        outlets: DirectiveHandlers
+    ) {
+        self.core = core
+        self.disk = disk
+        self.clock = clock
+        self.threads = threads
+        self.outlets = outlets
+    }
+
+    /// Submits the input of a source, and returns when all of it is durable.
+    package func commit(_ submission: Submission) async {
+        var submission = submission
+        let ticket = Ticket(nextTicket)
+        nextTicket += 1
+        submission.ticket = ticket
+        await withCheckedContinuation { continuation in
+            waiting[ticket] = continuation
+            step(.submitted(submission))
+        }
+    }
+
+    /// As ``commit(_:)`` for a submission that depends on the present core. Returns at once if it is empty.
+    package func commit(_ make: @Sendable (GatewayCore) -> Submission) async {
+        let submission = make(core)
+        if !submission.entries.isEmpty || !submission.counts.isEmpty { await commit(submission) }
+    }
+
+    /// Submits the input of a source that cannot wait for the disk. Waits only while the intake is full.
+    package func submit(_ submission: Submission) async {
+        while core.isFull {
+            await withCheckedContinuation { waitingForRoom.append($0) }
+        }
+        step(.submitted(submission))
+    }
+
+    /// Writes the remaining readings, and returns when they are durable.
+    package func stop() async {
+        step(.stopping)
+        while !core.isQuiet {
+            await withCheckedContinuation { waitingForQuiet.append($0) }
+        }
+        waker?.cancel()
+    }
+
+    /// How long the disk has been busy with the present commit; `nil` while it is idle.
+    package var commitAge: Duration? { writeBegan.map { $0.duration(to: clock.now) } }
+
+    package func handle(_ event: GatewayEvent) { step(event) }
+
+    /// Handles all events without another one in between.
+    package func handle(_ events: [GatewayEvent]) { for event in events { step(event) } }
+
+    /// Performs the directives that the core returned when it was made.
+    package func begin(_ directives: [GatewayDirective]) {
+        for directive in directives { perform(directive) }
+    }
+
+    /// The child of the sink was restarted. Sends that were under way are repeated.
+    package func sinkRestarted(_ sink: Int) {
+        for id in (inFlight[sink] ?? []).sorted() {
+            step(.sent(sink: sink, id, .unavailable(reason: "the uploader was restarted", retryAfter: nil)))
+        }
+    }
+
+    /// Adds a reading of an earlier process to the newest readings.
+    package func recall(_ stored: StoredReading) { core.recall(stored) }
+
+    package func read<Result: Sendable>(_ body: @Sendable (GatewayCore) -> Result) -> Result { body(core) }
+
+    private func step(_ event: GatewayEvent) {
+        switch event {
+        case .written:
+            if let writeBegan { outlets.committed(writtenReadings, writeBegan.duration(to: clock.now)) }
+            writeBegan = nil
+        case .sent(let sink, let id, _, _), .unreadable(let sink, let id, _, _, _): inFlight[sink]?.remove(id)
+        default: break
+        }
+        for directive in core.step(event, now: clock.now) { perform(directive) }
+        if core.maintenance.pendingPercent != reportedPressure {
+            reportedPressure = core.maintenance.pendingPercent
+            outlets.pressure(reportedPressure)
+        }
+        if !core.isFull, !waitingForRoom.isEmpty {
+            let waiters = waitingForRoom
+            waitingForRoom.removeAll()
+            for waiter in waiters { waiter.resume() }
+        }
+        if core.isQuiet, !waitingForQuiet.isEmpty {
+            let waiters = waitingForQuiet
+            waitingForQuiet.removeAll()
+            for waiter in waiters { waiter.resume() }
+        }
+    }
+
+    private func perform(_ directive: GatewayDirective) {
+        switch directive {
+        case .write(let plan):
+            writeBegan = clock.now
+            writtenReadings = plan.readings
+            Task(executorPreference: threads.writer) { [disk] in
+                let result = plan.perform(on: disk)
+                await self.step(.written(plan.id, result))
+            }
+        case .maintain(let plan):
+            Task(executorPreference: threads.reader) { [disk] in
+                let result = plan.perform(on: disk)
+                await self.step(.maintained(result))
+            }
+        case .tally(let plan):
+            Task(executorPreference: threads.reader) { [disk] in
+                let result = plan.perform(on: disk)
+                await self.step(.tallied(result))
+            }
+        case .read(let work):
+            Task(executorPreference: threads.reader) { [disk, blocks] in
+                let result = blocks.use { work.perform(on: disk, cache: &$0) }
+                await self.step(.readCompleted(result))
+            }
+        case .datagram(let bytes, let peer): outlets.datagram(bytes, peer)
+        case .frame(let bytes, let peer):
+            // In a step of its own, as the core expects the answers of a network.
+            if !outlets.frame(bytes, peer) { Task { self.step(.unreachable(peer)) } }
+        case .left: outlets.left()
+        case .storeKeys(let keys, let version):
+            // Not on the thread that reads for uploads, as a disk may hang for minutes.
+            Task(executorPreference: threads.writer) { [outlets] in
+                let failure = outlets.storeKeys(keys)
+                await self.step(.keysStored(version: version, failure: failure))
+            }
+        case .peersWithPrimaryKey(let peers): outlets.peersWithPrimaryKey(peers)
+        case .brokers(let news): outlets.brokers(news)
+        case .query(let news): outlets.query(news)
+        case .acknowledge(let tickets):
+            for ticket in tickets { waiting.removeValue(forKey: ticket)?.resume() }
+        case .stored(let readings): outlets.stored(readings, core.latest, core.ring.clock)
+        case .send(let sink, let request, let source):
+            inFlight[sink, default: []].insert(request.id)
+            if !outlets.send(sink, SendOrder(request: request, source: source)) {
+                step(
+                    .sent(sink: sink, request.id, .unavailable(reason: "the uploader is not running", retryAfter: nil)))
+            }
+        case .wake(let moment): wake(at: moment)
+        case .report(let report): outlets.report(report)
+        }
+    }
+
+    private func wake(at moment: MonotonicInstant) {
+        waker?.cancel()
+        waker = Task { [clock] in
+            do { try await clock.sleep(until: moment) } catch { return }
+            self.step(.tick)
+        }
+    }
+}
+
+/// The two threads that may block on the disk. One commits, the other reads, merges and evicts.
+package struct StorageThreads: Sendable {
+    package let writer: ThreadExecutor
+    package let reader: ThreadExecutor
+
+    package init() throws(ThreadError) {
+        writer = try ThreadExecutor(name: "covey-commit")
+        reader = try ThreadExecutor(name: "covey-read")
+    }
+
+    package func retire() {
+        writer.retire()
+        reader.retire()
+    }
+}

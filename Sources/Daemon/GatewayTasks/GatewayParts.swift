@@ -1,0 +1,121 @@
+package import BrokerIngest
+package import ControlAPI
+package import Devices
+package import Environment
+package import GatewayControl
+import GatewayCore
+package import GatewayLog
+package import GatewayPeers
+package import GatewayRules
+package import GatewayRuntime
+package import GatewayStatus
+import Glibc
+import HTTPClient
+package import KeyValue
+import LogFormat
+import Logging
+package import MQTTLink
+package import Model
+package import Posix
+import RingLog
+package import Supervision
+import SupervisionCore
+import TOMLConfiguration
+import Uploads
+
+/// The parts of a running gateway.
+package struct GatewayParts: Sendable {
+    package let name: String
+    package let live: LiveConfiguration
+    package let node: NodeID
+    package let clock: SystemClock
+    package let startedAt: MonotonicInstant
+    package let disk: FileDisk
+    package let threads: StorageThreads
+    package let gateway: GatewayActor
+    /// `nil` without `[cluster]`.
+    package let peerLink: PeerLink?
+    package let departure: ClusterLeave
+    package let joined: JoinedSeeds
+    /// `nil` without `[cluster]`.
+    package let configurations: ConfigurationCopies?
+    package let directory: DeviceDirectory
+    package let roster: DeviceRegistry
+    package let store: any KeyValueStore
+    package let deferred: DeferredWriter
+    package let quietSeries: QuietSeries
+    package let tails: TailHub
+    package let queries: RunningQueries
+    package let log: LimitedLog
+    package let instruments: Instruments
+    package let ingestLinks: IngestLinks
+    /// `nil` without `[cluster]`.
+    package let sharing: SharedBrokers?
+    package let publishLinks: [(name: String, link: PublishLink)]
+    package let sinks: [SinkRunner]
+    package let context: GatewayContext
+    package let intake: Intake
+    package let discovery: Discovery
+    package let discoveryLinks: DiscoveryLinks
+    package let firstContact: FirstSubscription
+    package let findings: [String]
+    package let control: ControlService
+    package let rules: RuleService
+    package let tracer: Tracer?
+    /// Has an element when the members may have changed.
+    package let memberChanges: Mailbox<Void>
+
+    package init(
+        name: String, live: LiveConfiguration, node: NodeID, clock: SystemClock, startedAt: MonotonicInstant,
+        disk: FileDisk, threads: StorageThreads, gateway: GatewayActor, peerLink: PeerLink?, departure: ClusterLeave,
+        joined: JoinedSeeds, configurations: ConfigurationCopies?, directory: DeviceDirectory, roster: DeviceRegistry,
+        store: any KeyValueStore, deferred: DeferredWriter, quietSeries: QuietSeries, tails: TailHub,
+        queries: RunningQueries, log: LimitedLog, instruments: Instruments, ingestLinks: IngestLinks,
+        sharing: SharedBrokers?, publishLinks: [(name: String, link: PublishLink)], sinks: [SinkRunner],
+        context: GatewayContext, intake: Intake, discovery: Discovery, discoveryLinks: DiscoveryLinks,
+        firstContact: FirstSubscription, findings: [String], control: ControlService, rules: RuleService,
+        tracer: Tracer?, memberChanges: Mailbox<Void>
+    ) {
+        self.name = name
+        self.live = live
+        self.node = node
+        self.clock = clock
+        self.startedAt = startedAt
+        self.disk = disk
+        self.threads = threads
+        self.gateway = gateway
+        self.peerLink = peerLink
+        self.departure = departure
+        self.joined = joined
+        self.configurations = configurations
+        self.directory = directory
+        self.roster = roster
+        self.store = store
+        self.deferred = deferred
+        self.quietSeries = quietSeries
+        self.tails = tails
+        self.queries = queries
+        self.log = log
+        self.instruments = instruments
+        self.ingestLinks = ingestLinks
+        self.sharing = sharing
+        self.publishLinks = publishLinks
+        self.sinks = sinks
+        self.context = context
+        self.intake = intake
+        self.discovery = discovery
+        self.discoveryLinks = discoveryLinks
+        self.firstContact = firstContact
+        self.findings = findings
+        self.control = control
+        self.rules = rules
+        self.tracer = tracer
+        self.memberChanges = memberChanges
+    }
+
+    /// Runs `body` on a thread that may block on the disk.
+    package func onReader<Result: Sendable>(_ body: @escaping @Sendable (any Disk) -> Result) async -> Result {
+        let disk = disk
+        return await Task(executorPreference: threads.reader) { body(disk) }.value
+    }
+}

@@ -1,0 +1,120 @@
+package import Devices
+package import Environment
+import GatewayCore
+import GatewayLog
+package import GatewayRuntime
+import GatewaySetup
+import LocalDrivers
+import LogFormat
+import Logging
+import Model
+import Posix
+import RingLog
+package import Supervision
+package import TOMLConfiguration
+
+/// Passes the values of one local driver to their devices, and the readings to the core.
+package struct LocalFeed: LocalPort {
+    /// The id of its `[[device]]` element.
+    package let pattern: String
+    package let parts: GatewayParts
+    package let context: ChildContext
+
+    package init(pattern: String, parts: GatewayParts, context: ChildContext) {
+        self.pattern = pattern
+        self.parts = parts
+        self.context = context
+    }
+
+    package var clock: any Environment.Clock { parts.clock }
+
+    package func heartbeat() { context.heartbeat() }
+
+    package func log(_ line: String) {
+        parts.log.line(.info, source: "driver \(pattern)", burst: 20, "device \(pattern): \(line)")
+    }
+
+    package func deliver(_ decoded: Decoded, from name: String?, waitsForDisk: Bool) async -> Rejection? {
+        // A reload may change rules and limits while the driver runs.
+        guard let configured = parts.live.current.device(configuredAs: pattern) else {
+            return Rejection(.unknownTopic, "the device was removed from the configuration")
+        }
+        if decoded == Decoded() { return nil }
+        let stamp = clock.stamp
+        // The driver's thread may block, so other work must not be scheduled on it.
+        return await withTaskExecutorPreference(globalConcurrentExecutor) {
+            do throws(Rejection) {
+                // Input without any value must not create a device.
+                if let rejection = decoded.rejections.first, decoded.measurements.isEmpty,
+                    configured.deviceID(named: name).flatMap({ parts.directory[$0] }) == nil
+                {
+                    throw rejection
+                }
+                let entry = try parts.device(named: name, of: configured)
+                parts.directory.setFailure(nil, of: pattern)
+                let message = RoutedMessage(
+                    message: Message(topic: "", payload: []), decoder: decoded, stamp: stamp, rules: configured.rules)
+                return await store(message, of: entry, waitsForDisk: waitsForDisk)
+            } catch {
+                if error.reason == .readFailed { parts.directory.setFailure(error, of: pattern) }
+                parts.log.rejection(of: Ledger.unrouted, Rejection(error.reason, "\(pattern): \(error.detail)"))
+                var tally = Tally<Rejection.Reason>()
+                tally.add(1, error.reason)
+                await parts.countUnrouted(tally)
+                return error
+            }
+        }
+    }
+
+    private func store(_ message: RoutedMessage, of entry: DeviceDirectory.Entry, waitsForDisk: Bool) async
+        -> Rejection?
+    {
+        let outcome = await entry.device.process([message], now: clock.now)
+        parts.log.device(entry.device.id, outcome)
+        let lost = StreamCounts(lostIn: outcome.counts)
+        let submission = Submission(
+            entries: outcome.readings.isEmpty ? [] : [Entry(outcome.readings)],
+            counts: lost.received > 0 ? [(entry.device.id, lost)] : [], window: entry.window)
+        async let _ = sendHeartbeats()
+        if waitsForDisk, !outcome.readings.isEmpty {
+            await parts.gateway.commit(submission)
+        } else {
+            await parts.gateway.submit(submission)
+        }
+        return outcome.counts.rejected.total == outcome.counts.received ? outcome.rejection : nil
+    }
+
+    /// A driver that waits for a full ring or a slow disk does not hang, and a restart would not help it.
+    private func sendHeartbeats() async {
+        while (try? await clock.sleep(for: .seconds(1))) != nil { heartbeat() }
+    }
+}
+
+extension GatewayParts {
+    /// Finds or creates the device of an element.
+    package func device(named name: String?, of configured: DeviceConfiguration) throws(Rejection)
+        -> DeviceDirectory.Entry
+    {
+        guard let id = configured.deviceID(named: name) else {
+            throw Rejection(.badName, "\(excerpt((name ?? "").utf8)) does not give a valid device name")
+        }
+        guard roster.admit(id) else { throw roster.rejection(of: id) }
+        let (entry, isNew) = directory.findOrMake(id, configured, now: clock.now)
+        if isNew { discovery.finds.offer(Discovery.Find(device: id, pattern: configured.id)) }
+        guard entry.driver == configured.source.driver.rawValue else {
+            throw Rejection(.badName, "\(excerpt(id.rawValue.utf8)) is a device of driver = \"\(entry.driver)\"")
+        }
+        return entry
+    }
+
+    /// Counts input that belongs to no device.
+    package func countUnrouted(_ rejected: Tally<Rejection.Reason>) async {
+        guard rejected.total > 0 else { return }
+        var counts = DeviceCounts()
+        counts.rejected = rejected
+        await gateway.submit(
+            Submission(
+                entries: [], counts: [(Ledger.unrouted, StreamCounts(lostIn: counts))],
+                window: live.current.storage.commitWindow))
+    }
+}

@@ -1,0 +1,102 @@
+import Devices
+import Environment
+import GatewayCore
+import GatewayLog
+import GatewayPeers
+import GatewayRuntime
+import KeyValue
+import LogFormat
+package import Logging
+import Model
+package import Posix
+package import Supervision
+
+/// The periodic work of a gateway: checks the clock, reports silent devices, saves the values of quiet series, and expires old readings.
+/// It never waits for the disk.
+package struct PeriodicTasks: Sendable {
+    package let parts: GatewayParts
+    package let clock: SystemClock
+    package let logger: Logger
+    /// The greatest age of readings that every required sink has; `nil` keeps them while there is room.
+    package let retention: Duration?
+
+    package init(parts: GatewayParts, clock: SystemClock, logger: Logger, retention: Duration?) {
+        self.parts = parts
+        self.clock = clock
+        self.logger = logger
+        self.retention = retention
+    }
+
+    private static let lookEvery = Duration.seconds(60)
+
+    package func run(_ context: ChildContext) async throws {
+        var wasTrusted = clock.stamp.isTrusted
+        // Readings of an earlier process in this boot may still have no trusted time.
+        if wasTrusted { await anchor() }
+        var lastLook = clock.now
+        var lastExpiry: MonotonicInstant?
+        var node = parts.node
+        while true {
+            context.heartbeat()
+            try await clock.sleep(for: .seconds(1))
+            parts.log.flush()
+            let isTrusted = clock.refreshTrust()
+            if isTrusted, !wasTrusted { await clockSynchronized() }
+            wasTrusted = isTrusted
+            await storeIdentity(&node)
+            await reportSilentDevices()
+            await parts.configurations?.update()
+            if let retention, isTrusted,
+                lastExpiry.map({ $0.duration(to: clock.now) >= Self.pause(of: retention) }) ?? true
+            {
+                lastExpiry = clock.now
+                let limit = clock.stamp.wall.rawValue - Int64(retention.inSeconds * 1000)
+                await parts.gateway.handle(.expire(before: Milliseconds(limit)))
+            }
+            if lastLook.duration(to: clock.now) >= Self.lookEvery {
+                lastLook = clock.now
+                parts.deferred.write(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
+                await logOverdueRejections()
+                ProcessMemory.trimHeap()
+            }
+        }
+    }
+
+    /// The time between two expiries. Each walks over the index of the ring, which takes some milliseconds for a large one, and one block of a busy
+    /// ring contains minutes anyway.
+    private static func pause(of retention: Duration) -> Duration { min(retention / 64, .seconds(600)) }
+
+    /// Stores the new node id of a gateway whose card was cloned, for the next start.
+    private func storeIdentity(_ node: inout NodeID) async {
+        guard let current = await parts.gateway.read({ $0.identity?.node }), current != node else { return }
+        parts.deferred.write([.put(.identity, key: "node", value: Array(current.description.utf8))])
+        node = current
+    }
+
+    private func reportSilentDevices() async {
+        for device in parts.directory.dueForSilenceCheck(now: clock.now) {
+            let (notice, next) = await device.checkSilence(now: clock.now)
+            parts.directory.setSilenceCheck(of: device.id, at: next)
+            guard let notice else { continue }
+            parts.log.line(.warning, source: "device \(device.id) silence", "device \(device.id): \(notice)")
+        }
+    }
+
+    /// Logs the number of rejected messages of devices that sent nothing since.
+    private func logOverdueRejections() async {
+        for (id, entry) in parts.directory.all {
+            guard let report = await entry.device.overdueReport(now: clock.now) else { continue }
+            parts.log.rejections(of: id, report)
+        }
+    }
+
+    private func clockSynchronized() async {
+        logger.notice("clock synchronized: \(clock.stamp.wall.iso8601)")
+        await anchor()
+    }
+
+    private func anchor() async {
+        let stamp = clock.stamp
+        await parts.gateway.handle(.clockTrusted(ClockAnchor(boot: stamp.boot, wallOffset: stamp.wallOffset)))
+    }
+}

@@ -1,0 +1,104 @@
+package import Environment
+package import GatewayCore
+import Synchronization
+
+/// Passes the answers of peers to the queries that run on this gateway. Each query recognizes its own questions.
+package final class RunningQueries: Sendable {
+    private struct State {
+        var next: UInt64 = 0
+        var mails: [(id: UInt64, mail: QueryMail)] = []
+    }
+
+    private let state = Mutex(State())
+
+    package init() {}
+
+    /// Adds a query until ``remove(_:)``. There are at most as many as the control API has connections.
+    package func add(_ mail: QueryMail) -> UInt64 {
+        state.withLock { state in
+            state.next += 1
+            state.mails.append((state.next, mail))
+            return state.next
+        }
+    }
+
+    package func remove(_ id: UInt64) { state.withLock { $0.mails.removeAll { $0.id == id } } }
+
+    package func deliver(_ news: QueryNews) {
+        for (_, mail) in state.withLock(\.mails) { mail.offer(news) }
+    }
+}
+
+/// The unread answers for one query.
+package final class QueryMail: Sendable {
+    private struct State {
+        var news: [QueryNews] = []
+        /// Questions without an answer yet.
+        var expected: [QuestionID] = []
+        var waiter: CheckedContinuation<Void, Never>?
+        /// Something has arrived since the last read.
+        var isRung = false
+    }
+
+    /// The limit for reports of broken streams. Answers need none, as there is at most one for each question. Without the report, the question runs into
+    /// its timeout.
+    private static let maxNews = 64
+
+    private let state = Mutex(State())
+
+    package init() {}
+
+    /// Adds the message if it is for this query.
+    package func offer(_ news: QueryNews) {
+        let isTaken = state.withLock { state in
+            switch news {
+            case .answer(let id, _, _):
+                guard let index = state.expected.firstIndex(of: id) else { return false }
+                state.expected.remove(at: index)
+            case .lost: if state.news.count >= Self.maxNews { return false }
+            }
+            state.news.append(news)
+            return true
+        }
+        if isTaken { ring() }
+    }
+
+    /// Call it before the questions are sent.
+    package func expect(_ questions: [QuestionID]) { state.withLock { $0.expected = questions } }
+
+    package func drain() -> [QueryNews] {
+        state.withLock { state in
+            defer { (state.news, state.isRung) = ([], false) }
+            return state.news
+        }
+    }
+
+    /// Returns when something arrives, at `moment`, or when the task is cancelled.
+    package func wait(until moment: MonotonicInstant, _ clock: any Clock) async {
+        let timer = Task {
+            try? await clock.sleep(until: moment)
+            ring()
+        }
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                let isRung = state.withLock { state in
+                    if !state.isRung { state.waiter = continuation }
+                    return state.isRung
+                }
+                if isRung { continuation.resume() }
+            }
+        } onCancel: {
+            ring()
+        }
+        timer.cancel()
+    }
+
+    private func ring() {
+        let waiter = state.withLock { state in
+            state.isRung = true
+            defer { state.waiter = nil }
+            return state.waiter
+        }
+        waiter?.resume()
+    }
+}

@@ -1,0 +1,110 @@
+import ArgumentParser
+import Commissioning
+import Console
+import Doctor
+import Gateway
+import GatewayPeers
+import Glibc
+import Model
+import TOMLConfiguration
+
+/// `covey doctor`: checks the machine and everything that the configuration names.
+struct DoctorCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "doctor", abstract: "Check clock, storage, permissions, GPIO lines, brokers, sinks and peers.",
+        discussion: """
+            Prints one line per check, with the command or setting that fixes a problem. Changes nothing, and works \
+            beside a running gateway. Exits with 1 if there is a problem; warnings are none.
+            """)
+
+    @Argument(help: "The configuration to check.", completion: .file(extensions: ["toml"]))
+    var file = "/etc/covey/covey.toml"
+
+    @Flag(help: "Print one JSON array.")
+    var json = false
+
+    /// Both limits together stay below the 15 s after which people press Ctrl-C.
+    private static let gatewayLimit = Duration.seconds(2)
+    private static let limit = Duration.seconds(12)
+
+    func run() async throws {
+        Progress.begin("checking")
+        var findings: [Finding] = []
+        switch GatewayConfiguration.load(path: file, inspect: { ClusterFiles.inspect($0) }) {
+        case .failure(let faults):
+            let isHidden = access(file, R_OK) != 0 && errno == EACCES
+            findings = faults.lines.map {
+                Finding("configuration", .problem, $0, remedy: isHidden ? "sudo covey doctor \(file)" : nil)
+            }
+        case .success(let configuration):
+            findings.append(Finding("configuration", .ok, "\(file) has no faults"))
+            findings += configuration.notes.map { Finding("configuration", .warning, $0.text(path: file)) }
+            findings += await check(configuration)
+            if file == ServiceCommand.configuration { findings += DriverDropIn.findings(configuration) }
+        }
+        Progress.end()
+        let output = Output()
+        if json { try output.line(document(findings)) } else { try print(findings, to: output) }
+        try output.flush()
+        if findings.contains(where: { $0.grade == .problem }) { throw ExitCode(Failure.Code.unhealthy.rawValue) }
+    }
+
+    private func check(_ configuration: GatewayConfiguration) async -> [Finding] {
+        let gateway = await RunningGateway.find(at: configuration.api.socket, within: Self.gatewayLimit)
+        let account = Account.ofGateway(socket: configuration.api.socket, configuration: file)
+        var checks = MachineChecks(configuration: configuration, account: account).all
+        checks += LineCheck.all(configuration, gateway)
+        checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
+        checks += configuration.uploads.map {
+            SinkCheck(upload: $0, configuration: configuration, account: account).check
+        }
+        checks += PeerCheck(configuration: configuration, gateway: gateway).all
+        return gateway.findings(configuration: file) + (await Check.runAll(checks, within: Self.limit))
+    }
+
+    /// Aligned columns. A terminal gets wrapped lines, everything else one line for each finding.
+    private func print(_ findings: [Finding], to output: Output) throws {
+        let terminal = Terminal.current
+        let isTerminal = Terminal.width(of: 1) != nil
+        let width = findings.map { columns(printable($0.check)) }.max() ?? 0
+        for finding in findings {
+            let grade = finding.grade.rawValue.padded(to: Finding.Grade.widest)
+            let mark = "\(grade)  \(printable(finding.check).padded(to: width))  "
+            let text = finding.text + (finding.remedy.map { ". Fix: " + $0 } ?? "")
+            var lines = isTerminal ? hanging(mark, text, to: terminal.width) : [mark + printable(text)]
+            lines[0] =
+                CellStyle(state: finding.grade.rawValue).styled(grade, terminal) + lines[0].dropFirst(grade.count)
+            for line in lines { try output.line(line) }
+        }
+    }
+
+    private func document(_ findings: [Finding]) -> String {
+        var writer = JSONWriter()
+        writer.array { writer in
+            for finding in findings {
+                writer.object { writer in
+                    for (name, text) in [
+                        ("check", finding.check), ("result", finding.grade.rawValue), ("text", finding.text),
+                    ] {
+                        writer.key(name)
+                        writer.string(text)
+                    }
+                    writer.key("remedy")
+                    if let remedy = finding.remedy { writer.string(remedy) } else { writer.null() }
+                }
+            }
+        }
+        return String(decoding: writer.bytes, as: UTF8.self)
+    }
+}
+
+extension Finding.Grade {
+    fileprivate static let widest = allCases.map(\.rawValue.count).max() ?? 0
+}
+
+extension String {
+    /// Adds spaces up to this number of columns.
+    fileprivate func padded(to width: Int) -> String {
+        self + String(repeating: " ", count: max(0, width - columns(self)))
+    }
+}

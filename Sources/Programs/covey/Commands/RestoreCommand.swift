@@ -1,0 +1,81 @@
+import ArgumentParser
+import Commissioning
+import Console
+import Gateway
+import GatewayCore
+import Glibc
+import Model
+import Posix
+import TOMLConfiguration
+
+/// `covey restore`: sets up the replacement of a gateway whose card is lost.
+struct RestoreCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore", abstract: "Replace a gateway of the cluster whose card is lost.",
+        discussion: """
+            Gets the configuration and the identity of the lost gateway from the others, writes them, and starts the \
+            service. The other gateways have its readings: covey query returns them, and pending ones are uploaded.
+            """)
+
+    @Argument(help: ArgumentHelp("Name of the lost gateway, or the start of its node id.", valueName: "gateway"))
+    var gateway: String
+
+    @Option(help: ArgumentHelp("A copy of the cluster's key.", valueName: "file"), completion: .file())
+    var clusterKey: String
+
+    @Option(
+        help: ArgumentHelp(
+            "Address of another gateway of the cluster (default: found by mDNS); may be repeated.",
+            valueName: "host:port"))
+    var seed: [String] = []
+
+    @Option(help: ArgumentHelp("The file to write.", valueName: "file"), completion: .file(extensions: ["toml"]))
+    var output = ServiceCommand.configuration
+
+    @Flag(help: "Replace an existing configuration. Its contents are kept in FILE.old.")
+    var force = false
+
+    @Option(help: ArgumentHelp("How long to wait for the other gateways.", valueName: "time"))
+    var timeout = "60s"
+
+    func run() async throws {
+        guard let limit = Duration(text: timeout), limit > .zero else {
+            throw Failure(.usage, "--timeout \"\(timeout)\" is not a duration; write 30s or 2 min")
+        }
+        let file = SetupFile(path: output)
+        try file.checkReplaceable(force: force)
+        let key: [UInt8]
+        do { key = try File.read(clusterKey, limit: Self.keyBytes) } catch {
+            throw Failure(.usage, "\(error.description); copy the key from another gateway of the cluster")
+        }
+        Progress.begin("looking for other gateways", isDelayed: false)
+        defer { Progress.end() }
+        let visit = try ClusterVisit(keyFile: absolutePath(clusterKey), seeds: seed)
+        let copy = try await visit.configuration(of: gateway, within: limit)
+        Progress.end()
+        let text = String(decoding: copy.text, as: UTF8.self)
+        guard let restored = RestoredConfiguration(text: text, name: copy.name, node: copy.node, path: output) else {
+            throw Failure(.unhealthy, "this version cannot read the configuration of \(copy.name): install a later one")
+        }
+        try write(key, to: restored.configuration.cluster?.keyFile)
+        let old = try file.write(restored.text)
+        let report = SetupReport()
+        try report.written(output, old: old, lines: restored.text.count { $0 == "\n" })
+        // Passwords and certificates were in files of their own.
+        if case .failure(let faults) = GatewayConfiguration.load(path: output) {
+            throw Failure(.unhealthy, "\(copy.name) needs more: " + faults.lines.joined(separator: "; "))
+        }
+        try report.start(output)
+    }
+
+    /// Several keys fit.
+    private static let keyBytes = 4096
+
+    /// Writes the cluster's key to the place that the configuration names.
+    private func write(_ key: [UInt8], to path: String?) throws {
+        guard let path, path != absolutePath(clusterKey), (try? File.read(path, limit: Self.keyBytes)) != key else {
+            return
+        }
+        _ = try SetupFile(path: path).write(String(decoding: key, as: UTF8.self))
+    }
+}

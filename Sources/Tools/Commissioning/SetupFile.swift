@@ -1,0 +1,82 @@
+import Console
+import Devices
+import Glibc
+import Posix
+import TOMLConfiguration
+
+/// The configuration file that `covey init` writes.
+package struct SetupFile {
+    package let path: String
+
+    package init(path: String) {
+        self.path = path
+    }
+
+    private var exists: Bool { access(path, F_OK) == 0 }
+
+    private var folder: String {
+        guard let slash = path.lastIndex(of: "/") else { return "." }
+        return slash == path.startIndex ? "/" : String(path[..<slash])
+    }
+
+    /// Throws if the file cannot be written, or holds settings that would be lost.
+    package func checkReplaceable(force: Bool) throws {
+        if access(folder, W_OK) != 0 {
+            let reason = String(cString: strerror(errno))
+            let advice = errno == EACCES ? "; try it with sudo, or write elsewhere with --output FILE" : ""
+            throw Failure(.usage, "\(folder): \(reason)\(advice)")
+        }
+        guard exists, !force, !isAsInstalled else { return }
+        throw Failure(
+            .usage,
+            "\(path) exists and is not changed; --force replaces it, --output FILE writes another file")
+    }
+
+    /// `true` if the file has only the settings of the installed one, so that nothing is lost with it.
+    private var isAsInstalled: Bool {
+        var installed = SetupPlan()
+        installed.brokers = [
+            SetupPlan.Broker(
+                name: "local", url: "mqtt://127.0.0.1:1883",
+                devices: [ProposedDevice(id: "{device}", topics: ["tele/{device}/SENSOR"], decoder: .tasmota)])
+        ]
+        guard case .success(var present) = GatewayConfiguration.load(path: path),
+            case .success(var expected) = GatewayConfiguration.load(text: installed.text, path: path)
+        else { return false }
+        present.notes = []
+        expected.notes = []
+        return present == expected
+    }
+
+    /// Replaces the file. After a power cut it has its old or its new contents. The old ones stay in `FILE.old`.
+    ///
+    /// - Returns: The path of the old contents; `nil` if there were none.
+    package func write(_ text: String) throws -> String? {
+        let new = path + ".new"
+        unlink(new)
+        let descriptor = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o640)
+        guard descriptor >= 0 else { throw failed(new) }
+        defer { close(descriptor) }
+        // Users of the old file can read the new one. The service reads files of /etc/covey through the folder's group.
+        var status = stat()
+        if stat(exists ? path : folder, &status) == 0 {
+            let owner = exists ? status.st_uid : 0
+            guard geteuid() != 0 || fchown(descriptor, owner, status.st_gid) == 0,
+                fchmod(descriptor, exists ? status.st_mode & 0o777 : 0o640) == 0
+            else { throw failed(new) }
+        }
+        var old: String?
+        if exists {
+            let copy = path + ".old"
+            unlink(copy)
+            guard link(path, copy) == 0 else { throw failed(copy) }
+            old = copy
+        }
+        do { try File.replace(path, with: Array(text.utf8)) } catch { throw Failure(.unhealthy, error.description) }
+        return old
+    }
+
+    private func failed(_ what: String) -> Failure {
+        Failure(.unhealthy, "\(what): \(String(cString: strerror(errno)))")
+    }
+}

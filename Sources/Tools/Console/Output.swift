@@ -1,0 +1,99 @@
+import Glibc
+
+/// The reader closed standard output, as `head` does. This is not an error, but there is nothing left to do.
+package struct BrokenPipe: Error {}
+
+/// Buffered output to standard output or to a new file. Write errors are thrown, so that a full disk cannot truncate an
+/// answer unnoticed.
+package final class Output {
+    private var buffer: [UInt8] = []
+    private let descriptor: Int32
+    private let name: String
+    private let isTerminal: Bool
+    private static let bufferBytes = 64 * 1024
+
+    package init() {
+        signal(SIGPIPE, SIG_IGN)
+        descriptor = STDOUT_FILENO
+        name = "standard output"
+        isTerminal = isatty(STDOUT_FILENO) == 1
+    }
+
+    /// Creates the file. Throws if it exists.
+    package init(newFile path: String) throws {
+        descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o640)
+        name = path
+        isTerminal = false
+        guard descriptor < 0 else { return }
+        let reason = errno == EEXIST ? "it already exists and is not changed" : String(cString: strerror(errno))
+        throw Failure(.usage, "\(path): \(reason)")
+    }
+
+    /// Writes the rest of the buffer, and syncs a file to disk.
+    package func finish() throws {
+        try flush()
+        guard descriptor != STDOUT_FILENO else { return }
+        if fsync(descriptor) != 0 { throw Failure(.unhealthy, "\(name): \(String(cString: strerror(errno)))") }
+    }
+
+    package func write(_ text: String) throws { try write(text.utf8) }
+
+    package func write(_ bytes: some Sequence<UInt8>) throws {
+        buffer.append(contentsOf: bytes)
+        if buffer.count >= Self.bufferBytes { try flush() }
+    }
+
+    package func line(_ text: String) throws {
+        buffer.append(contentsOf: text.utf8)
+        try write(CollectionOfOne(UInt8(ascii: "\n")))
+    }
+
+    package func flush() throws {
+        guard !buffer.isEmpty else { return }
+        if isTerminal { Progress.clear() }
+        var done = 0
+        defer { buffer.removeAll(keepingCapacity: true) }
+        while done < buffer.count {
+            let count = buffer.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress! + done, $0.count - done) }
+            if count < 0 {
+                if errno == EINTR { continue }
+                if errno == EPIPE { throw BrokenPipe() }
+                throw Failure(.unhealthy, "\(name): \(String(cString: strerror(errno)))")
+            }
+            done += count
+        }
+    }
+}
+
+/// Width and colours of the terminal or pipe that standard output goes to.
+package struct Terminal {
+    /// In columns, 40 to 1000. A pipe has 80, or the value of `COLUMNS`.
+    package let width: Int
+    package let hasColour: Bool
+
+    package init(width: Int, hasColour: Bool) {
+        self.width = width
+        self.hasColour = hasColour
+    }
+
+    package static let current: Terminal = {
+        let size = width(of: STDOUT_FILENO)
+        let columns = size ?? environment("COLUMNS").flatMap { Int($0) } ?? 80
+        let wantsColour = environment("NO_COLOR") == nil && environment("TERM") != "dumb"
+        return Terminal(width: min(max(columns, 40), 1000), hasColour: isatty(STDOUT_FILENO) == 1 && wantsColour)
+    }()
+
+    /// Columns of the terminal behind a descriptor. `nil` if there is no terminal or its width is unknown.
+    package static func width(of descriptor: CInt) -> Int? {
+        var size = winsize()
+        guard isatty(descriptor) == 1, ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else {
+            return nil
+        }
+        return Int(size.ws_col)
+    }
+}
+
+/// The value of a variable; `nil` if it is not set or empty.
+package func environment(_ name: String) -> String? {
+    getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+}

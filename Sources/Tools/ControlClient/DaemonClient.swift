@@ -1,0 +1,154 @@
+package import Console
+import Glibc
+package import Model
+
+/// A blocking HTTP client for the daemon's socket. A command has nothing else to do while it waits.
+package struct DaemonClient {
+    package let path: String
+
+    /// Limit for a document or for one line of a stream. The daemon's answers are shorter, so a longer one comes from
+    /// another program.
+    private static let documentBytes = 256 << 20
+    /// Longest wait for the next bytes. The daemon answers within 10 s, if only with an error.
+    package var timeout: Duration
+
+    package init(path: String, timeout: Duration = .seconds(20)) {
+        self.path = path
+        self.timeout = timeout
+    }
+
+    /// A JSON answer with any status.
+    package struct Answer {
+        package let status: Int
+        package let bytes: [UInt8]
+        package let json: JSONValue
+
+        /// The daemon's error, if this is one.
+        package var failure: Failure? {
+            guard status != 200, let error = json["error"]?.string else { return nil }
+            let hint = json["hint"]?.string.map { "; \($0)" } ?? ""
+            return Failure((400..<500).contains(status) ? .usage : .unhealthy, error + hint)
+        }
+    }
+
+    /// Returns the body of the answer to a GET request.
+    package func get(_ target: String) throws -> [UInt8] { try body(of: open(target)) }
+
+    /// Sends a POST request. Returns its answer, which must be JSON.
+    package func post(_ target: String) throws -> JSONValue {
+        let answer = try exchange("POST", target)
+        if let failure = answer.failure { throw failure }
+        return answer.json
+    }
+
+    /// Sends any request. Fields without a value are left out.
+    package func exchange(_ method: String, _ target: String, fields: [(String, String?)] = [], body: String = "")
+        throws
+        -> Answer
+    {
+        var response = try send(method, target, fields: fields, body: body)
+        let status = try response.readHead()
+        return try answer(status, response)
+    }
+
+    /// Returns the answer to a GET request, which must be JSON.
+    package func document(_ target: String) throws -> JSONValue {
+        guard let value = JSONValue(try get(target)) else { throw broken("the answer is not JSON") }
+        return value
+    }
+
+    /// Calls `begin` once the daemon answers, then `line` for each non-blank line of its stream, without the line feed.
+    /// Calls `pause` whenever no complete line is left.
+    package func lines(
+        _ target: String, begin: () throws -> Void, line: (ArraySlice<UInt8>) throws -> Void,
+        pause: () throws -> Void = {}
+    ) throws {
+        var answer = try open(target)
+        try begin()
+        var rest: [UInt8] = []
+        while let bytes = try answer.next() {
+            rest.append(contentsOf: bytes)
+            var start = rest.startIndex
+            while let end = rest[start...].firstIndex(of: UInt8(ascii: "\n")) {
+                if start < end { try line(rest[start..<end]) }
+                start = end + 1
+            }
+            rest.removeFirst(start)
+            guard rest.count <= Self.documentBytes else { throw broken("the answer is too long") }
+            try pause()
+        }
+    }
+
+    private func open(_ target: String) throws -> HTTPResponse {
+        var response = try send("GET", target)
+        let status = try response.readHead()
+        if status != 200, let failure = try answer(status, response).failure { throw failure }
+        return response
+    }
+
+    private func send(_ method: String, _ target: String, fields: [(String, String?)] = [], body: String = "") throws
+        -> HTTPResponse
+    {
+        var head = "\(method) \(target) HTTP/1.1\r\nHost: covey\r\nConnection: close\r\n"
+        for case (let name, let value?) in fields + [("Content-Length", body.isEmpty ? nil : "\(body.utf8.count)")] {
+            guard value.utf8.allSatisfy({ $0 >= 0x20 }) else {
+                throw Failure(.usage, "\(value) contains control characters")
+            }
+            head += "\(name): \(value)\r\n"
+        }
+        let connection = try connect()
+        try connection.send(head + "\r\n" + body)
+        return HTTPResponse(connection)
+    }
+
+    private func body(of response: HTTPResponse) throws -> [UInt8] {
+        var (response, body) = (response, [UInt8]())
+        while let bytes = try response.next() {
+            body.append(contentsOf: bytes)
+            guard body.count <= Self.documentBytes else { throw broken("the answer is too long") }
+        }
+        return body
+    }
+
+    private func answer(_ status: Int, _ response: HTTPResponse) throws -> Answer {
+        let bytes = try body(of: response)
+        guard let json = JSONValue(bytes), status == 200 || json["error"]?.string != nil else {
+            throw broken(
+                status == 200
+                    ? "the answer is not JSON"
+                    : "the program at this socket is not a covey daemon (HTTP status \(status))")
+        }
+        return Answer(status: status, bytes: bytes, json: json)
+    }
+
+    private func connect() throws -> SocketConnection {
+        do {
+            return try SocketConnection(path: path, timeout: timeout)
+        } catch .pathTooLong {
+            throw Failure(.usage, "\(path): a socket path must have 1 to 107 bytes")
+        } catch .refused(let number) {
+            throw Failure(.noDaemon, SocketDiagnosis.text(path, errno: number))
+        }
+    }
+
+    private func broken(_ why: String) -> Failure { Failure(.noDaemon, "no daemon answers at \(path): \(why)") }
+}
+
+/// Percent-encodes a query value. ASCII letters, digits and `-._~*/` stay as they are.
+package func percentEncoded(_ text: String) -> String {
+    var encoded = ""
+    for byte in text.utf8 {
+        let scalar = Unicode.Scalar(byte)
+        let isPlain =
+            scalar.isASCII
+            && (scalar.properties.isAlphabetic || (0x30...0x39).contains(byte) || "-._~*/".utf8.contains(byte))
+        encoded += isPlain ? String(scalar) : "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+    }
+    return encoded
+}
+
+/// Returns a request target with its parameters: `/v1/tail?glob=soil-*`.
+package func target(_ path: String, globs: [String], _ others: [(name: String, value: String)] = []) -> String {
+    let parts = globs.map { "glob=" + percentEncoded($0) } + others.map { $0.name + "=" + percentEncoded($0.value) }
+    return parts.isEmpty ? path : path + "?" + parts.joined(separator: "&")
+}

@@ -1,0 +1,91 @@
+import Console
+import Glibc
+import Model
+
+/// A connected Unix socket with a timeout. It closes when the object is released.
+package final class SocketConnection {
+    package enum ConnectError: Error {
+        case pathTooLong
+        case refused(errno: CInt)
+    }
+
+    private let descriptor: CInt
+    private let path: String
+    private let timeout: Duration
+
+    /// Bytes received in one call.
+    private static let bufferBytes = 64 * 1024
+
+    package init(path: String, timeout: Duration) throws(ConnectError) {
+        let bytes = Array(path.utf8)
+        guard (1...107).contains(bytes.count), !bytes.contains(0) else { throw .pathTooLong }
+        descriptor = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        self.path = path
+        self.timeout = timeout
+        guard descriptor >= 0 else { throw .refused(errno: errno) }
+        var address = sockaddr_un()
+        address.sun_family = sa_family_t(AF_UNIX)
+        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
+        let result = withUnsafePointer(to: &address) { pointer in
+            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+            }
+        }
+        guard result == 0 else { throw .refused(errno: errno) }
+    }
+
+    deinit { close(descriptor) }
+
+    package func send(_ text: String) throws {
+        let bytes = Array(text.utf8)
+        var done = 0
+        while done < bytes.count {
+            try wait(for: POLLOUT)
+            let count = bytes.withUnsafeBytes {
+                Glibc.send(descriptor, $0.baseAddress! + done, $0.count - done, CInt(MSG_NOSIGNAL))
+            }
+            // A daemon that refuses a request answers and closes before it has read all of it. Its answer can still be
+            // read.
+            if count < 0, errno == EPIPE || errno == ECONNRESET { return }
+            if count < 0, errno != EINTR { throw connectionFailure(String(cString: strerror(errno))) }
+            done += max(count, 0)
+        }
+    }
+
+    /// Returns received bytes; empty at the end of the stream.
+    package func receive() throws -> [UInt8] {
+        while true {
+            try wait(for: POLLIN)
+            var buffer = [UInt8](repeating: 0, count: Self.bufferBytes)
+            let count = recv(descriptor, &buffer, buffer.count, 0)
+            if count >= 0 {
+                buffer.removeLast(buffer.count - count)
+                return buffer
+            }
+            if errno == ECONNRESET { return [] }
+            if errno != EINTR { throw connectionFailure(String(cString: strerror(errno))) }
+        }
+    }
+
+    func connectionFailure(_ why: String) -> Failure { Failure(.noDaemon, "no daemon answers at \(path): \(why)") }
+
+    /// Waits in short steps, so that the progress line stays up to date.
+    private func wait(for events: CInt) throws {
+        var request = pollfd(fd: descriptor, events: Int16(events), revents: 0)
+        var left = CInt(clamping: timeout.nanoseconds / 1_000_000)
+        while true {
+            let piece = min(left, Self.piece)
+            let count = poll(&request, 1, piece)
+            if count > 0 { return }
+            if count < 0, errno != EINTR { throw connectionFailure(String(cString: strerror(errno))) }
+            Progress.tick()
+            left -= piece
+            if left <= 0 {
+                throw connectionFailure("it accepted the connection but did not answer for \(timeout.text)")
+            }
+        }
+    }
+
+    /// Length of one wait, in milliseconds.
+    private static let piece: CInt = 250
+}

@@ -1,0 +1,126 @@
+import Commissioning
+import Devices
+import Glibc
+import MQTTLink
+import Model
+import Posix
+import Synchronization
+package import TOMLConfiguration
+
+/// Connects to a broker with the login of the gateway, but with a client id of its own, and leaves nothing there.
+package struct BrokerCheck: Sendable {
+    package let broker: BrokerConfiguration
+    package let configuration: GatewayConfiguration
+
+    package init(broker: BrokerConfiguration, configuration: GatewayConfiguration) {
+        self.broker = broker
+        self.configuration = configuration
+    }
+
+    /// Limit for each of the three connections, so that all of them fit into the time of a check.
+    private static let timeout = Duration.seconds(3)
+
+    package var check: Check {
+        Check("broker \(broker.name)") { await facts.findings(for: broker) + queueing }
+    }
+
+    /// The limits of a mosquitto on this machine.
+    private var queueing: [Finding] {
+        guard broker.address.isLoopback, let text = Self.mosquittoSettings else { return [] }
+        let settings = MosquittoSettings(text)
+        let readsTasmota = configuration.devices.contains { device in
+            guard case .mqtt(let source) = device.source else { return false }
+            return source.broker == broker.name && source.decoder == .tasmota
+        }
+        guard settings.ports.contains(broker.address.port),
+            let finding = settings.finding(broker: broker.name, readsQoS0: readsTasmota)
+        else { return [] }
+        return [finding]
+    }
+
+    /// The files of Debian's package; `nil` if it is not installed, or for a user who may not read them.
+    private static var mosquittoSettings: String? {
+        let folder = "/etc/mosquitto"
+        guard let first = try? File.readText(folder + "/mosquitto.conf", limit: 1 << 20) else { return nil }
+        let names = (opendir(folder + "/conf.d")).map { files -> [String] in
+            defer { closedir(files) }
+            var names: [String] = []
+            while let entry = readdir(files) { names.append(text(ofCharacters: entry.pointee.d_name)) }
+            return names.filter { $0.hasSuffix(".conf") }.sorted()
+        }
+        let others = (names ?? []).compactMap { try? File.readText(folder + "/conf.d/" + $0, limit: 1 << 20) }
+        return ([first] + others).joined(separator: "\n")
+    }
+
+    private var filters: [String] {
+        let filters = configuration.devices.flatMap { device -> [String] in
+            guard case .mqtt(let source) = device.source, source.broker == broker.name else { return [] }
+            return (source.discovery?.filters ?? source.topics).compactMap { try? TopicFilter($0).subscription }
+        }
+        return Set(filters).sorted()
+    }
+
+    /// The first connection creates an empty session. The second one shows if the broker has kept it, subscribes, and
+    /// ends the session.
+    private var facts: BrokerFacts {
+        get async {
+            var facts = BrokerFacts()
+            var settings = broker.probe(clientID: probeClientID(), timeout: Self.timeout)
+            settings.sessionExpiry = broker.sessionExpiry
+            let first = await connect(settings, [])
+            facts.failure = first.failure
+            facts.version = first.status.version
+            facts.grantedExpiry = first.status.grantedExpiry
+            guard first.failure == nil else { return facts }
+            settings.sessionExpiry = .zero
+            let filters = filters
+            let second = await connect(settings, filters)
+            facts.failure = second.failure
+            facts.keepsSessions = second.status.isSessionPresent
+            facts.refusals = second.status.refusedFilters.map { .init(filter: $0.filter, reason: $0.reason) }
+            facts.subscriptions = second.granted
+            facts.unanswered = max(0, filters.count - second.granted - second.status.refusedFilters.count)
+            if first.status.version == .version311 { await endSession(settings) }
+            return facts
+        }
+    }
+
+    private struct Outcome: Sendable {
+        var status = LinkStatus()
+        var failure: String?
+        /// Number of accepted subscriptions.
+        var granted = 0
+    }
+
+    /// Connects, and returns when all subscriptions are answered.
+    private func connect(_ settings: BrokerSettings, _ filters: [String]) async -> Outcome {
+        let outcome = Mutex(Outcome())
+        let answers = Mutex(0)
+        let (ends, end) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let link = IngestLink(
+            settings: settings, filters: filters, seed: 0,
+            events: { event in
+                switch event {
+                case .connected: if filters.isEmpty { end.yield() }
+                case .subscribed, .refused:
+                    if case .subscribed = event { outcome.withLock { $0.granted += 1 } }
+                    let count = answers.withLock { count in
+                        count += 1
+                        return count
+                    }
+                    if count == filters.count { end.yield() }
+                case .disconnected(let failure, _):
+                    outcome.withLock { $0.failure = failure.message }
+                    end.yield()
+                default: break
+                }
+            }, deliver: { _ in true })
+        let fault = await link.run(until: ends, within: Self.timeout + .milliseconds(500))
+        return outcome.withLock { outcome in
+            outcome.status = link.status
+            let silence = outcome.status.connects == 0 ? "no answer within \(Self.timeout.text)" : nil
+            outcome.failure = outcome.failure ?? fault ?? silence
+            return outcome
+        }
+    }
+}

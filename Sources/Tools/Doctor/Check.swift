@@ -1,0 +1,29 @@
+package import Commissioning
+import Model
+
+/// One check of `covey doctor`. It changes nothing.
+package struct Check: Sendable {
+    /// Named in the finding if the check does not end.
+    package let name: String
+    package let run: @Sendable () async -> [Finding]
+
+    package init(_ name: String, run: @escaping @Sendable () async -> [Finding]) {
+        self.name = name
+        self.run = run
+    }
+
+    /// Runs all checks at the same time. Those that have not ended after `limit` are reported.
+    package static func runAll(_ checks: [Check], within limit: Duration) async -> [Finding] {
+        await withTaskGroup(of: (Int, [Finding]).self) { group in
+            for (index, check) in checks.enumerated() {
+                group.addTask {
+                    let hung = Finding(check.name, .problem, "no answer within \(limit.text)")
+                    return (index, await bounded(limit, check.run) ?? [hung])
+                }
+            }
+            var findings = [[Finding]](repeating: [], count: checks.count)
+            for await (index, found) in group { findings[index] = found }
+            return findings.flatMap(\.self)
+        }
+    }
+}

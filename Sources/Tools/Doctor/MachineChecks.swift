@@ -1,0 +1,132 @@
+package import Commissioning
+import Glibc
+import Model
+import Posix
+package import TOMLConfiguration
+
+/// The checks of the machine itself: clock, data directory, rights of the gateway's user.
+package struct MachineChecks: Sendable {
+    package let configuration: GatewayConfiguration
+    /// The user that runs the gateway.
+    package let account: Account
+
+    package init(configuration: GatewayConfiguration, account: Account) {
+        self.configuration = configuration
+        self.account = account
+    }
+
+    package var all: [Check] {
+        [
+            Check("clock") { [clock.finding] },
+            Check("storage") { [storage.finding(for: account, configuration.storage)] },
+            Check("permissions") { permissions },
+        ]
+    }
+
+    private var clock: ClockFacts {
+        let rule = configuration.gateway.clock
+        let trust = Posix.ClockTrust(rawValue: rule.rawValue) ?? .auto
+        return ClockFacts(
+            rule: rule, isSynchronized: SystemClock(trust: .ntp).refreshTrust(),
+            isTrusted: SystemClock(trust: trust).refreshTrust())
+    }
+
+    private var storage: StorageFacts {
+        let path = configuration.gateway.dataDirectory
+        var facts = StorageFacts(path: path, ownership: Account.Ownership(of: path))
+        var status = stat()
+        facts.isReadOnly = access(path, W_OK) != 0 && errno == EROFS
+        facts.isVolatile = VolatileStorage.holds(path)
+        facts.freeBytes = VolatileStorage.freeBytes(path)
+        if stat(path + "/ring", &status) == 0 { facts.ringBytes = Int(status.st_blocks) * 512 }
+        if stat(path, &status) == 0 { facts.isCard = Self.isCard(status.st_dev) }
+        return facts
+    }
+
+    /// The kernel names SD cards and eMMC `mmcblk`.
+    private static func isCard(_ device: dev_t) -> Bool {
+        let (major, minor) = (device >> 8 & 0xFFF, device & 0xFF | device >> 12 & 0xFFF00)
+        guard let path = realpath("/sys/dev/block/\(major):\(minor)", nil) else { return false }
+        defer { free(path) }
+        return String(cString: path).contains("/mmcblk")
+    }
+
+    /// Files and GPIO chips that the gateway's user cannot use.
+    private var permissions: [Finding] {
+        var findings: [Finding] = []
+        for path in configuration.secretFiles {
+            guard let ownership = Account.Ownership(of: path), !account.has(.read, on: ownership) else { continue }
+            findings.append(
+                Finding(
+                    "permissions", .problem, "user \(account.name) cannot read \(path)",
+                    remedy: "sudo chgrp \(account.name) \(path) && sudo chmod 640 \(path)"))
+        }
+        for path in configuration.chipPaths {
+            guard let ownership = Account.Ownership(of: path), !account.has([.read, .write], on: ownership) else {
+                continue
+            }
+            let group = getgrgid(ownership.group).map { String(cString: $0.pointee.gr_name) } ?? "gpio"
+            let remedy =
+                ownership.mode & 0o060 == 0o060 && ownership.group != 0
+                ? "sudo usermod -aG \(group) \(account.name), and restart the gateway"
+                : "install the udev rule 60-covey-gpio.rules"
+            findings.append(
+                Finding("permissions", .problem, "user \(account.name) cannot use \(path)", remedy: remedy))
+        }
+        return findings.isEmpty
+            ? [Finding("permissions", .ok, "user \(account.name) can use all configured files and chips")] : findings
+    }
+}
+
+extension GatewayConfiguration {
+    /// Passwords, tokens, certificates and keys.
+    fileprivate var secretFiles: [String] {
+        var paths: [String?] = [cluster?.keyFile]
+        if let files = cluster?.certificates { paths += [files.caFile, files.certFile, files.keyFile] }
+        for broker in brokers {
+            paths += [broker.passwordFile, broker.tls?.caFile, broker.tls?.certFile, broker.tls?.keyFile]
+        }
+        for upload in uploads {
+            guard case .http(let target) = upload.target else { continue }
+            paths += [
+                target.tokenFile, target.proxy?.passwordFile, target.tls.caFile, target.tls.certFile,
+                target.tls.keyFile,
+            ]
+        }
+        return Set(paths.compactMap(\.self)).sorted()
+    }
+
+    /// Devices of the configured chips; those that are named by their label are left to the check of the lines.
+    fileprivate var chipPaths: [String] {
+        let chips = devices.compactMap { device -> String? in
+            guard let source = device.source.pin else { return nil }
+            return source.chip.hasPrefix("/") ? source.chip : "/dev/" + source.chip
+        }
+        return Set(chips).sorted()
+    }
+}
+
+extension Account.Ownership {
+    /// `nil` if there is no such file.
+    package init?(of path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0 else { return nil }
+        self.init(user: status.st_uid, group: status.st_gid, mode: status.st_mode)
+    }
+}
+
+extension Account {
+    /// The user that runs the gateway: the owner of its socket. If there is none, `covey` for the configuration of the
+    /// service, else the caller.
+    package static func ofGateway(socket: String, configuration path: String) -> Account {
+        let service = path == ServiceCommand.configuration ? getpwnam("covey")?.pointee.pw_uid : nil
+        let number = Ownership(of: socket)?.user ?? service ?? geteuid()
+        guard let entry = getpwuid(number) else { return Account(name: "\(number)", user: number, groups: []) }
+        let user = entry.pointee
+        var count: CInt = 256
+        var groups = [gid_t](repeating: 0, count: Int(count))
+        _ = getgrouplist(user.pw_name, user.pw_gid, &groups, &count)
+        return Account(
+            name: String(cString: user.pw_name), user: user.pw_uid, groups: Set(groups.prefix(max(0, Int(count)))))
+    }
+}

@@ -1,0 +1,173 @@
+import FoundationEssentials
+import Glibc
+import Model
+import Uploads
+
+/// The answer of a receiver, and its meaning for a batch. Pure.
+///
+/// | answer | outcome |
+/// |---|---|
+/// | 2xx with an empty body, or one that is neither a web page nor the echo of another batch | accepted |
+/// | 2xx with a web page | unavailable: a captive portal, or a wrong url |
+/// | 2xx with the echo of another batch, or the error of a cloud function | unavailable |
+/// | 2xx without the text or echo that `confirm` requires | unavailable |
+/// | 400, 413, 422 | refused, with the beginning of the body |
+/// | 407 | unavailable: it comes from the proxy |
+/// | 429, 503 | unavailable, not before `Retry-After` |
+/// | all others, including redirects | unavailable |
+struct HTTPResponse {
+    var status: Int
+    var reasonPhrase: String
+    var headers: HTTPHeaders
+    /// At most ``bodyBytes``.
+    var body: [UInt8]
+    /// `true` if the body was longer than the limit.
+    var isTruncated: Bool
+    /// The certificates of the server in PEM form, if requested.
+    var certificates = ""
+
+    /// Limit for the body. Real answers are short, but the page of a captive portal may be long.
+    static let bodyBytes = 64 * 1024
+    /// Limit for the quoted part of a body.
+    static let excerptBytes = 160
+
+    /// - Parameter now: Unix time, for a `Retry-After` date in an answer without `Date`.
+    func outcome(for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, now: Milliseconds) -> SendOutcome {
+        switch status {
+        case 200..<300: return success(for: batch, confirmation)
+        case 300..<400:
+            let target = headers["Location"].map { " to \(excerpt(Array($0.utf8)))" } ?? ""
+            return .unavailable(reason: "\(line): redirected\(target); redirects are not followed", retryAfter: nil)
+        case 400, 413, 422: return .refused(reason: quoted)
+        case 401, 403:
+            return .unavailable(reason: "\(quoted); check the token and the client certificate", retryAfter: nil)
+        case 407: return .unavailable(reason: HTTPFailure.proxyRefuses(status), retryAfter: nil)
+        case 429, 503: return .unavailable(reason: quoted, retryAfter: retryAfter(now: now))
+        default: return .unavailable(reason: quoted, retryAfter: nil)
+        }
+    }
+
+    private var line: String { reasonPhrase.isEmpty ? "\(status)" : "\(status) \(reasonPhrase)" }
+
+    private var quoted: String {
+        guard isPage else { return body.isEmpty ? line : "\(line): \(excerpt(body))" }
+        return title.map { "\(line): \($0)" } ?? line
+    }
+
+    /// The title of a web page, if it differs from the status: nginx gives its reason there.
+    private var title: String? {
+        let text = String(decoding: body, as: UTF8.self)
+        guard let start = text.firstRange(of: "<title>"), let end = text[start.upperBound...].firstRange(of: "</title>")
+        else {
+            return nil
+        }
+        let title = excerpt(Array(text[start.upperBound..<end.lowerBound].utf8))
+        return title == line || title.isEmpty ? nil : title
+    }
+
+    private var isPage: Bool {
+        let type = headers["Content-Type"]?.lowercased() ?? ""
+        let start = body.first { $0 != 0x20 && $0 != 0x09 && $0 != 0x0A && $0 != 0x0D }
+        return type.hasPrefix("text/html") || type.hasPrefix("application/xhtml") || start == UInt8(ascii: "<")
+    }
+
+    private func success(for batch: NativeBatch?, _ confirmation: HTTPConfirmation?) -> SendOutcome {
+        if isPage {
+            return .unavailable(
+                reason: "\(line) with a web page: a captive portal, or the url is not that of a receiver",
+                retryAfter: nil)
+        }
+        if case .text(let text) = confirmation, !String(decoding: body, as: UTF8.self).contains(text) {
+            return .unavailable(
+                reason: "\(line), without the \"\(text)\" that `confirm` asks for: \(excerpt(body))", retryAfter: nil)
+        }
+        let echo = isTruncated ? nil : try? JSONDecoder().decode(Echo.self, from: Data(body))
+        if echo?.isError == true {
+            return .unavailable(reason: "\(line), but the receiver failed: \(excerpt(body))", retryAfter: nil)
+        }
+        guard let batch, let echo, echo.hasLog else {
+            if case .echo = confirmation {
+                return .unavailable(
+                    reason: "\(line), without the echo that `confirm` asks for: \(excerpt(body))", retryAfter: nil)
+            }
+            return .accepted
+        }
+        guard echo.log == batch.log.description, echo.base == batch.base.rawValue, echo.count == batch.count else {
+            return .unavailable(reason: "\(line), but it echoes another batch: \(excerpt(body))", retryAfter: nil)
+        }
+        return .accepted
+    }
+
+    /// `Retry-After` is a number of seconds or a date. A date is compared with the answer's own `Date`, as the board's
+    /// clock may be years off.
+    private func retryAfter(now: Milliseconds) -> Duration? {
+        guard let text = headers["Retry-After"] else { return nil }
+        if let seconds = Int64(text.filter { $0 != " " }), seconds >= 0 { return .seconds(min(seconds, 1_000_000)) }
+        guard let date = Milliseconds(httpDate: text) else { return nil }
+        let reference = headers["Date"].flatMap { Milliseconds(httpDate: $0) } ?? now
+        return .milliseconds(max(date.rawValue - reference.rawValue, 0))
+    }
+}
+
+/// The content that an answer must have, besides its status, to count as a receipt. Many receivers answer 200 to
+/// everything.
+package enum HTTPConfirmation: Hashable, Sendable {
+    /// `log`, `base` and `count` of the batch.
+    case echo
+    case text(String)
+}
+
+/// The answer of a receiver that supports Covey.
+private struct Echo: Decodable {
+    let hasLog: Bool
+    /// `true` for the answer of AWS Lambda after a failed function, which has status 200.
+    let isError: Bool
+    let log: String?
+    let base: UInt64?
+    let count: Int?
+
+    private enum Key: String, CodingKey {
+        case log, base, count, errorMessage
+    }
+
+    init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: Key.self)
+        hasLog = container.contains(.log)
+        isError = container.contains(.errorMessage) && !hasLog
+        log = try? container.decode(String.self, forKey: .log)
+        base = try? container.decode(UInt64.self, forKey: .base)
+        count = try? container.decode(Int.self, forKey: .count)
+    }
+}
+
+extension Milliseconds {
+    /// Reads the preferred form of HTTP dates: `Sun, 06 Nov 1994 08:49:37 GMT`.
+    init?(httpDate text: String) {
+        let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
+        let fields = text.split(separator: " ")
+        guard fields.count == 6, fields[5] == "GMT", let day = Int(fields[1]), (1...31).contains(day),
+            let month = months.firstIndex(of: String(fields[2])), let year = Int(fields[3]),
+            (1970...9999).contains(year)
+        else { return nil }
+        let clock = fields[4].split(separator: ":").compactMap { Int($0) }
+        guard clock.count == 3, (0..<24).contains(clock[0]), (0..<60).contains(clock[1]), (0...60).contains(clock[2])
+        else { return nil }
+        let seconds = clock[0] * 3600 + clock[1] * 60 + clock[2]
+        self.init((CivilTime.days(year: year, month: month + 1, day: day) * 86_400 + Int64(seconds)) * 1000)
+    }
+}
+
+/// The beginning of a body as one printable line.
+func excerpt(_ bytes: [UInt8]) -> String {
+    let text = String(decoding: bytes.prefix(HTTPResponse.excerptBytes), as: UTF8.self)
+    let printable = text.unicodeScalars.map { $0.value < 0x20 || $0.value == 0x7F ? " " : $0 }
+    let line = String(String.UnicodeScalarView(printable))
+    return bytes.count > HTTPResponse.excerptBytes ? line + "…" : line
+}
+
+/// Unix time of this board, which may be wrong.
+func wallNow() -> Milliseconds {
+    var time = timespec()
+    clock_gettime(CLOCK_REALTIME, &time)
+    return Milliseconds(Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000)
+}

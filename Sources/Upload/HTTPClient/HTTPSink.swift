@@ -1,0 +1,95 @@
+package import Model
+package import Uploads
+import Synchronization
+import TLS
+
+/// Delivers batches by HTTP POST. Redirects are not followed, as the next host may be a captive portal.
+package final class HTTPSink: Sink {
+    private let configuration: HTTPSinkConfiguration
+    private let transport: HTTPTransport
+    /// The request without the parts that depend on the batch.
+    private let template: HTTPRequest
+    private let token: Mutex<String?>
+    private let keys = Mutex(IdempotencyKeys())
+
+    /// Limit for the second connection that finds the reason for a refused certificate.
+    private static let diagnosisTimeout = Duration.seconds(5)
+
+    /// Loads libcurl and reads all configured files. Throws if one of them or the url is not valid.
+    package init(_ configuration: HTTPSinkConfiguration, transport: HTTPTransport) throws(HTTPSinkError) {
+        self.configuration = configuration
+        self.transport = transport
+        let endpoint = try configuration.endpoint()
+        template = HTTPRequest(
+            url: endpoint.url, headers: try configuration.fixedHeaders(), timeout: configuration.timeout,
+            tls: try configuration.tlsFiles(endpoint), proxy: try configuration.proxySettings())
+        token = Mutex(try configuration.authorization())
+        try transport.open()
+    }
+
+    package func send(_ batch: NativeBatch) async -> SendOutcome {
+        guard let body = configuration.format.body(of: batch) else { return .omitted }
+        do throws(HTTPFailure) {
+            let answer = try await transport.execute(request(body, key: keys.withLock { $0.key(of: batch) }))
+            if answer.status == 401 || answer.status == 403 { reloadToken() }
+            let outcome = answer.outcome(for: batch, confirmation: configuration.confirmation, now: wallNow())
+            switch outcome {
+            case .accepted: keys.withLock { $0.record(batch, isRefused: false) }
+            case .refused:
+                keys.withLock { $0.record(batch, isRefused: true) }
+                return configuration.format.outcome(ofRefusal: answer.body, batch) ?? outcome
+            case .unavailable, .omitted: break
+            }
+            return outcome
+        } catch {
+            return .unavailable(reason: await reason(of: error), retryAfter: nil)
+        }
+    }
+
+    /// Sends one JSON document. Any 2xx is a receipt, if it contains the configured confirmation.
+    package static func post(_ json: [UInt8], to configuration: HTTPSinkConfiguration, by transport: HTTPTransport)
+        async -> SendOutcome
+    {
+        let sink: HTTPSink
+        do { sink = try HTTPSink(configuration, transport: transport) } catch {
+            return .unavailable(reason: error.message, retryAfter: nil)
+        }
+        do throws(HTTPFailure) {
+            let answer = try await transport.execute(sink.request(json))
+            // Chat services answer `ok` as a web page.
+            if (200..<300).contains(answer.status), configuration.confirmation == nil { return .accepted }
+            return answer.outcome(for: nil, confirmation: configuration.confirmation, now: wallNow())
+        } catch {
+            return .unavailable(reason: await sink.reason(of: error), retryAfter: nil)
+        }
+    }
+
+    private func request(_ body: [UInt8], key: String? = nil) -> HTTPRequest {
+        var request = template
+        request.headers["Idempotency-Key"] = key
+        if let token = token.withLock(\.self) { request.headers["Authorization"] = token }
+        request.body = body
+        if configuration.gzip, let compressed = gzip(request.body) {
+            request.body = compressed
+            request.headers["Content-Encoding"] = "gzip"
+        }
+        return request
+    }
+
+    /// libcurl only reports that a certificate is not trusted. To find the reason, this connects again, reads the
+    /// certificate, and sends nothing.
+    private func reason(of failure: HTTPFailure) async -> String {
+        guard case .curl(let details) = failure, details.isUntrustedCertificate else { return failure.text }
+        var request = template
+        request.timeout = Self.diagnosisTimeout
+        let certificates = try? await transport.execute(request, for: .certificate).certificates
+        let certificate = certificates.flatMap { try? Certificate.all(pem: $0).first }
+        return CertificateDiagnosis.reason(of: certificate, now: wallNow().rawValue / 1000)
+    }
+
+    /// Reads the token again, as it may have been replaced. If the file cannot be read, the old token stays in use.
+    private func reloadToken() {
+        guard let fresh = try? configuration.authorization() else { return }
+        token.withLock { $0 = fresh }
+    }
+}
