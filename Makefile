@@ -44,7 +44,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: test-program board-tree check-example lint-scripts
+.PHONY: reference test-program board-tree check-example lint-scripts
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -60,6 +60,7 @@ help:
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
+	@echo "make reference  writes the pages of the configuration and the conditions from their declarations"
 	@echo "make format   formats all Swift sources"
 
 # Installs only what is missing, so that a machine without network can build again.
@@ -156,6 +157,11 @@ power-loss: setup-build
 format:
 	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks Examples
 
+reference: setup-build
+	$(COMPILE) $(WHOLE) --product covey $(QUIETLY)
+	"$(TESTED)/covey" reference configuration >Documentation/Reference/Configuration.md
+	"$(TESTED)/covey" reference conditions >Documentation/Reference/Conditions.md
+
 release: setup-build
 	$(COMPILE) $(RELEASE) --product covey
 	strip -o $(BUILD)/covey "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
@@ -203,6 +209,10 @@ install: release
 	install -D -m 644 $(BUILD)/covey.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/covey
 	install -D -m 644 $(BUILD)/covey.zsh $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_covey
 	install -D -m 644 $(BUILD)/covey.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/covey.fish
+	$(BUILD)/covey reference man >$(BUILD)/covey.toml.5
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man5 $(BUILD)/covey.toml.5
+	$(BUILD)/covey reference schema >$(BUILD)/covey.schema.json
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/covey $(BUILD)/covey.schema.json
 	Deploy/install-manual.sh $(DESTDIR)$(PREFIX)/share/doc/covey
 	@if [ -z "$(DESTDIR)" ]; then systemd-sysusers; systemd-tmpfiles --create; chgrp covey /etc/covey/covey.toml; \
 	    udevadm control --reload && udevadm trigger --subsystem-match=gpio; systemctl daemon-reload || true; fi

@@ -103,6 +103,7 @@ addFolder(
         module("Threads"),
         module("Posix", ["CCovey", "Environment", "Model"], small),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
+        module("Settings", ["CTOML", "Model"], small),
         module("SupervisionCore", ["Environment", "Model"], fast + small),
         module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
         tests("ModelTests", ["Model"]),
@@ -161,7 +162,7 @@ addFolder(
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
         tests(
             "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
-        tests("DevicesTests", ["Devices", "Environment", "Model"]),
+        tests("DevicesTests", ["Decoders", "Devices", "Environment", "Model"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
         tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
@@ -184,7 +185,7 @@ addFolder(
             resources: ["index.html", "style.css", "elements.js", "views.js", "connection.js"].map {
                 .embedInCode("Page/" + $0)
             }, swiftSettings: strict),
-        module("ControlAPI", ["Model", "TLS", "WebPage"] + nio, small),
+        module("ControlAPI", ["Model", "Posix", "TLS", "WebPage"] + nio, small),
         module("PrometheusMetrics", [metrics], small),
         tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
         tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit", metrics]),
@@ -205,21 +206,48 @@ addFolder(
 addFolder(
     "Connectors",
     [
+        module("Decoders", ["Devices", "Environment", "Model"]),
         module(
-            "LocalDrivers",
-            ["CCovey", "COptional", "ControlAPI", "Devices", "Environment", "Model", "Posix", "Threads"], small),
-        module("LocalSinks", ["Model", "Threads", "Uploads"], small),
-        module("DatabaseSinks", ["COptional", "Model", "Posix", "Threads", "Uploads"], small),
-        module("BrokerSinks", ["Devices", "MQTTLink", "Model", "Supervision", "Uploads"], small),
-        tests("LocalSinksTests", ["LocalSinks", "Model", "Uploads"]),
-        tests("BrokerSinksTests", ["BrokerSinks", "Model", "Uploads"]),
+            "ConnectorKit",
+            ["Decoders", "Devices", "Environment", "HTTPClient", "MQTTLink", "Model", "Posix", "Settings", "Uploads"],
+            small),
+        module(
+            "Drivers",
+            [
+                "CCovey", "COptional", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Environment", "GPIOLines",
+                "Model", "Outputs", "Posix", "Settings", "Threads",
+            ], small),
+        module(
+            "Sinks",
+            [
+                "COptional", "ConnectorKit", "Decoders", "Devices", "HTTPClient", "MQTTLink", "Model", "Posix",
+                "Settings", "Supervision", "Threads", "Uploads",
+            ], small),
+        module("Notifiers", ["ConnectorKit", "HTTPClient", "MQTTLink", "Settings", "Uploads"], small),
+        tests(
+            "DriversTests",
+            [
+                "ConnectorKit", "Devices", "Drivers", "Environment", "Model", "Posix", "Settings", "TOMLConfiguration",
+                "TestKit", "Threads",
+            ]),
+        tests(
+            "SinksTests",
+            [
+                "ConnectorKit", "HTTPClient", "MQTTLink", "Model", "Settings", "Sinks", "TOMLConfiguration", "TestKit",
+                "Uploads",
+            ]),
     ])
 
 addFolder(
     "Configuration",
     [
-        module("TOMLConfiguration", ["CTOML", "Devices", "Model", "Outputs", "Posix", "Rules"], small),
-        tests("TOMLConfigurationTests", ["Environment", "Model", "TOMLConfiguration"]),
+        module(
+            "TOMLConfiguration",
+            [
+                "ConnectorKit", "Decoders", "Devices", "Drivers", "GPIOLines", "HTTPClient", "MQTTLink", "Model",
+                "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks",
+            ], small),
+        tests("TOMLConfigurationTests", ["Environment", "Model", "Settings", "TOMLConfiguration"]),
     ])
 
 addFolder(
@@ -233,76 +261,78 @@ addFolder(
         module(
             "GatewaySetup",
             [
-                "Devices", "GatewayCore", "Model", "Replication", "RingLog", "SharedFeeds", "TOMLConfiguration",
-                "Uploads",
+                "ConnectorKit", "Decoders", "Devices", "Drivers", "GatewayCore", "Model", "Replication", "RingLog",
+                "Settings", "SharedFeeds", "TOMLConfiguration", "Uploads",
             ], small),
         module(
             "GatewayStatus",
             [
-                "ClusterLink", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS", "MQTTLink",
-                "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules", "SharedFeeds",
-                "SharedState", "Supervision", "SupervisionCore", "TOMLConfiguration", "Uploads", logging, metrics,
+                "ClusterLink", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS",
+                "MQTTLink", "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules",
+                "Settings", "SharedFeeds", "SharedState", "Supervision", "SupervisionCore", "TOMLConfiguration",
+                "Uploads", logging, metrics,
             ], small),
         module(
             "GatewayControl",
             [
-                "Commands", "ControlAPI", "Devices", "Environment", "GatewayStatus", "MQTTLink", "Model",
-                "OutputService", "Outputs", "SharedState", "StateRuntime", "Supervision", "TOMLConfiguration", logging,
+                "Commands", "ControlAPI", "Decoders", "Devices", "Drivers", "Environment", "GatewayStatus", "MQTTLink",
+                "Model", "OutputService", "Outputs", "SharedState", "StateRuntime", "Supervision", "TOMLConfiguration",
+                logging,
             ], small),
         module("GatewayLog", ["Devices", "Environment", "GatewayCore", "Model", "SupervisionCore", logging], small),
         module(
             "GatewayRuntime",
             [
-                "BrokerSinks", "DatabaseSinks", "Devices", "Environment", "GPIOLines", "GatewayCore", "GatewayLog",
-                "GatewaySetup", "GatewayStatus", "HTTPClient", "KeyValue", "LocalSinks", "LogFormat", "MQTTLink",
-                "Model", "OutputService", "Posix", "RingLog", "Rules", "SQLiteStore", "Supervision",
-                "TOMLConfiguration", "Threads", "Uploads", logging,
+                "ConnectorKit", "Devices", "Environment", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
+                "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules", "SQLiteStore",
+                "Sinks", "Supervision", "TOMLConfiguration", "Threads", "Uploads", logging,
             ]),
         module(
             "BrokerIngest",
             [
-                "BrokerSinks", "Devices", "Environment", "GatewayCore", "GatewayLog", "GatewayRuntime", "GatewaySetup",
-                "GatewayStatus", "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "RingLog",
-                "SharedFeeds", "Supervision", "TOMLConfiguration", logging,
+                "ConnectorKit", "Decoders", "Devices", "Drivers", "Environment", "GatewayCore", "GatewayLog",
+                "GatewayRuntime", "GatewaySetup", "GatewayStatus", "KeyValue", "LogFormat", "MQTTLink", "MQTTSession",
+                "Model", "Posix", "RingLog", "Settings", "SharedFeeds", "Sinks", "Supervision", "TOMLConfiguration",
+                logging,
             ]),
         module(
             "GatewayPeers",
             [
                 "ClusterLink", "Environment", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayRuntime",
-                "GatewaySetup", "GatewayStatus", "KeyValue", "MDNS", "Membership", "Model", "Posix", "Supervision",
-                "TOMLConfiguration", "Threads", logging,
+                "GatewaySetup", "GatewayStatus", "KeyValue", "MDNS", "Membership", "Model", "Posix", "Settings",
+                "Supervision", "TOMLConfiguration", "Threads", logging,
             ], small),
         module(
             "GatewayRules",
             [
-                "BrokerIngest", "BrokerSinks", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
+                "BrokerIngest", "ConnectorKit", "Drivers", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
                 "GatewayRuntime", "GatewaySetup", "GatewayStatus", "HTTPClient", "LogFormat", "MQTTLink", "Model",
-                "RingLog", "Rules", "SharedFeeds", "Supervision", "TOMLConfiguration", "Uploads", logging,
+                "RingLog", "Rules", "SharedFeeds", "Sinks", "Supervision", "TOMLConfiguration", "Uploads", logging,
             ]),
         module(
             "GatewayTasks",
             [
-                "BrokerIngest", "ControlAPI", "Devices", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
-                "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "HTTPClient",
-                "KeyValue", "LocalDrivers", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Supervision",
-                "SupervisionCore", "TOMLConfiguration", "Uploads", logging,
+                "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Environment", "GatewayControl",
+                "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup",
+                "GatewayStatus", "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog",
+                "Supervision", "SupervisionCore", "TOMLConfiguration", "Uploads", logging,
             ]),
         module(
             "GatewayAPI",
             [
                 "BrokerIngest", "ClusterLink", "ControlAPI", "Devices", "Environment", "GatewayControl", "GatewayCore",
                 "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewayStatus",
-                "GatewayTasks", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "RingLog", "Supervision",
-                "SupervisionCore", "TLS", "TOMLConfiguration", "Uploads", logging,
+                "GatewayTasks", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "RingLog", "Settings",
+                "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration", "Uploads", logging,
             ]),
         module(
             "Gateway",
             [
-                "BrokerIngest", "BrokerSinks", "ClusterLink", "ControlAPI", "Devices", "Environment", "GatewayAPI",
-                "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime",
-                "GatewaySetup", "GatewayStatus", "GatewayTasks", "HTTPClient", "KeyValue", "LocalDrivers", "LogFormat",
-                "MQTTLink", "Membership", "Model", "Posix", "Replication", "RingLog", "Supervision", "SupervisionCore",
-                "TOMLConfiguration", "Uploads", logging,
+                "BrokerIngest", "ClusterLink", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Drivers",
+                "Environment", "GatewayAPI", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers",
+                "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "GatewayTasks", "HTTPClient",
+                "KeyValue", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "Replication", "RingLog",
+                "Settings", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Uploads", logging,
             ]),
         tests(
             "GatewayCoreTests",
@@ -327,7 +357,8 @@ addFolder(
     "Tools",
     [
         module("Console", ["Model"], small),
-        module("ControlClient", ["Console", "Model"], small),
+        module("ControlClient", ["Console", "Model", "Posix"], small),
+        module("Manual", ["GatewayStatus", "Model", "Settings"], small),
         module("Windows", ["Console", "Model"], small),
         module(
             "RingTools",
@@ -335,15 +366,16 @@ addFolder(
         module(
             "Commissioning",
             [
-                "CAvahiSearch", "Console", "Devices", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog",
-                "GatewayPeers", "GatewayRuntime", "MQTTLink", "Model", "Posix", "TOMLConfiguration", "Threads", logging,
+                "CAvahiSearch", "ConnectorKit", "Console", "Decoders", "Devices", "Drivers", "GPIOLines", "Gateway",
+                "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "MQTTLink", "Model", "Posix", "Settings",
+                "TOMLConfiguration", "Threads", logging,
             ], small),
         module(
             "Doctor",
             [
-                "BrokerSinks", "Commissioning", "Console", "ControlClient", "Devices", "GPIOLines", "Gateway",
-                "GatewayRuntime", "GatewaySetup", "HTTPClient", "MQTTLink", "Model", "Posix", "TOMLConfiguration",
-                "Uploads",
+                "Commissioning", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices", "Drivers",
+                "GPIOLines", "GatewayPeers", "GatewaySetup", "MQTTLink", "Model", "Posix", "Settings",
+                "TOMLConfiguration",
             ] + nio, small),
         tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
     ])
@@ -354,13 +386,14 @@ addFolder(
         module(
             "Simulator",
             [
-                "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat", "MQTTSession",
-                "Membership", "Model", "Replication", "RingLog", "SharedFeeds", "TOMLConfiguration", "Uploads",
+                "Decoders", "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "LogFormat",
+                "MQTTSession", "Membership", "Model", "Replication", "RingLog", "Settings", "SharedFeeds",
+                "TOMLConfiguration", "Uploads",
             ], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
             "TestKit",
-            ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "TLS", "Threads"] + nio),
+            ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "Posix", "TLS", "Threads"] + nio),
         tests("StructureTests", []),
         tests("SimulatorTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "covey-sim"]),
     ])
@@ -371,12 +404,13 @@ addFolder(
         program(
             "covey",
             [
-                "Commissioning", "Console", "ControlAPI", "ControlClient", "Devices", "Doctor", "Environment",
-                "Gateway", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup",
-                "GatewayStatus", "LogFormat", "MQTTLink", "Model", "OutputService", "Posix", "RingLog", "RingTools",
-                "SharedState", "StateRuntime", "TOMLConfiguration", "Threads", "Windows", argumentParser, logging,
+                "Commissioning", "ConnectorKit", "Console", "ControlAPI", "ControlClient", "Devices", "Doctor",
+                "Environment", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime",
+                "GatewaySetup", "GatewayStatus", "LogFormat", "MQTTLink", "Manual", "Model", "OutputService", "Posix",
+                "RingLog", "RingTools", "Settings", "SharedState", "StateRuntime", "TOMLConfiguration", "Threads",
+                "Windows", argumentParser, logging,
             ], small),
-        program("covey-demo", ["TestKit"]),
+        program("covey-demo", ["Posix", "TestKit"]),
         program("covey-sim", ["CommandSimulator", "Model", "Simulator", "StateSimulator", argumentParser]),
         tests(
             "CommandLineTests",
@@ -385,8 +419,7 @@ addFolder(
                 "RingLog", "Simulator", "TestKit", "Windows", "covey",
             ]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
-        tests(
-            "IntegrationTests", ["DatabaseSinks", "Devices", "LocalDrivers", "Model", "TestKit", "Uploads", "covey"]),
+        tests("IntegrationTests", ["Devices", "Drivers", "Model", "Sinks", "TestKit", "Uploads", "covey"]),
         tests("FieldCaseTests", ["TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),

@@ -12,19 +12,19 @@ here=$(cd "$(dirname "$0")" && pwd -P)
 cache=$(cd "${1:?usage: test.sh CACHE-FOLDER [FILTER]}" && pwd -P)
 . "$here/common.sh"
 
-# The package without its programs, and therefore without external packages.
+# The package with only these tests, and the targets that they need.
 write_package tests '
-let pure: Set<String> = [
-    "CCovey", "CTOML", "CZlib", "Model", "Environment", "LogFormat", "SupervisionCore", "Membership", "GossipState", "Replication", "RingLog",
-    "Devices", "Sinks", "GatewayCore", "Posix", "TOMLConfiguration", "Simulator", "ModelTests", "LogFormatTests",
-    "SupervisionCoreTests", "MembershipTests", "GossipStateTests", "ReplicationTests", "RingLogTests", "DevicesTests", "SinksTests",
-    "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "GatewaySetup", "MQTTSession", "Outputs", "Rules",
-    "SharedFeeds", "SharedFeedsTests",
+var needed: [String] = [
+    "ModelTests", "LogFormatTests", "SupervisionCoreTests", "MembershipTests", "GossipStateTests", "ReplicationTests", "RingLogTests",
+    "DevicesTests", "UploadsTests", "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "SharedFeedsTests",
 ]
-package.targets.removeAll { !pure.contains($0.name) }
-package.products = []
-package.dependencies = []'
-rm -f "$cache/tests/Package.resolved"
+var kept: Set<String> = []
+while let name = needed.popLast() {
+    guard kept.insert(name).inserted else { continue }
+    for case .byNameItem(let other, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? [] { needed.append(other) }
+}
+package.targets.removeAll { !kept.contains($0.name) }
+package.products = []'
 # Optimised, like the program for boards: otherwise the emulated tests of the ring take hours.
 swift_build tests -c release -Xswiftc -enable-testing --build-tests
 

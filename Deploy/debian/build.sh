@@ -104,14 +104,16 @@ covey ($version) stable; urgency=medium
 TEXT
 
 mkdir -p "$stage/usr/share/bash-completion/completions" "$stage/usr/share/zsh/vendor-completions" \
-    "$stage/usr/share/fish/vendor_completions.d" "$stage/usr/share/man/man1" "$stage/DEBIAN"
+    "$stage/usr/share/fish/vendor_completions.d" "$stage/usr/share/man/man1" "$stage/usr/share/man/man5" "$stage/DEBIAN"
 # bash reads this file and does not run it, so it needs no interpreter.
 "$native" --generate-completion-script bash | sed '1{/^#!/d}' >"$stage/usr/share/bash-completion/completions/covey"
 "$native" --generate-completion-script zsh >"$stage/usr/share/zsh/vendor-completions/_covey"
 "$native" --generate-completion-script fish >"$stage/usr/share/fish/vendor_completions.d/covey.fish"
 "$native" --experimental-dump-help |
     python3 "$here/manpages.py" "$stage/usr/share/man/man1" "$number" "$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%d)"
-gzip -9 -n "$stage"/usr/share/man/man1/*.1 "$stage"/usr/share/doc/covey/CHANGELOG.md \
+"$native" reference man >"$stage/usr/share/man/man5/covey.toml.5"
+"$native" reference schema >"$stage/usr/share/covey/covey.schema.json"
+gzip -9 -n "$stage"/usr/share/man/man?/* "$stage"/usr/share/doc/covey/CHANGELOG.md \
     "$stage/usr/share/doc/covey/changelog"
 
 (cd "$stage" && find usr -type f | LC_ALL=C sort | xargs md5sum) >"$stage/DEBIAN/md5sums"

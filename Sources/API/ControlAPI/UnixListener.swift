@@ -1,4 +1,5 @@
 import Glibc
+import Posix
 
 /// A listening Unix socket. Its file has the right mode from the start, replaces only the socket of a dead process, and
 /// is removed only if it is still the same file.
@@ -15,16 +16,16 @@ struct UnixListener {
     private static let backlog: CInt = 128
 
     init(path: String) throws(ListenError) {
-        var address = try Self.address(of: path)
+        let address = try Self.address(of: path)
         try Self.checkDirectory(of: path)
-        try Self.removeStale(path, &address)
+        try Self.removeStale(path, address)
         let descriptor = Glibc.socket(
             AF_UNIX, CInt(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw Self.failed("socket", path) }
         // The file gets the mode of the descriptor, less the umask, so that others cannot connect at any moment.
         _ = fchmod(descriptor, Self.mode)
         var status = stat()
-        guard Self.withAddress(&address, { bind(descriptor, $0, $1) }) == 0, chmod(path, Self.mode) == 0,
+        guard address.use({ bind(descriptor, $0, $1) }) == 0, chmod(path, Self.mode) == 0,
             listen(descriptor, Self.backlog) == 0, lstat(path, &status) == 0
         else {
             let error = errno == EADDRINUSE ? Self.taken(path) : Self.failed("bind", path)
@@ -43,27 +44,13 @@ struct UnixListener {
         if lstat(path, &status) == 0, status.st_dev == device, status.st_ino == inode { unlink(path) }
     }
 
-    private static func address(of path: String) throws(ListenError) -> sockaddr_un {
-        let bytes = Array(path.utf8)
-        guard bytes.count <= ControlEndpoint.longestPath, !bytes.isEmpty, !bytes.contains(0) else {
+    private static func address(of path: String) throws(ListenError) -> UnixAddress {
+        guard let address = UnixAddress(path) else {
             throw ListenError(
                 .pathTooLong,
-                "\(path): a socket's path has 1 to \(ControlEndpoint.longestPath) bytes; this has \(bytes.count)")
+                "\(path): a socket's path has 1 to \(ControlEndpoint.longestPath) bytes; this has \(path.utf8.count)")
         }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
         return address
-    }
-
-    private static func withAddress(
-        _ address: inout sockaddr_un, _ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt
-    ) -> CInt {
-        withUnsafePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                body($0, socklen_t(MemoryLayout<sockaddr_un>.size))
-            }
-        }
     }
 
     private static func checkDirectory(of path: String) throws(ListenError) {
@@ -88,7 +75,7 @@ struct UnixListener {
     /// | socket | yes | error: in use |
     /// | socket | no | remove it: its owner was killed |
     /// | socket | unknown | error: it may be in use |
-    private static func removeStale(_ path: String, _ address: inout sockaddr_un) throws(ListenError) {
+    private static func removeStale(_ path: String, _ address: UnixAddress) throws(ListenError) {
         var status = stat()
         guard lstat(path, &status) == 0 else {
             if errno == ENOENT { return }
@@ -102,7 +89,7 @@ struct UnixListener {
         guard probe >= 0 else { throw failed("socket", path) }
         defer { close(probe) }
         // Connecting to a Unix socket never blocks. EAGAIN means that the backlog is full, so a process is listening.
-        if withAddress(&address, { connect(probe, $0, $1) }) == 0 || errno == EAGAIN { throw taken(path) }
+        if address.use({ connect(probe, $0, $1) }) == 0 || errno == EAGAIN { throw taken(path) }
         guard errno == ECONNREFUSED else { throw failed("connect", path) }
         guard unlink(path) == 0 || errno == ENOENT else { throw failed("unlink", path) }
     }

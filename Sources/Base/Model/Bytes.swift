@@ -101,7 +101,7 @@ extension String {
     /// 64-bit FNV-1a hash of the UTF-8 bytes. Unlike `hashValue`, it is the same in every process and on every gateway.
     /// Not for secrets.
     package var stableHash: UInt64 {
-        utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
+        utf8.stableHash
     }
 }
 
@@ -147,5 +147,12 @@ extension Array where Element == UInt8 {
         for index in 0..<value.bitWidth / 8 {
             self[position + index] = UInt8(truncatingIfNeeded: value >> (index * 8))
         }
+    }
+}
+
+extension Sequence<UInt8> {
+    /// The 64-bit FNV-1a hash.
+    @inlinable package var stableHash: UInt64 {
+        reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
     }
 }

@@ -4,7 +4,7 @@ import Glibc
 /// The rule that decides whether the wall clock is right. A board without a battery-backed clock boots in 1970, or at
 /// the time of its last shutdown, and is wrong until a time service corrects it. A hardware clock without a battery, as
 /// in a Raspberry Pi 5, does not help.
-package enum ClockTrust: String, Sendable {
+package enum ClockTrust: String, Hashable, Sendable, CaseIterable {
     /// Right if the kernel reports the clock as synchronised, or if the machine has its time from a hardware clock or a
     /// hypervisor and the time is plausible.
     case auto

@@ -28,9 +28,9 @@ package struct StateName: Hashable, Sendable {
 /// A key space and its consistency model. All members must declare a space in the same way.
 package struct SpaceDeclaration: Sendable {
     package let name: KeySpaceName
-    package let model: any ConsistencyModel
+    package let model: any SpaceModel
 
-    package init(_ name: KeySpaceName, _ model: any ConsistencyModel) {
+    package init(_ name: KeySpaceName, _ model: any SpaceModel) {
         self.name = name
         self.model = model
     }

@@ -1,6 +1,7 @@
 import Glibc
 import Model
 package import Posix
+import Settings
 
 /// A copy, in the data directory, of the configuration that the gateway last started with. A power cut while somebody
 /// edits the file may leave it empty, truncated or full of zeros, and the board may be out of reach for weeks.

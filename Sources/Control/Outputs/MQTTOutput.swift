@@ -131,9 +131,7 @@ package struct MQTTOutput: Hashable, Sendable {
     package func confirms(_ state: String, topic: String, payload: [UInt8]) -> Bool {
         reports.contains { report in
             guard report.topic == topic else { return false }
-            let settings = DecoderSettings(paths: report.path.map { [PathSetting(path: $0, metric: "state")] } ?? [])
-            let decoder = (report.path == nil ? DecoderKind.text : .json).makeDecoder(settings)
-            switch decoder.decode(Message(topic: topic, payload: payload)).measurements.first?.value {
+            switch Self.value(at: report.path, in: Message(topic: topic, payload: payload)) {
             case .number(let number): return Double(state) == number
             case .flag(let flag): return state == "\(flag)"
             case .text(let text):
@@ -141,5 +139,11 @@ package struct MQTTOutput: Hashable, Sendable {
             case nil: return false
             }
         }
+    }
+
+    private static func value(at path: String?, in message: Message) -> Value? {
+        guard let path else { return try? PlainValue.text(PlainValue.content(of: message)) }
+        let rules = LeafRules(paths: [LeafRules.NamedPath(PathSetting(path: path, metric: "state"))])
+        return try? LeafCollector.collect(message.payload, rules: rules).found.first?.value
     }
 }

@@ -1,3 +1,4 @@
+package import Decoders
 package import Devices
 package import Environment
 import GatewayCore
@@ -26,6 +27,8 @@ package final class DiscoveryLinks: Sendable {
         var received: [Key: DeviceCatalog] = [:]
         var unsaved: Set<Key> = []
         var rejected = Tally<Rejection.Reason>()
+        /// The first fault of each announcement that has one, by its topic.
+        var faults: [String: Rejection] = [:]
         var requests: [String: Mailbox<Message>] = [:]
     }
 
@@ -33,6 +36,8 @@ package final class DiscoveryLinks: Sendable {
     /// A device stops publishing after 60 s.
     private static let victronInterval = Duration.seconds(25)
     private static let victronLimit = 64
+    /// Announcements whose faults are kept for the status. The log and the counters have all.
+    private static let faultLimit = 256
 
     /// Has an element when announcements have arrived.
     package let arrivals = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
@@ -93,6 +98,8 @@ package final class DiscoveryLinks: Sendable {
         let link = PublishLink(
             settings: plan.broker.settings(clientSuffix: "discovery"), presence: nil, seed: .random(in: .min ... .max),
             events: events(name + "/discovery"))
+        // The broker sends its retained announcements again, and a reload may have removed a source.
+        defer { state.withLock { $0.faults = [:] } }
         let portals = Portals()
         let filters = plan.sources.flatMap(\.filters) + (plan.hasVictron ? [Self.victronSerial] : [])
         var listener = PublishLink.Listener(filters: filters, orderFilters: []) { message in
@@ -129,7 +136,14 @@ package final class DiscoveryLinks: Sendable {
         let topics = Mutex<Set<String>>([])
     }
 
+    /// Announcements that cannot be read completely, sorted by topic.
+    package var faults: [(topic: String, fault: Rejection)] {
+        state.withLock(\.faults).sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
     private func receive(_ message: Message, _ plan: DiscoveryPlan) {
+        let topic = String(message.topic.prefix(200))
+        var fault: Rejection?
         for source in plan.sources {
             let (key, saved) = (Key(broker: plan.broker.name, source: source), catalog(source, at: plan.broker.name))
             let rejections = state.withLock { state in
@@ -137,11 +151,12 @@ package final class DiscoveryLinks: Sendable {
                 for rejection in rejections { state.rejected.add(1, rejection.reason) }
                 return rejections
             }
-            let topic = String(message.topic.prefix(200))
+            fault = fault ?? rejections.first
             for rejection in rejections {
                 log.line(.warning, source: "announcement", burst: 20, "announcement \(topic): \(rejection.detail)")
             }
         }
+        state.withLock { if fault == nil || $0.faults.count < Self.faultLimit { $0.faults[topic] = fault } }
         arrivals.offer(())
     }
 

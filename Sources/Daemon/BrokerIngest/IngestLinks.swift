@@ -1,4 +1,6 @@
+import Decoders
 package import Devices
+import Drivers
 package import Environment
 import GatewayCore
 package import GatewayLog
@@ -280,7 +282,7 @@ extension GatewayConfiguration {
     /// The commit window is the shortest of the broker's devices, those that are not announced yet included.
     fileprivate func ingestSettings(of broker: BrokerConfiguration) -> BrokerSettings {
         let windows = devices.compactMap { device -> Duration? in
-            guard case .mqtt(let source) = device.source, source.broker == broker.name else { return nil }
+            guard let source = device.mqtt, source.broker == broker.name else { return nil }
             return device.commitWindow
         }
         return broker.settings(commitWindow: windows.min() ?? storage.commitWindow)

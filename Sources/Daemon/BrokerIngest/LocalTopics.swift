@@ -1,8 +1,9 @@
-import BrokerSinks
+import ConnectorKit
 package import GatewayCore
 package import MQTTLink
 package import Model
 import RingLog
+import Sinks
 
 /// The retained topics for other programs of the site: `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.
 package struct LocalTopics: Sendable {

@@ -2,6 +2,7 @@ package import Environment
 package import GatewayCore
 package import GatewayRuntime
 package import Model
+package import Settings
 package import SharedFeeds
 package import Supervision
 import Synchronization

@@ -2,6 +2,7 @@ import BrokerIngest
 import ClusterLink
 import ControlAPI
 package import Devices
+import Drivers
 import Environment
 import GatewayControl
 import GatewayCore
@@ -22,6 +23,7 @@ package import Model
 import Posix
 import Replication
 import RingLog
+import Settings
 import Supervision
 package import TOMLConfiguration
 import Uploads
@@ -48,7 +50,7 @@ extension Gateway {
         let socket = configuration.api.socket
         if let slash = socket.lastIndex(of: "/") { try? File.makeDirectory(String(socket[..<slash])) }
         let lock = try InstanceLock(directory: configuration.gateway.dataDirectory)
-        let clock = SystemClock(trust: configuration.gateway.clock.rule)
+        let clock = SystemClock(trust: configuration.gateway.clock)
         let log = LimitedLog(logger: logger, clock: clock)
         let logger = log.logger
         var random = SystemRandomNumberGenerator()
@@ -285,7 +287,7 @@ private struct Assembly {
     private var subscriptions: Set<String> {
         var subscriptions: Set<String> = []
         for device in configuration.devices {
-            guard case .mqtt(let source) = device.source else { continue }
+            guard let source = device.mqtt else { continue }
             for filter in source.topics.compactMap({ try? TopicFilter($0) }) {
                 subscriptions.insert("\(source.broker) \(filter.subscription)")
             }

@@ -1,5 +1,7 @@
 import BrokerIngest
+import Decoders
 import Devices
+import Drivers
 import Environment
 import GatewayCore
 import GatewayLog
@@ -11,6 +13,7 @@ import Logging
 import MQTTLink
 import Model
 import Posix
+package import Settings
 import Supervision
 package import TOMLConfiguration
 
@@ -99,7 +102,7 @@ extension Gateway {
         defer { changes.leave() }
         let current = parts.live.current
         for device in current.devices {
-            guard case .mqtt(let source) = device.source, let discovery = source.discovery else { continue }
+            guard let source = device.mqtt, let discovery = source.discovery else { continue }
             for name in Set(parts.discoveryLinks.catalog(discovery, at: source.broker).feeds.map(\.device)) {
                 do { _ = try parts.device(named: name, of: device) } catch {
                     parts.log.rejection(of: Ledger.unrouted, error)

@@ -1,7 +1,8 @@
 import BrokerIngest
-import BrokerSinks
+import ConnectorKit
 import ControlAPI
 import Devices
+import Drivers
 import Environment
 import GatewayAPI
 import GatewayControl
@@ -13,11 +14,12 @@ import GatewaySetup
 import GatewayStatus
 import GatewayTasks
 import KeyValue
-import LocalDrivers
 import Logging
 import MQTTLink
 import Model
 import Posix
+import Settings
+import Sinks
 import Supervision
 import SupervisionCore
 import TOMLConfiguration
@@ -72,12 +74,12 @@ extension Gateway {
 
     /// `nil` if the element has no local driver.
     func localChild(_ device: DeviceConfiguration) -> ChildSpec? {
-        guard case .local(let source) = device.source else { return nil }
+        guard case .local(let driver) = device.source.input else { return nil }
         return ChildSpec(
             device.id, placement: .ownThread, heartbeat: Heartbeat(deadline: patience.heartbeat),
             backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)), exceeded: Self.linkCoolDown,
             intensity: Self.tries
-        ) { [parts] in try await source.driver.run(LocalFeed(pattern: device.id, parts: parts, context: $0)) }
+        ) { [parts] in try await driver.run(LocalFeed(pattern: device.id, parts: parts, context: $0)) }
     }
 
     /// The child of one device: its driver, or a passive child if a broker's link provides its messages.
@@ -85,7 +87,7 @@ extension Gateway {
         guard parts.directory[id] != nil else { return nil }
         // A sensor that calls itself "{device}" must not start its driver a second time.
         if let element = parts.live.current.device(configuredAs: id.rawValue), element.isPattern,
-            case .local = element.source
+            case .local = element.source.input
         {
             return nil
         }
@@ -291,10 +293,6 @@ extension Gateway {
 extension GatewayConfiguration {
     /// The driver of a configured input; `nil` for outputs, and if a broker's link provides the messages.
     func driver(of id: DeviceID) -> (any Driver)? {
-        switch devices.first(where: { $0.id == id.rawValue })?.source {
-        case .gpio(let source): source.driver
-        case .simulated(let settings): SimulatedDriver(settings)
-        case .mqtt, .output, .local, nil: nil
-        }
+        if case .sampled(let driver) = device(configuredAs: id.rawValue)?.source.input { driver } else { nil }
     }
 }

@@ -5,9 +5,9 @@ import Posix
 import Supervision
 
 extension Gateway {
-    /// Reports the state of the gateway to the service manager, if there is one.
+    /// Follows the state of the gateway, and reports it to the service manager if there is one.
     func reportToServiceManager() async throws {
-        guard manager.isPresent else { return }
+
         let line = StatusLine(
             backend: GatewayBackend(parts: parts, supervisor: supervisor, logger: logger), manager: manager)
         try await withThrowingTaskGroup(of: Void.self) { group in

@@ -1,6 +1,7 @@
 import ControlAPI
 import Devices
 import Environment
+import GatewayAPI
 import GatewayControl
 import GatewayCore
 import GatewayLog
@@ -61,6 +62,8 @@ package final class Gateway: Sendable {
     package func run() async throws {
         await restoreLatest()
         await parts.rules.restore()
+        // Counters of losses are stored. This look tells those of earlier processes from new ones.
+        _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).document()
         for spec in children() { try await supervisor.add(spec) }
         do {
             try await supervisor.run()

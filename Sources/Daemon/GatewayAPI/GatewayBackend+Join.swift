@@ -7,6 +7,7 @@ import GatewayStatus
 import GatewayTasks
 import Membership
 import Model
+import Settings
 import Supervision
 import TOMLConfiguration
 

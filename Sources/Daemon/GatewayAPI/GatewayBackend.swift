@@ -180,28 +180,32 @@ package struct GatewayBackend: ControlBackend {
         for (name, reader) in parts.ingestLinks.readers {
             shared[name] = SharedBrokerDocument(await reader.status, core: core)
         }
-        var (unreadable, stale) = ([(device: DeviceID, fault: Rejection)](), [DeviceID]())
-        for (id, entry) in parts.directory.all {
-            let health = await entry.device.health
-            if let fault = health.unreadable { unreadable.append((id, fault)) }
-            if health.isStale { stale.append(id) }
+        var devices = DeviceFaults()
+        let entries = parts.directory.all
+        for (id, entry) in entries { devices.add(id, await entry.device.health) }
+        devices.unreadable += parts.directory.failures
+        devices.announcements = parts.discoveryLinks.faults
+        let (configuration, uptime) = (parts.live.snapshot, parts.startedAt.duration(to: parts.clock.now))
+        let references = parts.conditions.references(of: configuration, core, uptime: uptime, now: parts.clock.now) {
+            Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.entry.pattern) })
         }
         let monitoring = await parts.rules.document
         return StatusDocument(
             gateway: parts.name, node: parts.node, version: programVersion,
-            uptime: parts.startedAt.duration(to: parts.clock.now), core: core, commitAge: age, tree: tree,
+            uptime: uptime, core: core, commitAge: age, tree: tree,
             brokers: links.map { name, status in
                 BrokerDocument(
                     name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared[name])
             },
-            unreadable: unreadable + parts.directory.failures,
+            devices: devices,
             cluster: parts.peerLink.map { link in
                 ClusterDocument(
                     core: core, address: link.address, link: link.counts,
                     linkFailure: tree["covey"]?["link"]?.lastFailure, departure: parts.departure.state,
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
-            control: parts.control.document, monitoring: monitoring, staleDevices: stale, recovery: parts.findings,
-            configuration: parts.live.snapshot, now: parts.clock.now)
+            control: parts.control.document, monitoring: monitoring, recovery: parts.findings,
+            configuration: configuration, references: references, monitor: parts.conditions, now: parts.clock.now,
+            wall: parts.clock.stamp.wall)
     }
 }

@@ -7,7 +7,8 @@ package import Posix
 import Supervision
 import Uploads
 
-/// Writes the status line of `systemctl status`: every ten seconds at most, and only if it has changed.
+/// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Writes the status
+/// line of `systemctl status` if it has changed.
 package struct StatusLine: Sendable {
     package let backend: GatewayBackend
     package let manager: ServiceManager

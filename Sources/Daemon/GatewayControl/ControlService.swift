@@ -1,6 +1,7 @@
 import Commands
 package import ControlAPI
 package import Devices
+import Drivers
 package import Environment
 package import GatewayStatus
 package import Logging
@@ -75,7 +76,7 @@ package final class ControlService: Sendable {
             targets[output.name] = .init(actuator: driver, claims: localClaims)
         }
         for device in configuration.devices {
-            guard case .mqtt(let source) = device.source, let output = source.commands,
+            guard let source = device.mqtt, let output = source.commands,
                 let publisher = publishers[source.broker],
                 let claims = configuration.isShared(device) ? buckets.first(where: \.isReserved)?.bucket : localClaims
             else { continue }
@@ -179,9 +180,13 @@ package final class ControlService: Sendable {
 
     package var document: ControlDocument {
         let problems =
-            commands.notReadyReasons.map { "device \($0.key) accepts no commands: \($0.value)" }
+            commands.notReadyReasons.map {
+                Condition(.commandsUnavailable, $0.key, "device \($0.key) accepts no commands: \($0.value)")
+            }
             + link.ambiguousNames.map {
-                "several gateways are named \($0), and take no part in shared state and commands: rename one"
+                Condition(
+                    .nameAmbiguous, $0,
+                    "several gateways are named \($0), and take no part in shared state and commands: rename one")
             }
         return ControlDocument(
             buckets: buckets.map(\.document), commands: commands.outcomes,

@@ -4,8 +4,9 @@ package import GatewayLog
 package import KeyValue
 import Logging
 package import Model
+package import Settings
 import Synchronization
-package import TOMLConfiguration
+import TOMLConfiguration
 
 /// The seeds that `covey join` has added while the gateway ran. They are saved until the gateway leaves its cluster.
 package final class JoinedSeeds: Sendable {

@@ -7,6 +7,7 @@ import GatewaySetup
 import MDNS
 import Membership
 package import Model
+package import Settings
 import Synchronization
 package import TOMLConfiguration
 

@@ -3,8 +3,9 @@ package import Environment
 package import GatewayLog
 import Logging
 import Model
+package import Settings
 package import Supervision
-package import TOMLConfiguration
+import TOMLConfiguration
 import Threads
 
 /// Resolves the names of the seeds again and again, as their addresses may change, and the name server may start after this gateway.

@@ -1,10 +1,11 @@
-import BrokerSinks
+import ConnectorKit
 import Environment
 import GatewayRuntime
 import GatewayStatus
 import HTTPClient
 import MQTTLink
 import Model
+import Sinks
 import Supervision
 import Synchronization
 package import TOMLConfiguration
@@ -27,7 +28,11 @@ package final class Notifier: Sendable {
         self.context = context
     }
 
-    var problem: String? { lastFailure.withLock(\.self).map { "notifications to \(configuration.name) fail: \($0)" } }
+    var problem: Condition? {
+        lastFailure.withLock(\.self).map {
+            Condition(.notifierFailing, configuration.name, "notifications to \(configuration.name) fail: \($0)")
+        }
+    }
     var lost: UInt64 { queue.counts.dropped + givenUp.load(ordering: .relaxed) }
 
     /// `heartbeat` returns the content of one. They are never queued: a late one would hide an outage.
@@ -52,22 +57,7 @@ package final class Notifier: Sendable {
     }
 
     private func send(_ members: [String: String]) async -> SendOutcome {
-        let sorted = members.sorted(by: <)
-        var json = JSONWriter()
-        json.object { for (key, text) in sorted { $0.member(key, text) } }
-        let outcome: SendOutcome
-        switch configuration.target {
-        case .webhook(let target): outcome = await HTTPSink.post(json.bytes, to: target.settings, by: context.transport)
-        case .mqtt(let broker, let topic):
-            let published = await context.publishers[broker]?.publish(topic: topic, payload: json.bytes) ?? .cancelled
-            outcome = published.outcome(of: topic, needsSubscriber: false)
-        case .mail(let mail):
-            let account = MailAccount(
-                url: mail.url, from: mail.from, to: mail.to, username: mail.username, passwordFile: mail.passwordFile,
-                caFile: mail.caFile)
-            outcome = await account.send(
-                subject: members["text"] ?? "", text: sorted.map { "\($0): \($1)\r\n" }.joined(), by: context.transport)
-        }
+        let outcome = await configuration.target.send(NotificationContent(members), context.sinkContext)
         switch outcome {
         case .accepted, .omitted: lastFailure.withLock { $0 = nil }
         case .refused(let reason), .unavailable(let reason, _): lastFailure.withLock { $0 = reason }

@@ -1,4 +1,5 @@
 package import BrokerIngest
+import Drivers
 import Environment
 package import GatewayControl
 import GatewayCore
@@ -63,9 +64,11 @@ package actor RuleService {
 
     package var document: MonitoringDocument {
         let overLimit =
-            alarms.isOverLimit ? ["alarms match more than \(AlarmMachine.limit) series, and ignore the others"] : []
+            alarms.isOverLimit
+            ? [Condition(.alarmLimit, "", "alarms match more than \(AlarmMachine.limit) series, and ignore the others")]
+            : []
         return MonitoringDocument(
-            problems: notifiers.compactMap(\.problem) + overLimit, skippedReadings: inbox?.counts.dropped ?? 0,
+            conditions: notifiers.compactMap(\.problem) + overLimit, skippedReadings: inbox?.counts.dropped ?? 0,
             lostNotifications: notifiers.reduce(toAnnounce.counts.dropped) { $0 + $1.lost })
     }
 
@@ -131,7 +134,7 @@ package actor RuleService {
     /// `false` if this gateway has a `door` of its own, which is not a peer's `door`.
     private func isShared(_ device: DeviceID) -> Bool {
         guard let entry = context.directory[device] else { return true }
-        guard case .mqtt(let source) = live.current.device(configuredAs: entry.pattern)?.source else { return false }
+        guard let source = live.current.device(configuredAs: entry.pattern)?.mqtt else { return false }
         return sharedBrokers.contains(source.broker)
     }
 

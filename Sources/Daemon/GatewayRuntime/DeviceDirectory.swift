@@ -1,3 +1,4 @@
+import ConnectorKit
 package import Devices
 package import Environment
 import GatewaySetup
@@ -98,7 +99,7 @@ package final class DeviceDirectory: Sendable {
 extension DeviceDirectory.Entry {
     fileprivate init(_ device: Device, _ configured: DeviceConfiguration) {
         self.init(
-            device: device, driver: configured.source.driver.rawValue, window: configured.commitWindow,
+            device: device, driver: configured.source.name, window: configured.commitWindow,
             pattern: configured.id)
     }
 }

@@ -5,7 +5,7 @@ package import HTTPClient
 import Logging
 import Model
 import Supervision
-package import TOMLConfiguration
+import TOMLConfiguration
 import Uploads
 
 /// Exports a span for each commit and each upload as OTLP/HTTP with JSON. It exists only with `[traces]`. Spans that
@@ -19,12 +19,12 @@ package struct Tracer: Sendable {
         let failure: String?
     }
 
-    package let target: UploadConfiguration.HTTPTarget
+    package let target: HTTPSinkConfiguration
     package let gateway: String
     package let clock: any Environment.Clock
     let spans = Mailbox<Span>(capacity: 1024, overflow: .dropNewest)
 
-    package init(target: UploadConfiguration.HTTPTarget, gateway: String, clock: any Environment.Clock) {
+    package init(target: HTTPSinkConfiguration, gateway: String, clock: any Environment.Clock) {
         self.target = target
         self.gateway = gateway
         self.clock = clock
@@ -37,7 +37,7 @@ package struct Tracer: Sendable {
 
     package func run(_ transport: HTTPTransport, _ log: LimitedLog) async throws {
         while let batch = try await spans.next(upTo: 1024) {
-            if let failure = await HTTPSink.post(encoded(batch), to: target.settings, by: transport).failure {
+            if let failure = await HTTPSink.post(encoded(batch), to: target, by: transport).failure {
                 log.line(.warning, source: "traces", count: batch.count, "traces are dropped: \(failure)")
             }
             try await clock.sleep(for: .seconds(5))

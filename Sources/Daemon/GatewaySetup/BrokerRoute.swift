@@ -1,5 +1,7 @@
 // Pure.
+package import Decoders
 package import Devices
+import Drivers
 import Model
 package import SharedFeeds
 package import TOMLConfiguration
@@ -28,7 +30,7 @@ package final class BrokerRoute: Sendable, Equatable {
         if case .payload(let paths) = topic.naming { naming = ["device \(paths)"] }
         // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are set, so that it stays equal.
         var parts = [
-            topic.filter.text, topic.id, kind.rawValue, decoding.metric ?? "", decoding.unit ?? "",
+            topic.filter.text, topic.id, kind.name, decoding.metric ?? "", decoding.unit ?? "",
             "\(decoding.paths)", "\(decoding.units.sorted { $0.key < $1.key })",
             "\(decoding.zone.name == "local" ? 0 : decoding.zone.fixedOffset ?? 0)", decoding.baseTopic,
         ]
@@ -59,7 +61,7 @@ extension GatewayConfiguration {
         from broker: String, announced: (AnnouncementSource) -> [DeviceCatalog.Feed] = { _ in [] }
     ) throws -> [BrokerRoute] {
         try devices.flatMap { device -> [BrokerRoute] in
-            guard case .mqtt(let source) = device.source, source.broker == broker else { return [] }
+            guard let source = device.mqtt, source.broker == broker else { return [] }
             if let discovery = source.discovery {
                 return announced(discovery).compactMap { feed in
                     guard let id = device.deviceID(named: feed.device),

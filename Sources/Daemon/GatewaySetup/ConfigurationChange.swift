@@ -1,4 +1,6 @@
 // Pure.
+import ConnectorKit
+import Drivers
 import Model
 package import TOMLConfiguration
 
@@ -95,8 +97,8 @@ extension UploadConfiguration {
         var other = self
         other.target = old.target
         guard other == old else { return false }
-        guard target.sessionBroker == nil else { return target == old.target }
-        return target.sink == old.target.sink && target.place == old.target.place
+        guard target.sessionBroker == nil else { return target.isEqual(to: old.target) }
+        return target.name == old.target.name && target.place == old.target.place
     }
 }
 
@@ -105,18 +107,9 @@ extension GatewayConfiguration {
     package var publishingBrokers: [BrokerConfiguration] { brokers.filter(isPublishing) }
 
     package func isPublishing(_ broker: BrokerConfiguration) -> Bool {
-        broker.publish
-            || monitoring.notifiers.contains { if case .mqtt(broker.name, _) = $0.target { true } else { false } }
-            || devices.contains {
-                if case .mqtt(let source) = $0.source {
-                    source.broker == broker.name && $0.acceptsCommands
-                } else {
-                    false
-                }
-            }
-            || uploads.contains {
-                if case .mqtt(let target) = $0.target { target.broker == broker.name } else { false }
-            }
+        broker.publish || monitoring.notifiers.contains { $0.target.broker == broker.name }
+            || sources(at: broker.name).contains { $0.commands != nil }
+            || uploads.contains { $0.target.brokerUse?.broker == broker.name && $0.target.sessionBroker == nil }
     }
 
     /// The element with this id, which may contain `{device}`.

@@ -1,11 +1,13 @@
 // Pure.
+import ConnectorKit
 package import Devices
 package import GatewayCore
 package import Model
 import Replication
 package import RingLog
-import Uploads
+import Settings
 package import TOMLConfiguration
+import Uploads
 
 // Converts the configuration to the settings of modules that do not depend on it.
 
@@ -29,26 +31,11 @@ extension StorageConfiguration {
     }
 }
 
-extension DeviceConfiguration {
-    package var policy: DevicePolicy {
-        DevicePolicy(
-            expectedInterval: expectedInterval, quota: maximumRate.map { Quota(readingsPerSecond: $0.perSecond) },
-            priority: Priority(priority), rules: rules)
-    }
-}
-
 extension UploadConfiguration {
     /// Equal on all gateways with the same kind of sink and target, whatever its name. Readings that one gateway has
     /// uploaded need not be uploaded by another.
     package func sinkID(node: NodeID) -> SinkID {
-        var name =
-            switch target {
-            case .http, .postgres, .kafka: "\(target.sink.rawValue) \(target.place)"
-            // Brokers are compared by name, as the gateways of one site have the same configuration.
-            case .mqtt(let target): "mqtt \(target.broker) \(target.topic)"
-            // These belong to one gateway: the files and sessions of others have other content.
-            case .file, .homeAssistant, .sparkplug: "\(target.sink.rawValue) \(target.place) \(node)"
-            }
+        var name = target.identity(node: node)
         // A peer with another filter would omit readings that this gateway wants there.
         for globs in [filter.only, filter.except] where !filter.includesAll {
             name += "\n" + globs.map(\.pattern).sorted().joined(separator: "\t")

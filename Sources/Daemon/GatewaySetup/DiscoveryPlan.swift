@@ -1,5 +1,7 @@
 // Pure.
-package import Devices
+package import Decoders
+import Devices
+import Drivers
 package import TOMLConfiguration
 
 /// What the gateway must hear and say at a broker so that it can read its devices. That needs a connection with a clean
@@ -15,9 +17,7 @@ extension GatewayConfiguration {
     /// Also for brokers with Sparkplug devices, which must be asked for their births.
     package var discoveryPlans: [DiscoveryPlan] {
         brokers.compactMap { broker in
-            let feeds = devices.compactMap { device -> DeviceConfiguration.MQTTSource? in
-                if case .mqtt(let source) = device.source, source.broker == broker.name { source } else { nil }
-            }
+            let feeds = sources(at: broker.name)
             let plan = DiscoveryPlan(
                 broker: broker, sources: feeds.compactMap(\.discovery),
                 hasVictron: feeds.contains { $0.decoder == .victron })

@@ -1,4 +1,6 @@
 // Pure.
+import ConnectorKit
+import Drivers
 package import Model
 package import TOMLConfiguration
 
@@ -55,12 +57,11 @@ package struct ReloadSteps: Sendable {
     /// Brokers with at least one device.
     package var usedBrokers: [BrokerConfiguration] { new.brokers.filter { new.reads(from: $0.name) } }
 
-    /// Uploads whose sinks must be created again, with their index in the core. Only sessions and an unchanged
-    /// local file are skipped, because tokens and certificates may have changed in files with the same names.
+    /// Uploads whose sinks must be created again, with their index in the core. Most are, even with the same
+    /// settings, because tokens and certificates may have changed in files with the same names.
     package var uploads: [(index: Int, upload: UploadConfiguration, isChanged: Bool)] {
         zip(old.uploads, new.uploads).enumerated().compactMap { index, pair in
-            if case .file = pair.1.target, pair.0 == pair.1 { return nil }
-            if pair.1.target.sessionBroker != nil { return nil }
+            guard pair.1.target.isRemadeByReload || pair.0 != pair.1 else { return nil }
             return (index, pair.1, pair.0 != pair.1)
         }
     }
@@ -69,7 +70,7 @@ package struct ReloadSteps: Sendable {
     package var patternDrivers: (stopped: [DeviceConfiguration], started: [DeviceConfiguration]) {
         func difference(_ one: GatewayConfiguration, _ other: GatewayConfiguration) -> [DeviceConfiguration] {
             one.devices.filter {
-                $0.isPattern && $0.hasDriver && other.device(configuredAs: $0.id)?.source != $0.source
+                $0.isPattern && $0.hasDriver && other.device(configuredAs: $0.id)?.source.isEqual(to: $0.source) != true
             }
         }
         return (difference(old, new), difference(new, old))
@@ -93,17 +94,13 @@ package struct ReloadSteps: Sendable {
         }
         // A device without an element in the old configuration has just been added.
         guard let was = old.device(configuredAs: pattern), was != now else { return .none }
-        return now.hasDriver && now.source == was.source ? .policy(now) : .all(now)
+        return now.hasDriver && now.source.isEqual(to: was.source) ? .policy(now) : .all(now)
     }
 }
 
 extension GatewayConfiguration {
     /// `true` if any device uses this broker.
-    package func reads(from broker: String) -> Bool {
-        devices.contains {
-            if case .mqtt(let source) = $0.source { source.broker == broker } else { false }
-        }
-    }
+    package func reads(from broker: String) -> Bool { devices.contains { $0.mqtt?.broker == broker } }
 }
 
 extension DeviceConfiguration {
@@ -118,7 +115,5 @@ extension DeviceConfiguration {
     }
 
     /// `true` if a driver reads the device, and not a broker connection.
-    package var hasDriver: Bool {
-        if case .mqtt = source { false } else { true }
-    }
+    package var hasDriver: Bool { mqtt == nil }
 }

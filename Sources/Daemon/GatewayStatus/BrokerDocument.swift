@@ -23,15 +23,23 @@ package struct BrokerDocument: Sendable {
         link.isSilent ? (link.lastMessageAt ?? link.since)?.duration(to: now) : nil
     }
 
-    /// The faults of the broker, a sentence each.
-    func reasons(now: MonotonicInstant) -> [String] {
-        var reasons = link.refusedFilters.map { "broker \(name) refuses \($0.filter): \($0.reason)" }
-        if let silence = silence(now: now) {
-            let filters =
-                link.filters.prefix(3).joined(separator: ", ") + (link.filters.count > 3 ? ", …" : "")
-            reasons.append("broker \(name) is connected, but there was no message for \(filters) in \(silence.text)")
+    var outage: Condition? {
+        guard link.state != .connected, link.state != .connecting else { return nil }
+        let error = link.lastFailure.map { ": \($0.message)" } ?? ""
+        return Condition(.brokerUnavailable, name, "broker \(name) is \(link.state.rawValue)\(error)")
+    }
+
+    /// Those besides an ``outage``.
+    func conditions(now: MonotonicInstant) -> [Condition] {
+        var conditions = link.refusedFilters.map {
+            Condition(.subscriptionRefused, name, "broker \(name) refuses \($0.filter): \($0.reason)")
         }
-        return reasons + (shared?.reasons(broker: name) ?? [])
+        if let silence = silence(now: now) {
+            let filters = link.filters.prefix(3).joined(separator: ", ") + (link.filters.count > 3 ? ", …" : "")
+            let text = "broker \(name) is connected, but there was no message for \(filters) in \(silence.text)"
+            conditions.append(Condition(.brokerSilent, name, text))
+        }
+        return conditions + (shared?.conditions(broker: name) ?? [])
     }
 
     func write(to json: inout JSONWriter, now: MonotonicInstant) {

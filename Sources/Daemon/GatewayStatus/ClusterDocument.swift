@@ -105,51 +105,63 @@ package final class ClusterDocument: Sendable {
     /// Members that the reasons name. Further ones are counted.
     private static let reasonsForMembers = 3
 
-    /// The faults of the cluster, a sentence each.
-    func reasons(now: MonotonicInstant) -> [String] {
+    func conditions(now: MonotonicInstant) -> [Condition] {
         guard let cluster = core.cluster else { return [] }
-        var reasons: [String] = []
+        var conditions: [Condition] = []
+        func add(_ kind: ConditionKind, _ text: String) { conditions.append(Condition(kind, "", text)) }
         switch departure {
         case .staying: break
         case .emptying, .leaving:
-            reasons.append("it leaves its cluster: \(core.heldHereAlone) readings are still here alone")
-        case .left: return ["it has left its cluster and is idle: stop and disable it, or restart it to join again"]
+            add(.leavingCluster, "it leaves its cluster: \(core.heldHereAlone) readings are still here alone")
+        case .left:
+            add(
+                .leavingCluster, "it has left its cluster and is idle: stop and disable it, or restart it to join again"
+            )
+            return conditions
         }
-        if link == nil {
-            reasons.append("the link to the cluster is down" + (linkFailure.map { ": \($0)" } ?? ""))
-        }
-        if let failure = discovery?.failure { reasons.append("no gateways are found by mDNS: \(failure)") }
+        if link == nil { add(.linkDown, "the link to the cluster is down" + (linkFailure.map { ": \($0)" } ?? "")) }
+        if let failure = discovery?.failure { add(.mdnsFailing, "no gateways are found by mDNS: \(failure)") }
         if let other = cluster.otherVersion, other.at.duration(to: now) < Self.otherVersionShown {
-            reasons.append(
+            add(
+                .protocolMismatch,
                 "the gateway at \(other.address) speaks protocol \(other.major), this one "
                     + "\(cluster.setup.version.major): neither understands the other, upgrade the older one")
         }
-        if let certificateRemark { reasons.append(certificateRemark) }
-        reasons += cluster.keyReasons
-        let missing = cluster.membership.members.filter { $0.state == .suspect || $0.state == .dead }
-        for member in missing.prefix(Self.reasonsForMembers) {
-            let name = member.identity.name.isEmpty ? "\(member.node)" : member.identity.name
-            let time = Duration.seconds(max(member.since.duration(to: now).components.seconds, 0)).text
-            if member.isAwaited {
-                reasons.append("gateway \(name) has not answered since this one started \(time) ago")
-                continue
-            }
-            reasons.append(
-                member.state == .suspect
-                    ? "gateway \(name) does not answer for \(time)"
-                    : "gateway \(name) is dead for \(time): if it is gone for good, run covey forget \(name)")
-        }
-        if missing.count > Self.reasonsForMembers {
-            reasons.append("\(missing.count - Self.reasonsForMembers) more gateways are suspect or dead: covey peers")
-        }
+        if let certificateRemark { add(.certificateExpiring, certificateRemark) }
+        for reason in cluster.keyReasons { add(.keyRotationStalled, reason) }
+        let members = cluster.membership.members
+        let missing = members.filter { $0.state == .suspect || $0.state == .dead }
+        conditions += missing.conditions(
+            .peerMissing, limit: Self.reasonsForMembers,
+            others: { "\($0) more gateways are suspect or dead: covey peers" }
+        ) { absence(of: $0, now: now) }
         let lacking = cluster.replicator.lackingGateways.readings
         // An awaited member probably has its copies.
         if lacking > 0, !missing.contains(where: \.isAwaited) {
-            reasons.append(
+            add(
+                .copiesMissing,
                 "\(lacking) readings are on fewer than \(cluster.replicator.targetCopies) disks, as only "
                     + "\(cluster.membership.presentMembers) gateways are alive")
         }
-        return reasons
+        for member in members where member.state == .alive && cluster.health(of: member.node)?.isDurable == false {
+            let name = core.name(of: member.node)
+            conditions.append(Condition(.peerNotDurable, name, "gateway \(name) keeps its readings only in memory"))
+        }
+        return conditions
+    }
+
+    private func absence(of member: Member, now: MonotonicInstant) -> Condition {
+        let name = core.name(of: member.node)
+        let time = Duration.seconds(max(member.since.duration(to: now).components.seconds, 0)).text
+        let text =
+            if member.isAwaited {
+                "has not answered since this one started \(time) ago"
+            } else if member.state == .suspect {
+                "does not answer for \(time)"
+            } else {
+                "is dead for \(time): if it is gone for good, run covey forget \(name)"
+            }
+        return Condition(.peerMissing, name, "gateway \(name) \(text)")
     }
 
     private func write(_ discovery: Discovery, to json: inout JSONWriter) {

@@ -11,11 +11,11 @@ package struct ControlDocument: Sendable {
     /// MQTT messages for buckets and devices that were invalid or failed.
     let rejectedOrders: Int
     let ignoredMessages: Int
-    let problems: [String]
+    let problems: [Condition]
 
     package init(
         buckets: [BucketDocument], commands: [String: Int], rejectedOrders: Int, ignoredMessages: Int,
-        problems: [String]
+        problems: [Condition]
     ) {
         self.buckets = buckets
         self.commands = commands
@@ -24,7 +24,7 @@ package struct ControlDocument: Sendable {
         self.problems = problems
     }
 
-    var reasons: [String] { buckets.flatMap(\.reasons) + problems }
+    var conditions: [Condition] { buckets.flatMap(\.conditions) + problems }
 
     func writeMembers(to json: inout JSONWriter) {
         json.key("state")
@@ -69,7 +69,9 @@ package struct BucketDocument: Sendable {
         self.warnings = warnings
     }
 
-    var reasons: [String] {
+    var conditions: [Condition] { reasons.map { Condition(.bucketImpaired, configuration.name, $0) } }
+
+    private var reasons: [String] {
         let missing =
             status.missingVoters.isEmpty ? [] : [" lacks the votes of " + status.missingVoters.joined(separator: ", ")]
         let endings = (status.unavailable.map { [" is unavailable: \($0)"] } ?? missing) + warnings.map { ": \($0)" }

@@ -18,9 +18,10 @@ package struct SharedBrokerDocument: Sendable {
         doubts = status.doubts.map { (core.name(of: $0.node), $0) }.sorted { $0.gateway < $1.gateway }
     }
 
-    /// A sentence for each gateway that stores the messages of this broker a second time.
-    func reasons(broker: String) -> [String] {
-        doubts.filter { $0.doubt.finding != .unknown }.map { Self.sentence($0.doubt, gateway: $0.gateway, broker) }
+    func conditions(broker: String) -> [Condition] {
+        doubts.filter { $0.doubt.finding != .unknown }.map {
+            Condition(.messagesDoubled, broker, Self.sentence($0.doubt, gateway: $0.gateway, broker))
+        } + warnings(broker: broker).map { Condition(.sharingDoubtful, broker, $0) }
     }
 
     /// A sentence for each state that may cause duplicates or delays.

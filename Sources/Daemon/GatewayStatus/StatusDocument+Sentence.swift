@@ -1,6 +1,7 @@
 import GatewayCore
-import Uploads
+import Model
 import Supervision
+import Uploads
 
 extension StatusDocument {
     /// `ok: 12 devices, 34 readings/s, cloud 0 pending`, or with the first reason why it is not.
@@ -14,7 +15,8 @@ extension StatusDocument {
         var figures = ["\(devices) \(devices == 1 ? "device" : "devices")", "\(Self.short(rate)) readings/s"]
         for sink in core.sinks { figures.append("\(sink.name) \(sink.machine.counts.pending) pending") }
         parts.append(figures.joined(separator: ", "))
-        return "\(health.rawValue): " + String(parts.joined(separator: "; ").map { $0.isNewline ? " " : $0 })
+        return "\(health.rawValue)\(conditions.warningCount): "
+            + String(parts.joined(separator: "; ").map { $0.isNewline ? " " : $0 })
     }
 
     /// Two figures are enough for a person, and change less often.

@@ -7,12 +7,12 @@ import Rules
 
 /// The state of rules and notifiers.
 package struct MonitoringDocument: Sendable {
-    let problems: [String]
+    let conditions: [Condition]
     let skippedReadings: UInt64
     let lostNotifications: UInt64
 
-    package init(problems: [String] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0) {
-        self.problems = problems
+    package init(conditions: [Condition] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0) {
+        self.conditions = conditions
         self.skippedReadings = skippedReadings
         self.lostNotifications = lostNotifications
     }

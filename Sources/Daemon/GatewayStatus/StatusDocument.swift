@@ -1,14 +1,15 @@
-package import Devices
+import Devices
 package import Environment
 package import GatewayCore
 package import GatewaySetup
-package import Model
 import MQTTLink
+package import Model
 import RingLog
-import Uploads
 package import Supervision
 import SupervisionCore
+import Synchronization
 import TOMLConfiguration
+import Uploads
 
 /// The object of `covey status --json`. It holds plain values only, so that a test can make one.
 ///
@@ -27,23 +28,24 @@ package final class StatusDocument: Sendable {
     package let commitAge: Duration?
     package let tree: TreeNode
     package let brokers: [BrokerDocument]
-    /// Devices of which no message could be decoded lately, with the last fault.
-    let unreadable: [(device: DeviceID, fault: Rejection)]
+    let devices: DeviceFaults
     /// `nil` without `[cluster]`.
     package let cluster: ClusterDocument?
     let control: ControlDocument
     package let monitoring: MonitoringDocument
-    package let staleDevices: [DeviceID]
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
     let configuration: RunningConfiguration
     package let now: MonotonicInstant
+    /// The most severe come first. Only `init` sets them.
+    package nonisolated(unsafe) private(set) var conditions: [Condition] = []
 
     package init(
         gateway: String, node: NodeID, version: String, uptime: Duration, core: GatewayCore, commitAge: Duration?,
-        tree: TreeNode, brokers: [BrokerDocument], unreadable: [(device: DeviceID, fault: Rejection)],
-        cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument, staleDevices: [DeviceID],
-        recovery: [String], configuration: RunningConfiguration, now: MonotonicInstant
+        tree: TreeNode, brokers: [BrokerDocument], devices: DeviceFaults,
+        cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument,
+        recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
+        now: MonotonicInstant, wall: Milliseconds
     ) {
         self.gateway = gateway
         self.node = node
@@ -53,70 +55,31 @@ package final class StatusDocument: Sendable {
         self.commitAge = commitAge
         self.tree = tree
         self.brokers = brokers
-        self.unreadable = unreadable
+        self.devices = devices
         self.cluster = cluster
         self.control = control
         self.monitoring = monitoring
-        self.staleDevices = staleDevices
         self.recovery = recovery
         self.configuration = configuration
         self.now = now
+        let present = presentConditions + references
+        conditions = monitor.history.withLock { history in
+            let losses = history.losses(
+                of: core, monitoring: monitoring, lastRejections: devices.lastRejections, reported: devices.reported,
+                now: now)
+            let all = history.date(present + losses, now: now, wall: wall)
+            return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
+        }
     }
 
-    /// The disk counts as hung if a commit takes longer.
-    private static let hungDisk = Duration.seconds(5)
-    /// Devices that the reasons name. Further ones are counted.
-    private static let devicesNamed = 5
-
-    /// The state of the gateway, and a sentence for each reason why it is not `ok`.
+    /// The state of this gateway, and a sentence for each reason why it is not `ok`.
     package var verdict: (health: Health, reasons: [String]) {
-        var reasons: [String] = []
-        if let memoryOnly = core.ring.statistics.memoryOnlyReason {
-            reasons.append("readings stay in memory: \(memoryOnly)")
-        }
-        if let commitAge, commitAge > Self.hungDisk {
-            reasons.append("the disk has not answered for \(commitAge.text)")
-        }
-        let failed = !reasons.isEmpty
-        for retired in core.maintenance.retired {
-            reasons.append("segment \(retired.segment) of the ring is not used any more: \(retired.reason)")
-        }
-        for broker in brokers where broker.link.state != .connected && broker.link.state != .connecting {
-            let error = broker.link.lastFailure.map { ": \($0.message)" } ?? ""
-            reasons.append("broker \(broker.name) is \(broker.link.state.rawValue)\(error)")
-        }
-        for broker in brokers { reasons += broker.reasons(now: now) }
-        for (device, fault) in unreadable.prefix(Self.devicesNamed) {
-            reasons.append("no message of device \(device) can be read: \(fault.detail)")
-        }
-        if unreadable.count > Self.devicesNamed {
-            reasons.append("nor those of \(unreadable.count - Self.devicesNamed) other devices")
-        }
-        for sink in core.sinks {
-            let snapshot = sink.machine.snapshot(now: now)
-            if snapshot.breaker != .closed {
-                reasons.append("sink \(sink.name) is unavailable" + (snapshot.lastError.map { ": \($0)" } ?? ""))
-            }
-        }
-        reasons += cluster?.reasons(now: now) ?? []
-        reasons += control.reasons + monitoring.problems
-        reasons.append(contentsOf: Self.quarantined(tree))
-        if let first = configuration.faults.first {
-            let more = configuration.faults.count > 1 ? " (and \(configuration.faults.count - 1) more faults)" : ""
-            reasons.append("the new configuration is not used: \(first)\(more)")
-        } else if !configuration.waiting.isEmpty {
-            let sections = configuration.waiting.joined(separator: ", ")
-            reasons.append("the new configuration waits for a restart of the gateway: \(sections)")
-        }
-        if !core.isBalanced { reasons.append("the ledger does not balance") }
-        return (failed ? .failed : reasons.isEmpty ? .ok : .degraded, reasons)
+        let reasons = conditions.filter { $0.severity > .warning }
+        return (reasons.first.map { $0.severity == .failed ? .failed : .degraded } ?? .ok, reasons.map(\.text))
     }
 
-    private static func quarantined(_ node: TreeNode) -> [String] {
-        let own =
-            node.state == .quarantined ? ["\(node.id) is quarantined: \(node.lastFailure ?? "failed too often")"] : []
-        return own + node.children.flatMap { quarantined($0) }
-    }
+    /// Stale devices that are named. Further ones are counted.
+    private static let devicesNamed = 5
 
     /// - Parameter isBrief: `true` leaves out what grows with the devices: the tree and the ledger's streams.
     package func write(to json: inout JSONWriter, isBrief: Bool = false) {
@@ -127,6 +90,8 @@ package final class StatusDocument: Sendable {
             json.member("version", version)
             json.member("health", health.rawValue)
             json.list("reasons", reasons)
+            json.key("conditions")
+            json.array { json in for condition in conditions { condition.write(to: &json) } }
             json.member("uptime_s", uptime.components.seconds)
             json.key("configuration")
             configuration.write(to: &json)
@@ -155,8 +120,8 @@ package final class StatusDocument: Sendable {
             writeHoldings(to: &json)
             json.key("stale_devices")
             json.object {
-                $0.member("count", staleDevices.count)
-                $0.list("first", staleDevices.prefix(Self.devicesNamed).map(\.rawValue))
+                $0.member("count", devices.stale.count)
+                $0.list("first", devices.stale.prefix(Self.devicesNamed).map(\.rawValue))
             }
         }
     }

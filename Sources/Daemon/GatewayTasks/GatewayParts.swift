@@ -62,6 +62,7 @@ package struct GatewayParts: Sendable {
     package let control: ControlService
     package let rules: RuleService
     package let tracer: Tracer?
+    package let conditions = ConditionMonitor()
     /// Has an element when the members may have changed.
     package let memberChanges: Mailbox<Void>
 

@@ -1,10 +1,11 @@
+import ConnectorKit
 package import Devices
+import Drivers
 package import Environment
 import GatewayCore
 import GatewayLog
 package import GatewayRuntime
 import GatewaySetup
-import LocalDrivers
 import LogFormat
 import Logging
 import Model
@@ -101,7 +102,7 @@ extension GatewayParts {
         guard roster.admit(id) else { throw roster.rejection(of: id) }
         let (entry, isNew) = directory.findOrMake(id, configured, now: clock.now)
         if isNew { discovery.finds.offer(Discovery.Find(device: id, pattern: configured.id)) }
-        guard entry.driver == configured.source.driver.rawValue else {
+        guard entry.driver == configured.source.name else {
             throw Rejection(.badName, "\(excerpt(id.rawValue.utf8)) is a device of driver = \"\(entry.driver)\"")
         }
         return entry

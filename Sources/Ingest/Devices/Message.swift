@@ -99,7 +99,7 @@ package struct Decoded: Hashable, Sendable {
     }
 
     /// The result of `body`, or its error as the only rejection. So is a message with too many values.
-    init(catching body: () throws(Rejection) -> Decoded) {
+    package init(catching body: () throws(Rejection) -> Decoded) {
         do throws(Rejection) {
             let decoded = try body()
             try decoded.checkSize()
@@ -124,7 +124,7 @@ package struct Decoded: Hashable, Sendable {
         }
     }
 
-    func checkSize() throws(Rejection) {
+    package func checkSize() throws(Rejection) {
         guard measurements.count + rejections.count > Limits.readingsPerMessage else { return }
         throw Rejection(.tooManyReadings, "more than \(Limits.readingsPerMessage) values in one message")
     }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import Posix
 import TestKit
 
 /// One of the gateways. Its process can be killed and started again.
@@ -99,13 +100,7 @@ private func httpBody(of target: String, at path: String) -> [UInt8]? {
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
         setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
     }
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: Array(path.utf8)) }
-    let length = socklen_t(MemoryLayout<sockaddr_un>.size)
-    let connected = withUnsafePointer(to: &address) {
-        $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, length) }
-    }
+    let connected = UnixAddress(path)?.use { connect(descriptor, $0, $1) }
     let request = Array("GET \(target) HTTP/1.1\r\nHost: covey\r\nConnection: close\r\n\r\n".utf8)
     guard connected == 0, send(descriptor, request, request.count, Int32(MSG_NOSIGNAL)) == request.count
     else { return nil }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Console
+import Settings
 import TOMLConfiguration
 
 /// Names the closest command for a mistyped one, which the parser would report as an unexpected argument.

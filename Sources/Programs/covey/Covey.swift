@@ -21,7 +21,7 @@ struct Covey: AsyncParsableCommand {
             LatestCommand.self, TailCommand.self, TopCommand.self, PlotCommand.self, StateCommand.self,
             DeviceCommand.self, OutputsCommand.self,
             KeyCommand.self,
-            JoinCommand.self, LeaveCommand.self, ForgetCommand.self, VersionCommand.self,
+            JoinCommand.self, LeaveCommand.self, ForgetCommand.self, ReferenceCommand.self, VersionCommand.self,
         ])
 }
 

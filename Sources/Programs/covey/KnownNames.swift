@@ -1,6 +1,7 @@
 import Console
 import ControlClient
 import Model
+import Settings
 import TOMLConfiguration
 
 /// All known devices and series. They distinguish a mistyped pattern from one without readings.

@@ -7,6 +7,7 @@ import Glibc
 import Logging
 import OutputService
 import Posix
+import Settings
 import Synchronization
 import TOMLConfiguration
 import Threads

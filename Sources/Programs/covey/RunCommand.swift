@@ -5,6 +5,7 @@ import GatewayLog
 import Glibc
 import Logging
 import Posix
+import Settings
 import TOMLConfiguration
 
 /// `covey run`: the daemon, in the foreground.

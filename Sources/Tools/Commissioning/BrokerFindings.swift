@@ -1,4 +1,6 @@
+package import ConnectorKit
 package import Model
+import Settings
 package import TOMLConfiguration
 
 /// The answers of a broker to a client with the settings of the gateway.

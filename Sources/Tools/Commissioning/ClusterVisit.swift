@@ -6,6 +6,7 @@ import GatewayPeers
 import Glibc
 import Logging
 import Model
+import Settings
 import TOMLConfiguration
 
 /// Joins a cluster for some seconds as a gateway without devices, to learn what the others know.

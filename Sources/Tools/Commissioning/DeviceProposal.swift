@@ -1,4 +1,6 @@
+import Decoders
 package import Devices
+import Settings
 import TOMLConfiguration
 
 /// Derives the shortest list of `[[device]]` elements that reads the topics of one broker. Pure: the same messages give

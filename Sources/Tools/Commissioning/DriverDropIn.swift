@@ -1,3 +1,4 @@
+package import ConnectorKit
 import Console
 import Devices
 import Glibc
@@ -12,18 +13,13 @@ package struct DriverDropIn {
     private var lines: Set<String> = []
 
     package init(_ configuration: GatewayConfiguration) throws {
-        for case .local(let source) in configuration.devices.map(\.source) {
-            switch source {
-            case .modbus(let modbus): if case .serial(let path, _, _, _) = modbus.bus { try allow(device: path) }
-            case .file(let file): allow(files: [file.path])
-            case .exec(let exec):
-                // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.
-                lines.insert("MemoryDenyWriteExecute=no")
-                if !exec.devices.isEmpty { lines.insert("RestrictAddressFamilies=AF_NETLINK") }
-                allow(files: exec.command)
-                for path in exec.devices { try allow(device: path) }
-            case .system, .http, .bluetooth: break
-            }
+        let connectors: [any Connector] =
+            configuration.devices.map(\.source) + configuration.uploads.map(\.target)
+            + configuration.monitoring.notifiers.map(\.target)
+        for needs in connectors.map(\.sandbox) {
+            lines.formUnion(needs.directives)
+            allow(files: needs.files)
+            for path in needs.devices { try allow(device: path) }
         }
     }
 

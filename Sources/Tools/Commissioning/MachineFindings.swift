@@ -1,15 +1,17 @@
+package import ConnectorKit
 import Model
+package import Posix
 package import TOMLConfiguration
 
 /// The state of the wall clock.
 package struct ClockFacts: Sendable {
-    package var rule: IdentityConfiguration.ClockTrust
+    package var rule: ClockTrust
     /// `true` if the kernel reports the clock as synchronized.
     package var isSynchronized: Bool
     /// `true` if the gateway would trust the clock by its rule.
     package var isTrusted: Bool
 
-    package init(rule: IdentityConfiguration.ClockTrust, isSynchronized: Bool, isTrusted: Bool) {
+    package init(rule: ClockTrust, isSynchronized: Bool, isTrusted: Bool) {
         self.rule = rule
         self.isSynchronized = isSynchronized
         self.isTrusted = isTrusted

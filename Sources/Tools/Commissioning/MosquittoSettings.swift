@@ -1,3 +1,5 @@
+package import ConnectorKit
+
 /// The settings of a local mosquitto that limit what it keeps for an absent gateway. A client cannot ask for them.
 package struct MosquittoSettings: Sendable {
     /// TCP ports; without a listener, mosquitto uses 1883.

@@ -1,3 +1,4 @@
+import Decoders
 import Devices
 
 /// A topic that belongs to no known program, with the decoder that reads its message.

@@ -1,4 +1,5 @@
 package import Model
+import Settings
 package import TOMLConfiguration
 
 /// The configuration for the replacement of a gateway: the old text, with the identity that it took from elsewhere.

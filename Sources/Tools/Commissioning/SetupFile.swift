@@ -1,4 +1,5 @@
 import Console
+import Decoders
 import Devices
 import Glibc
 import Posix

@@ -1,6 +1,8 @@
 import Devices
+package import GPIOLines
 import Model
-package import TOMLConfiguration
+package import Settings
+import TOMLConfiguration
 
 /// The parts of a new configuration, as found or chosen.
 package struct SetupPlan: Sendable {
@@ -31,9 +33,9 @@ package struct SetupPlan: Sendable {
     package struct Line: Hashable, Sendable {
         package var device: String
         package var chip: String
-        package var line: DeviceConfiguration.Line
+        package var line: GPIOSettings.Line
 
-        package init(device: String, chip: String, line: DeviceConfiguration.Line) {
+        package init(device: String, chip: String, line: GPIOSettings.Line) {
             self.device = device
             self.chip = chip
             self.line = line
@@ -119,7 +121,7 @@ extension SetupPlan {
         let topics = device.topics.map(quoted)
         var text = section("[[device]]", [("id", device.id), ("driver", "mqtt"), ("broker", broker)])
         text += "topic = \(topics.count == 1 ? topics[0] : "[" + topics.joined(separator: ", ") + "]")\n"
-        text += "decoder = \(quoted(device.decoder.rawValue))\n"
+        text += "decoder = \(quoted(device.decoder.name))\n"
         if let metric = device.metric { text += "metric = \(quoted(metric))\n" }
         if let base = device.baseTopic { text += "base_topic = \(quoted(base))\n" }
         return text

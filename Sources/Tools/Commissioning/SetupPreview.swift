@@ -1,4 +1,6 @@
+import Decoders
 package import Devices
+import Drivers
 package import Model
 package import TOMLConfiguration
 
@@ -26,7 +28,7 @@ package struct SetupPreview {
         var routes: [TopicRoute] = []
         var decoders: [any Decoder] = []
         for device in configuration.devices {
-            guard case .mqtt(let source) = device.source, source.broker == broker else { continue }
+            guard let source = device.mqtt, source.broker == broker else { continue }
             for (route, decoding) in try source.routes(id: device.id) {
                 routes.append(route)
                 decoders.append(source.decoder.makeDecoder(decoding))

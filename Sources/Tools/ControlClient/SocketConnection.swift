@@ -1,6 +1,7 @@
 import Console
 import Glibc
 import Model
+import Posix
 
 /// A connected Unix socket with a timeout. It closes when the object is released.
 package final class SocketConnection {
@@ -17,20 +18,12 @@ package final class SocketConnection {
     private static let bufferBytes = 64 * 1024
 
     package init(path: String, timeout: Duration) throws(ConnectError) {
-        let bytes = Array(path.utf8)
-        guard (1...107).contains(bytes.count), !bytes.contains(0) else { throw .pathTooLong }
+        guard let address = UnixAddress(path) else { throw .pathTooLong }
         descriptor = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         self.path = path
         self.timeout = timeout
         guard descriptor >= 0 else { throw .refused(errno: errno) }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
-        let result = withUnsafePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-            }
-        }
+        let result = address.use { [descriptor] in connect(descriptor, $0, $1) }
         guard result == 0 else { throw .refused(errno: errno) }
     }
 

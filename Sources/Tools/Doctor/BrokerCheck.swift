@@ -1,18 +1,22 @@
 import Commissioning
+import ConnectorKit
+import Decoders
 import Devices
+import Drivers
 import Glibc
 import MQTTLink
 import Model
 import Posix
+import Settings
 import Synchronization
-package import TOMLConfiguration
+import TOMLConfiguration
 
 /// Connects to a broker with the login of the gateway, but with a client id of its own, and leaves nothing there.
-package struct BrokerCheck: Sendable {
-    package let broker: BrokerConfiguration
-    package let configuration: GatewayConfiguration
+struct BrokerCheck: Sendable {
+    let broker: BrokerConfiguration
+    let configuration: GatewayConfiguration
 
-    package init(broker: BrokerConfiguration, configuration: GatewayConfiguration) {
+    init(broker: BrokerConfiguration, configuration: GatewayConfiguration) {
         self.broker = broker
         self.configuration = configuration
     }
@@ -20,7 +24,7 @@ package struct BrokerCheck: Sendable {
     /// Limit for each of the three connections, so that all of them fit into the time of a check.
     private static let timeout = Duration.seconds(3)
 
-    package var check: Check {
+    var check: Check {
         Check("broker \(broker.name)") { await facts.findings(for: broker) + queueing }
     }
 
@@ -28,10 +32,7 @@ package struct BrokerCheck: Sendable {
     private var queueing: [Finding] {
         guard broker.address.isLoopback, let text = Self.mosquittoSettings else { return [] }
         let settings = MosquittoSettings(text)
-        let readsTasmota = configuration.devices.contains { device in
-            guard case .mqtt(let source) = device.source else { return false }
-            return source.broker == broker.name && source.decoder == .tasmota
-        }
+        let readsTasmota = configuration.sources(at: broker.name).contains { $0.decoder == .tasmota }
         guard settings.ports.contains(broker.address.port),
             let finding = settings.finding(broker: broker.name, readsQoS0: readsTasmota)
         else { return [] }
@@ -52,13 +53,7 @@ package struct BrokerCheck: Sendable {
         return ([first] + others).joined(separator: "\n")
     }
 
-    private var filters: [String] {
-        let filters = configuration.devices.flatMap { device -> [String] in
-            guard case .mqtt(let source) = device.source, source.broker == broker.name else { return [] }
-            return (source.discovery?.filters ?? source.topics).compactMap { try? TopicFilter($0).subscription }
-        }
-        return Set(filters).sorted()
-    }
+    private var filters: [String] { Set(configuration.sources(at: broker.name).flatMap(\.subscriptions)).sorted() }
 
     /// The first connection creates an empty session. The second one shows if the broker has kept it, subscribes, and
     /// ends the session.

@@ -1,19 +1,20 @@
-package import Commissioning
+import Commissioning
+import ConnectorKit
 import Model
 
 /// One check of `covey doctor`. It changes nothing.
-package struct Check: Sendable {
+struct Check: Sendable {
     /// Named in the finding if the check does not end.
-    package let name: String
-    package let run: @Sendable () async -> [Finding]
+    let name: String
+    let run: @Sendable () async -> [Finding]
 
-    package init(_ name: String, run: @escaping @Sendable () async -> [Finding]) {
+    init(_ name: String, run: @escaping @Sendable () async -> [Finding]) {
         self.name = name
         self.run = run
     }
 
     /// Runs all checks at the same time. Those that have not ended after `limit` are reported.
-    package static func runAll(_ checks: [Check], within limit: Duration) async -> [Finding] {
+    static func runAll(_ checks: [Check], within limit: Duration) async -> [Finding] {
         await withTaskGroup(of: (Int, [Finding]).self) { group in
             for (index, check) in checks.enumerated() {
                 group.addTask {

@@ -1,21 +1,24 @@
-package import Commissioning
+import Commissioning
+import ConnectorKit
+import Drivers
+import GPIOLines
 import Glibc
 import Model
 import Posix
-package import TOMLConfiguration
+import TOMLConfiguration
 
 /// The checks of the machine itself: clock, data directory, rights of the gateway's user.
-package struct MachineChecks: Sendable {
-    package let configuration: GatewayConfiguration
+struct MachineChecks: Sendable {
+    let configuration: GatewayConfiguration
     /// The user that runs the gateway.
-    package let account: Account
+    let account: Account
 
-    package init(configuration: GatewayConfiguration, account: Account) {
+    init(configuration: GatewayConfiguration, account: Account) {
         self.configuration = configuration
         self.account = account
     }
 
-    package var all: [Check] {
+    var all: [Check] {
         [
             Check("clock") { [clock.finding] },
             Check("storage") { [storage.finding(for: account, configuration.storage)] },
@@ -25,10 +28,10 @@ package struct MachineChecks: Sendable {
 
     private var clock: ClockFacts {
         let rule = configuration.gateway.clock
-        let trust = Posix.ClockTrust(rawValue: rule.rawValue) ?? .auto
+
         return ClockFacts(
             rule: rule, isSynchronized: SystemClock(trust: .ntp).refreshTrust(),
-            isTrusted: SystemClock(trust: trust).refreshTrust())
+            isTrusted: SystemClock(trust: rule).refreshTrust())
     }
 
     private var storage: StorageFacts {
@@ -54,7 +57,7 @@ package struct MachineChecks: Sendable {
     /// Files and GPIO chips that the gateway's user cannot use.
     private var permissions: [Finding] {
         var findings: [Finding] = []
-        for path in configuration.secretFiles {
+        for path in configuration.files {
             guard let ownership = Account.Ownership(of: path), !account.has(.read, on: ownership) else { continue }
             findings.append(
                 Finding(
@@ -79,46 +82,21 @@ package struct MachineChecks: Sendable {
 }
 
 extension GatewayConfiguration {
-    /// Passwords, tokens, certificates and keys.
-    fileprivate var secretFiles: [String] {
-        var paths: [String?] = [cluster?.keyFile]
-        if let files = cluster?.certificates { paths += [files.caFile, files.certFile, files.keyFile] }
-        for broker in brokers {
-            paths += [broker.passwordFile, broker.tls?.caFile, broker.tls?.certFile, broker.tls?.keyFile]
-        }
-        for upload in uploads {
-            guard case .http(let target) = upload.target else { continue }
-            paths += [
-                target.tokenFile, target.proxy?.passwordFile, target.tls.caFile, target.tls.certFile,
-                target.tls.keyFile,
-            ]
-        }
-        return Set(paths.compactMap(\.self)).sorted()
-    }
 
     /// Devices of the configured chips; those that are named by their label are left to the check of the lines.
     fileprivate var chipPaths: [String] {
         let chips = devices.compactMap { device -> String? in
-            guard let source = device.source.pin else { return nil }
+            guard let source = device.gpio?.line else { return nil }
             return source.chip.hasPrefix("/") ? source.chip : "/dev/" + source.chip
         }
         return Set(chips).sorted()
     }
 }
 
-extension Account.Ownership {
-    /// `nil` if there is no such file.
-    package init?(of path: String) {
-        var status = stat()
-        guard stat(path, &status) == 0 else { return nil }
-        self.init(user: status.st_uid, group: status.st_gid, mode: status.st_mode)
-    }
-}
-
 extension Account {
     /// The user that runs the gateway: the owner of its socket. If there is none, `covey` for the configuration of the
     /// service, else the caller.
-    package static func ofGateway(socket: String, configuration path: String) -> Account {
+    static func ofGateway(socket: String, configuration path: String) -> Account {
         let service = path == ServiceCommand.configuration ? getpwnam("covey")?.pointee.pw_uid : nil
         let number = Ownership(of: socket)?.user ?? service ?? geteuid()
         guard let entry = getpwuid(number) else { return Account(name: "\(number)", user: number, groups: []) }

@@ -1,16 +1,18 @@
 import Commissioning
+import ConnectorKit
 import Glibc
 import Model
 import NIOCore
 import NIOPosix
-package import TOMLConfiguration
+import Settings
+import TOMLConfiguration
 
 /// Checks the ports of this gateway, and the way to the others.
-package struct PeerCheck: Sendable {
-    package let configuration: GatewayConfiguration
-    package let gateway: RunningGateway
+struct PeerCheck: Sendable {
+    let configuration: GatewayConfiguration
+    let gateway: RunningGateway
 
-    package init(configuration: GatewayConfiguration, gateway: RunningGateway) {
+    init(configuration: GatewayConfiguration, gateway: RunningGateway) {
         self.configuration = configuration
         self.gateway = gateway
     }
@@ -18,7 +20,7 @@ package struct PeerCheck: Sendable {
     /// Limit for one connection.
     private static let timeout = TimeAmount.seconds(4)
 
-    package var all: [Check] {
+    var all: [Check] {
         var checks: [Check] = []
         if gateway.isStopped {
             if let listen = configuration.api.listen { checks.append(port(listen, "[api] listen")) }

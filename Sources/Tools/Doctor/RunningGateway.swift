@@ -1,4 +1,5 @@
-package import Commissioning
+import Commissioning
+import ConnectorKit
 import Console
 import ControlClient
 import GatewaySetup
@@ -6,7 +7,7 @@ import Glibc
 import Model
 
 /// The gateway that uses a configuration.
-package enum RunningGateway: Sendable {
+enum RunningGateway: Sendable {
     /// A device or a peer.
     struct Part: Sendable {
         let name: String
@@ -20,13 +21,9 @@ package enum RunningGateway: Sendable {
         }
     }
 
-    package struct Report: Sendable {
+    struct Report: Sendable {
         let version: String
-        let hasFailed: Bool
-        /// Faults, a sentence each.
-        let reasons: [String]
-        /// Possible faults.
-        let warnings: [String]
+        let conditions: [Condition]
         let devices: [Part]
         let peers: [Part]
     }
@@ -37,7 +34,7 @@ package enum RunningGateway: Sendable {
     case unknown(String)
 
     /// Asks at the socket of the configuration.
-    package static func find(at socket: String, within limit: Duration) async -> RunningGateway {
+    static func find(at socket: String, within limit: Duration) async -> RunningGateway {
         let client = DaemonClient(path: socket, timeout: limit)
         let answer = await bounded(limit) { () -> RunningGateway in
             do {
@@ -45,9 +42,7 @@ package enum RunningGateway: Sendable {
                 return .running(
                     Report(
                         version: status["version"]?.string ?? programVersion,
-                        hasFailed: status["health"]?.string == "failed",
-                        reasons: (status["reasons"]?.elements ?? []).map(\.plain),
-                        warnings: status.brokerWarnings,
+                        conditions: status.conditions,
                         devices: try client.document("/v1/devices").elements.map(Part.init),
                         peers: try client.document("/v1/peers").elements.map(Part.init)))
             } catch {
@@ -71,7 +66,7 @@ package enum RunningGateway: Sendable {
     /// `true` if its lines and ports are not in use by itself.
     var isStopped: Bool { if case .stopped = self { true } else { false } }
 
-    package func findings(configuration path: String) -> [Finding] {
+    func findings(configuration path: String) -> [Finding] {
         switch self {
         case .stopped:
             let start = ServiceCommand.start(path)
@@ -85,8 +80,13 @@ package enum RunningGateway: Sendable {
                         "version", .warning, "covey \(programVersion) is installed, and \(report.version) runs",
                         remedy: "sudo systemctl restart covey"))
             }
-            findings += report.reasons.map { Finding("gateway", report.hasFailed ? .problem : .warning, $0) }
-            findings += report.warnings.map { Finding("gateway", .warning, $0) }
+            findings += report.conditions.map { condition in
+                // Scripts rely on the exit code 0 for a degraded gateway, so the text must show the difference.
+                Finding(
+                    "gateway", condition.severity == .failed ? .problem : .warning,
+                    (condition.severity == .degraded ? "degraded: " : "") + condition.text,
+                    remedy: condition.remedy.isEmpty ? nil : condition.remedy)
+            }
             return findings.isEmpty
                 ? [Finding("gateway", .ok, "covey \(report.version) runs without faults")] : findings
         }

@@ -6,6 +6,7 @@ import TLS
 /// Delivers batches by HTTP POST. Redirects are not followed, as the next host may be a captive portal.
 package final class HTTPSink: Sink {
     private let configuration: HTTPSinkConfiguration
+    private let format: any HTTPFormat
     private let transport: HTTPTransport
     /// The request without the parts that depend on the batch.
     private let template: HTTPRequest
@@ -16,19 +17,22 @@ package final class HTTPSink: Sink {
     private static let diagnosisTimeout = Duration.seconds(5)
 
     /// Loads libcurl and reads all configured files. Throws if one of them or the url is not valid.
-    package init(_ configuration: HTTPSinkConfiguration, transport: HTTPTransport) throws(HTTPSinkError) {
+    package init(
+        _ configuration: HTTPSinkConfiguration, format: any HTTPFormat = JSONFormat(), transport: HTTPTransport
+    ) throws(HTTPSinkError) {
+        self.format = format
         self.configuration = configuration
         self.transport = transport
         let endpoint = try configuration.endpoint()
         template = HTTPRequest(
-            url: endpoint.url, headers: try configuration.fixedHeaders(), timeout: configuration.timeout,
+            url: endpoint.url, headers: try configuration.fixedHeaders(format), timeout: configuration.timeout,
             tls: try configuration.tlsFiles(endpoint), proxy: try configuration.proxySettings())
-        token = Mutex(try configuration.authorization())
+        token = Mutex(try configuration.authorization(format))
         try transport.open()
     }
 
     package func send(_ batch: NativeBatch) async -> SendOutcome {
-        guard let body = configuration.format.body(of: batch) else { return .omitted }
+        guard let body = format.body(of: batch) else { return .omitted }
         do throws(HTTPFailure) {
             let answer = try await transport.execute(request(body, key: keys.withLock { $0.key(of: batch) }))
             if answer.status == 401 || answer.status == 403 { reloadToken() }
@@ -37,7 +41,8 @@ package final class HTTPSink: Sink {
             case .accepted: keys.withLock { $0.record(batch, isRefused: false) }
             case .refused:
                 keys.withLock { $0.record(batch, isRefused: true) }
-                return configuration.format.outcome(ofRefusal: answer.body, batch) ?? outcome
+                return format.outcome(ofRefusal: String(decoding: answer.body.prefix(4096), as: UTF8.self), batch)
+                    ?? outcome
             case .unavailable, .omitted: break
             }
             return outcome
@@ -89,7 +94,7 @@ package final class HTTPSink: Sink {
 
     /// Reads the token again, as it may have been replaced. If the file cannot be read, the old token stays in use.
     private func reloadToken() {
-        guard let fresh = try? configuration.authorization() else { return }
+        guard let fresh = try? configuration.authorization(format) else { return }
         token.withLock { $0 = fresh }
     }
 }

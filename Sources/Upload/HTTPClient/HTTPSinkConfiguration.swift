@@ -3,7 +3,7 @@ import Model
 import TLS
 
 /// The settings of an ``HTTPSink``.
-package struct HTTPSinkConfiguration: Sendable {
+package struct HTTPSinkConfiguration: Hashable, Sendable {
     /// One header that is sent with every request.
     package struct Header: Hashable, Sendable {
         package let name: String
@@ -12,6 +12,10 @@ package struct HTTPSinkConfiguration: Sendable {
         package init(name: String, value: String) {
             self.name = name
             self.value = value
+        }
+
+        package static func isName(_ text: String) -> Bool {
+            !text.isEmpty && text.utf8.allSatisfy(HTTPSinkConfiguration.isTokenByte)
         }
     }
 
@@ -23,7 +27,7 @@ package struct HTTPSinkConfiguration: Sendable {
     /// For basic authentication. The file is read as often as ``tokenFile``.
     package var username: String?
     package var passwordFile: String?
-    package var format = HTTPFormat.batch
+
     /// The HTTP proxy, as `http://HOST:PORT`. The proxy variables of the environment are not used.
     package var proxy: String?
     /// For a proxy that requires a login. The file has the password in its first line.
@@ -75,11 +79,12 @@ extension HTTPSinkConfiguration {
     }
 
     /// The headers that are the same for every batch.
-    func fixedHeaders() throws(HTTPSinkError) -> HTTPHeaders {
-        var fixed = format.headers
+    func fixedHeaders(_ format: any HTTPFormat) throws(HTTPSinkError) -> HTTPHeaders {
+        var fixed: HTTPHeaders = [:]
+        for (name, value) in format.headers { fixed[name] = value }
         fixed["User-Agent"] = "covey"
         for header in headers {
-            guard !header.name.isEmpty, header.name.utf8.allSatisfy(Self.isTokenByte) else {
+            guard Header.isName(header.name) else {
                 throw HTTPSinkError("\"\(header.name)\" is not a header name")
             }
             guard header.value.utf8.allSatisfy({ $0 == 0x09 || ($0 >= 0x20 && $0 != 0x7F) }) else {
@@ -127,7 +132,7 @@ extension HTTPSinkConfiguration {
     }
 
     /// The value of the header `Authorization`; `nil` if none is configured.
-    func authorization() throws(HTTPSinkError) -> String? {
+    func authorization(_ format: any HTTPFormat) throws(HTTPSinkError) -> String? {
         if let username, let passwordFile {
             let password = try Self.text(passwordFile).prefix { !$0.isNewline }
             return "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
@@ -137,7 +142,7 @@ extension HTTPSinkConfiguration {
         guard let token, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw HTTPSinkError("\(tokenFile) contains no token")
         }
-        return (format == .influx ? "Token " : "Bearer ") + token
+        return "\(format.tokenScheme) \(token)"
     }
 
     static func text(_ path: String) throws(HTTPSinkError) -> String {

@@ -4,7 +4,7 @@ import Model
 package import Uploads
 
 /// An e-mail account. libcurl speaks SMTP too.
-package struct MailAccount: Sendable {
+package struct MailAccount: Hashable, Sendable {
     let url: String
     let from: String
     let to: [String]

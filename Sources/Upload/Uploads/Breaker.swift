@@ -116,25 +116,10 @@ package struct Breaker: Hashable, Sendable {
     }
 }
 
-/// Limits the readings per second, averaged over one second. A chunk may exceed the limit, and the next one then waits.
-struct TokenBucket: Hashable, Sendable {
-    private let rate: Double
-    private var tokens: Double
-    private var at: MonotonicInstant?
-
+extension TokenBucket {
+    /// Limits the readings per second, averaged over one second. A chunk may exceed the limit, and the next one then waits.
     init(readingsPerSecond: Int) {
-        rate = Double(max(readingsPerSecond, 1))
-        tokens = rate
-    }
-
-    /// `nil` if a send may begin now, else the time when it may.
-    mutating func waitUntil(_ now: MonotonicInstant) -> MonotonicInstant? {
-        if let at, at < now { tokens = min(rate, tokens + at.duration(to: now).inSeconds * rate) }
-        at = now
-        return tokens > 0 ? nil : now.advanced(by: .nanoseconds(Int64((-tokens / rate * 1e9).rounded(.up)) + 1))
-    }
-
-    mutating func spend(_ count: Int) {
-        tokens -= Double(count)
+        let rate = Double(max(readingsPerSecond, 1))
+        self.init(rate: rate, burst: rate)
     }
 }

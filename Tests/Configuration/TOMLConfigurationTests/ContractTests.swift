@@ -1,6 +1,7 @@
 import Model
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 /// The documented example, on which scripts of users depend.
@@ -56,12 +57,12 @@ private let contract = """
         #expect(configuration.storage.commitWindow == .seconds(1))
         #expect(configuration.brokers.map(\.address) == [HostPort(host: "127.0.0.1", port: 1883)])
         #expect(configuration.devices.map(\.id) == ["soil-3", "door"])
-        guard case .gpio(let door) = configuration.devices[1].source else { throw Unexpected() }
+        let door = try #require(configuration.devices[1].gpio).line
         #expect(door.line == .number(3))
         #expect(door.bias == .pullUp)
         #expect(door.debounce == .milliseconds(5))
         #expect(configuration.cluster?.seeds == [HostPort(host: "10.0.0.2", port: 8472)])
-        #expect(configuration.uploads.map(\.target.sink) == [.http])
+        #expect(configuration.uploads.map(\.target.name) == ["http"])
         #expect(configuration.uploads.map(\.required) == [true])
     }
 
@@ -144,10 +145,10 @@ private let contract = """
         #expect(broker.clientID == "covey-g")
         #expect(broker.publish)
         #expect(configuration.devices[0].commitWindow == .seconds(5))
-        #expect(configuration.devices[0].priority == 5)
+        #expect(configuration.devices[0].policy.priority == Priority(5))
         guard case .mqtt(let source) = configuration.devices[0].source else { throw Unexpected() }
         #expect(source.broker == "far")
-        #expect(configuration.uploads[0].target == .mqtt(.init(broker: "far", topic: "out")))
+        #expect(configuration.uploads[0].target.place == "out of broker far")
     }
 
     @Test func pathsAreRelativeToTheFolderOfTheFile() throws {
@@ -163,9 +164,7 @@ private let contract = """
             path = "out/readings.jsonl"
             """)
         #expect(configuration.brokers[0].tls?.caFile == "/etc/covey/ca.pem")
-        #expect(
-            configuration.uploads[0].target
-                == .file(.init(path: "/etc/covey/out/readings.jsonl", rotateAt: .mebibytes(64))))
+        #expect(configuration.uploads[0].target.place == "/etc/covey/out/readings.jsonl")
     }
 }
 

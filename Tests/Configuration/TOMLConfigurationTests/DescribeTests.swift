@@ -6,15 +6,15 @@ import Testing
 @Suite struct DescribeTests {
     @Test func aDescribedConfigurationIsReadAsTheSame() throws {
         let original = try loaded(everything)
-        var again = try loaded(original.describe())
+        var again = try loaded(described(everything))
         again.notes = original.notes
         #expect(again == original)
     }
 
     @Test func theDescriptionContainsAllDefaults() throws {
-        let text = try loaded("").describe()
+        let text = try described("")
         for line in [
-            #"ring_size = "1 GiB""#, #"commit_window = "1 s""#, "acks = 1  # gateways", "# listen: not set",
+            #"ring_size = "1 GiB""#, #"commit_window = "1 s""#, "acks = 1", "# listen: not set",
             #"level = "info""#, #"clock_wait = "30 s""#,
         ] {
             #expect(text.contains(line + "\n"))

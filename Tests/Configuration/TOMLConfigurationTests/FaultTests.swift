@@ -1,5 +1,6 @@
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 /// A configuration text and its expected faults, as `LINE:COLUMN: message (suggestion)`.
@@ -110,7 +111,7 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "1:3: unknown section `devices` (did you mean [[device]]?)"),
         FaultCase(
             "an unknown section similar to none", "[weather]\n",
-            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [traces], [[broker]], [[device]], [[upload]], [[state]], [[alarm]], [[derived]], [[notify]])"
+            "1:2: unknown section `weather` (known: [gateway], [api], [storage], [cluster], [log], [traces], [[broker]], [[device]], [[upload]], [[state]], [[notify]], [[alarm]], [[derived]])"
         ),
         FaultCase(
             "a key before the first section", "name = \"x\"\n",
@@ -153,8 +154,8 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
             "a certificate without its key", "[[broker]]\nname = \"b\"\nurl = \"mqtts://h\"\ncert_file = \"c.pem\"\n",
             "4:1: `cert_file` also needs `key_file` (a client certificate and its key are used together)"),
         FaultCase(
-            "a sink of a later version", "[[upload]]\nname = \"u\"\nsink = \"s3\"\nbucket = \"b\"\n",
-            #"3:8: `sink` "s3" is not in this version (have: http, mqtt, file, influx, postgres, kafka, prometheus, homeassistant, sparkplug)"#
+            "an unknown sink", "[[upload]]\nname = \"u\"\nsink = \"s3\"\npath = \"b\"\n",
+            #"3:8: `sink` cannot be "s3" (have: \#(sinkConnectors.map { $0.name }.joined(separator: ", ")))"#
         ),
         FaultCase(
             "a key of another sink", "[[upload]]\nname = \"u\"\nsink = \"file\"\npath = \"/f\"\ngzip = true\n",

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 @Suite struct FilesTests {
@@ -90,7 +91,7 @@ import Testing
         let loaded = try GatewayConfiguration.load(path: path).get()
         let files = try #require(loaded.cluster?.certificates)
         #expect(files.keyFile == folder.path + "/own.key")
-        let again = try GatewayConfiguration.load(text: loaded.describe(), path: path).get()
+        let again = try GatewayConfiguration.load(text: described(whole, path: path), path: path).get()
         #expect(again.cluster == loaded.cluster)
         // Problems found by the inspection are reported at the position of their key. At the start of the service there
         // is no inspection.

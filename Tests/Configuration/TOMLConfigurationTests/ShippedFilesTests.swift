@@ -1,14 +1,11 @@
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 /// Tests of the files in `Config/` of the source tree.
 @Suite struct ShippedFilesTests {
-    private func text(_ name: String, here: String = #filePath) throws -> String {
-        var folder = here[...]
-        for _ in 0..<4 { folder = folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)] }
-        return String(decoding: try Paths.read("\(folder)/Config/\(name)", limit: 1 << 20).get(), as: UTF8.self)
-    }
+    private func text(_ name: String) throws -> String { try shipped("Config/" + name) }
 
     /// The file with all settings that are commented out enabled.
     private func uncommented(_ text: String) -> String {
@@ -29,23 +26,26 @@ import Testing
 
     @Test func theInstalledFileIsValidWithAllSettingsEnabled() throws {
         let configuration = try loaded(uncommented(text("covey.toml")))
-        #expect(Set(configuration.uploads.map(\.target.sink)) == Set(UploadConfiguration.SinkKind.allCases))
-        #expect(Set(configuration.devices.map(\.source.driver)) == Set(DeviceConfiguration.DriverKind.allCases))
-        let described = try loaded(configuration.describe())
-        #expect(described.devices == configuration.devices && described.uploads == configuration.uploads)
+        #expect(configuration.uploads.count > 8 && configuration.devices.count > 8)
+        let again = try loaded(described(uncommented(text("covey.toml"))))
+        #expect(again.devices == configuration.devices && again.uploads == configuration.uploads)
         #expect(configuration.cluster != nil)
-        #expect(described.monitoring == configuration.monitoring && described.api == configuration.api)
+        #expect(again.monitoring == configuration.monitoring && again.api == configuration.api)
     }
 
-    @Test func theInstalledFileDocumentsAllKeys() throws {
+    @Test func theInstalledFileShowsAllDeclaredKeysAndUsesNoOthers() throws {
+        func names(_ keys: [KeyDeclaration]) -> [String] { keys.flatMap { [$0.name] + names($0.members) } }
         let file = try text("covey.toml")
-        let keys = try loaded(uncommented(file)).describe().split(separator: "\n").compactMap { line in
-            line.hasPrefix("[") ? nil : line.split(separator: " ").first
+        let declared = Set(
+            GatewayConfiguration.declarations.flatMap { names($0.table.keys + $0.table.variants.flatMap(\.keys)) })
+        let words = Set(file.split { !$0.isLetter && $0 != "_" }.map(String.init))
+        #expect(declared.count > 100)
+        #expect(declared.subtracting(words) == [])
+        // A key that is read on a path which the declaration does not take would be missing in the manual.
+        let read = try described(uncommented(file)).split(separator: "\n").filter { !$0.hasPrefix("[") }.map { line in
+            String(line.drop { "# ".contains($0) }.prefix { $0.isLetter || $0 == "_" })
         }
-        #expect(keys.count > 80)
-        for key in keys {
-            #expect(file.contains("#\(key) = ") || file.contains("\n\(key) ") || file.contains("#   \(key) "), "\(key)")
-        }
+        #expect(Set(read).subtracting(declared) == [])
     }
 
     @Test func theDefaultsInTheInstalledFileAreCorrect() throws {
@@ -70,7 +70,7 @@ import Testing
         }
         let configuration = try loaded(demo)
         #expect(configuration.devices.count == 5)
-        #expect(configuration.uploads.map(\.target.sink) == [.http, .file])
+        #expect(configuration.uploads.map(\.target.name) == ["http", "file"])
         #expect(configuration.notes.isEmpty)
     }
 }

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 /// Reads `text` as `/etc/covey/covey.toml`, without checking files.
@@ -30,3 +31,14 @@ let broker = """
     url = "mqtt://127.0.0.1"
 
     """
+
+/// The output of `covey check --show` for this text.
+func described(_ text: String, path: String = "/etc/covey/covey.toml") throws -> String {
+    try GatewayConfiguration.describe(SettingsFile(bytes: Array(text.utf8), path: path))
+}
+
+/// A file of this repository.
+func shipped(_ path: String) throws -> String {
+    let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+    return String(decoding: try Paths.read(root + "/" + path, limit: 1 << 20).get(), as: UTF8.self)
+}

@@ -1,6 +1,7 @@
 import Environment
 import Testing
 
+@testable import Settings
 @testable import TOMLConfiguration
 
 /// Any input gives a configuration or faults, and never a trap.
@@ -72,7 +73,7 @@ import Testing
             switch GatewayConfiguration.load(bytes: bytes, path: "x", files: .none) {
             case .success(let configuration):
                 successes += 1
-                var again = try? load(configuration.describe()).get()
+                var again = try? load(GatewayConfiguration.describe(SettingsFile(bytes: bytes, path: "x"))).get()
                 again?.notes = configuration.notes
                 #expect(again == configuration)
             case .failure(let faults):

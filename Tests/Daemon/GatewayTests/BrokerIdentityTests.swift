@@ -43,6 +43,41 @@ struct BrokerIdentityTests {
         #expect(file[0] != file[1])
     }
 
+    @Test(
+        "The texts behind the ids of sinks stay those of released versions, as peers compare them",
+        arguments: [
+            ("sink = 'http'\nurl = 'https://h/v1'", "http https://h/v1"),
+            ("sink = 'influx'\nurl = 'http://h/write'\nonly = ['b', 'a']", "influx http://h/write\na\tb\n"),
+            ("sink = 'prometheus'\nurl = 'http://h/write'", "prometheus http://h/write"),
+            ("sink = 'postgres'\nurl = 'postgresql://u@h/d'", "postgres readings of postgresql://u@h/d"),
+            ("sink = 'kafka'\nservers = ['k:2', 'j:1']", "kafka readings of j:1,k:2"),
+            ("sink = 'mqtt'\ntopic = 'out/{log}'", "mqtt b out/{log}"), ("sink = 'file'\npath = '/f'", "file /f NODE"),
+            ("sink = 'homeassistant'", "homeassistant homeassistant of broker b NODE"),
+            ("sink = 'sparkplug'", "sparkplug spBv1.0/covey of broker b NODE"),
+        ])
+    func releasedSinks(upload: String, identity: String) throws {
+        let text = "[[broker]]\nname = 'b'\nurl = 'mqtt://b'\n[[upload]]\nname = 'u'\n\(upload)\n"
+        let loaded = try GatewayConfiguration.load(text: text, path: "covey.toml", files: .none).get()
+        let node = NodeID(high: 1, low: 2)
+        #expect(
+            loaded.uploads[0].sinkID(node: node)
+                == SinkID(identity.replacing("NODE", with: node.description).stableHash))
+    }
+
+    @Test("The fingerprint of a route stays that of released versions, although it contains names of types")
+    func releasedRoutes() throws {
+        let found = try route(
+            "id = 'd'\ntopic = 't'\ndecoder = 'json'\npaths = { m = { path = 'a.b', kind = 'flag' } }\nunits = { m = 'V' }"
+        )
+        let parts = [
+            "t", "d", "json", "", "",
+            #"[Devices.PathSetting(path: "a.b", metric: Optional("m"), unit: nil, kind: Optional(Devices.ValueKind.flag))]"#,
+            #"[(key: "m", value: "V")]"#, "0", "zigbee2mqtt",
+        ]
+        #expect(found.fingerprint == RouteID(parts.joined(separator: "\n").stableHash))
+        #expect(found.id == RouteID("t\nd".stableHash))
+    }
+
     private func route(_ text: String) throws -> SharedRoute {
         let broker = "[[broker]]\nname = \"b\"\nurl = \"mqtt://b\"\n[[device]]\ndriver = \"mqtt\"\nbroker = \"b\"\n"
         let loaded = try GatewayConfiguration.load(text: broker + text, path: "covey.toml", files: .none).get()

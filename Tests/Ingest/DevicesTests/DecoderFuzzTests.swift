@@ -2,6 +2,8 @@ import Devices
 import Model
 import Testing
 
+@testable import Decoders
+
 /// A random generator that gives the same values for the same seed on every board.
 struct SeededBytes {
     private var state: UInt64
@@ -32,7 +34,7 @@ struct DecoderFuzzTests {
         "zigbee2mqtt/a", "zigbee2mqtt/a/availability", "tele/t/SENSOR", "stat/t/POWER", "", "/", "zigbee2mqtt/",
     ]
 
-    @Test("mutated payloads never trap and give bounded results", arguments: DecoderKind.allCases)
+    @Test("mutated payloads never trap and give bounded results", arguments: DecoderKind.all)
     func mutations(kind: DecoderKind) {
         var random = SeededBytes(seed: 42)
         let decoders = [

@@ -3,6 +3,8 @@ import Environment
 import Model
 import Testing
 
+@testable import Decoders
+
 @Suite("A device")
 struct DeviceStateTests {
     private let json = DocumentDecoder()

@@ -2,6 +2,8 @@ import Devices
 import Model
 import Testing
 
+@testable import Decoders
+
 @Suite("The json decoder")
 struct DocumentDecoderTests {
     @Test(

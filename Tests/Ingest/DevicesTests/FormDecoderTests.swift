@@ -2,6 +2,8 @@ import Devices
 import Model
 import Testing
 
+@testable import Decoders
+
 @Suite("The number decoder")
 struct NumberDecoderTests {
     @Test(
@@ -260,14 +262,9 @@ struct Zigbee2MQTTDecoderTests {
 
 @Suite("The decoders by name")
 struct DecoderKindTests {
-    @Test("each listed name has a decoder, and other names have none")
+    @Test("The list is sorted, and no name occurs twice")
     func names() {
-        #expect(
-            DecoderKind.names == [
-                "chirpstack", "esphome", "json", "line", "number", "rtl_433", "senml", "shelly", "sparkplug", "tasmota",
-                "text", "ttn", "victron", "zigbee2mqtt",
-            ])
-        for name in DecoderKind.names { #expect(makeDecoder(named: name) != nil) }
-        #expect(makeDecoder(named: "tasmoto") == nil)
+        let names = DecoderKind.all.map(\.name)
+        #expect(names == Set(names).sorted())
     }
 }

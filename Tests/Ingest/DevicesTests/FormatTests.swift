@@ -3,6 +3,8 @@ import Environment
 import Model
 import Testing
 
+@testable import Decoders
+
 extension Decoded {
     /// `METRIC VALUE UNIT` for each value, then `!REASON` for each rejection.
     var summary: String {

@@ -3,6 +3,8 @@ import Environment
 import Model
 import Testing
 
+@testable import Decoders
+
 @Suite struct ValueRuleTests {
     private static let start = MonotonicInstant(nanoseconds: 0)
 

@@ -1,4 +1,4 @@
-import DatabaseSinks
+import Sinks
 import Glibc
 import Model
 import Uploads

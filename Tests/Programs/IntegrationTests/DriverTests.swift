@@ -5,7 +5,7 @@ import Model
 import TestKit
 import Testing
 
-@testable import LocalDrivers
+@testable import Drivers
 
 @Suite struct ExecTests {
     @Test func `a script is started again, its bad lines cost only themselves, and it ends with its device`()

@@ -38,12 +38,7 @@ struct LayerTests {
 
     @Test("The table names every folder and every module")
     func isComplete() throws {
-        let groups = Set(layers.map { String($0.folder.prefix { $0 != "/" }) })
-        #expect(try Checkout.entries(of: "Sources") == groups.sorted())
-        for group in groups where !layers.contains(where: { $0.folder == group }) {
-            let folders = try Checkout.entries(of: "Sources/" + group).map { group + "/" + $0 }
-            #expect(folders == layers.map(\.folder).filter { $0.hasPrefix(group + "/") }.sorted())
-        }
+        #expect(try Checkout.entries(of: "Sources") == layers.map(\.folder).sorted())
         for layer in layers { #expect(try Checkout.entries(of: "Sources/" + layer.folder) == layer.modules.sorted()) }
     }
 

@@ -20,8 +20,7 @@ import Testing
     }
 
     @Test func `a clock is a problem only if readings wait for it`() {
-        func grade(_ rule: IdentityConfiguration.ClockTrust, _ isSynchronized: Bool, _ isTrusted: Bool) -> Finding.Grade
-        {
+        func grade(_ rule: ClockTrust, _ isSynchronized: Bool, _ isTrusted: Bool) -> Finding.Grade {
             ClockFacts(rule: rule, isSynchronized: isSynchronized, isTrusted: isTrusted).finding.grade
         }
         #expect(grade(.auto, true, true) == .ok)

@@ -1,32 +1,17 @@
 // Each view has `show`, which makes its elements from the model, and may have `load` for what the stream lacks.
 
-const CARD = "Check the card: it may be full, read-only or worn out.";
-const REMEDIES = [
-  [/^(readings stay in memory|the disk|segment)/, CARD],
-  [/^broker/, "Check the broker and the network. Its sensors are not read meanwhile."],
-  [/^sink/, "Check the receiver and the uplink. Readings are kept, and sent when it is back."],
-  [/^gateway/, "Check its power and network. The others upload its readings."],
-  [/^\d+ readings are on fewer/, "They are copied as soon as another gateway runs."],
-  [/^no message/, "Check the sensor, and its [[device]] in the configuration."],
-  [/^the new configuration/, "Run covey check, then sudo systemctl restart covey."],
-  [/^/, "Run sudo covey doctor on this gateway."],
-];
+const sentence = text => text[0].toUpperCase() + text.slice(1);
 
 // What needs attention, most urgent first: [class, what, what to do].
 function problems({ status, failure }) {
   if (failure) {
     return [["bad", `This gateway does not answer: ${failure}`, "What you see is its last known state. Try the page of another gateway."]];
   }
-  const { count, first } = status.stale_devices, others = count > first.length ? ` and ${count - first.length} more` : "";
-  return [
-    ...status.alarms.map(alarm => ["bad", `Alarm ${alarm.name}`, `Since ${moment(alarm.since_t)}, on ${alarm.gateway}.`]),
-    ...status.peers.filter(peer => peer.state === "alive" && peer.durable === false).map(peer =>
-      ["bad", `Gateway ${peer.name} keeps its readings only in memory`, CARD]),
-    ...status.reasons.map(reason => [
-      status.health === "failed" ? "bad" : "warn", reason[0].toUpperCase() + reason.slice(1), REMEDIES.find(([mark]) => mark.test(reason))[1],
-    ]),
-    ...count ? [["warn", `No recent readings from ${first.join(", ")}${others}`, "Check the power and the connection of the sensor."]] : [],
-  ];
+  const all = status.conditions.map(({ code, severity, text, remedy, since_t }) => [
+    severity === "failed" || code === "alarm-active" ? "bad" : "warn", sentence(text),
+    `${sentence(remedy)}${remedy.endsWith("?") ? "" : "."} Since ${moment(since_t)}.`,
+  ]);
+  return [...all.filter(([style]) => style === "bad"), ...all.filter(([style]) => style !== "bad")];
 }
 
 function verdict(model) {

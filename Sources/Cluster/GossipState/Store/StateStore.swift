@@ -8,7 +8,7 @@ import Model
 /// Invariant: if a member lacks an entry below its version of a stream, the entry is dead, here and in every merge.
 struct StateStore: Sendable {
     let settings: GossipSettings
-    private let models: [(any ConsistencyModel)?]
+    private let models: [(any SpaceModel)?]
     /// Ascending by (tag, id).
     private(set) var writers: [WriterRecord] = []
     /// Single-writer spaces, then shared ones. The table depends only on the kind of stream, so that entries of unknown
@@ -25,16 +25,16 @@ struct StateStore: Sendable {
 
     init(_ declarations: [SpaceDeclaration], settings: GossipSettings) {
         self.settings = settings
-        var models = [(any ConsistencyModel)?](repeating: nil, count: 256)
+        var models = [(any SpaceModel)?](repeating: nil, count: 256)
         for declaration in declarations { models[Int(declaration.name.rawValue)] = declaration.model }
         self.models = models
     }
 
-    func model(_ space: UInt8) -> (any ConsistencyModel)? { models[Int(space)] }
+    func model(_ space: UInt8) -> (any SpaceModel)? { models[Int(space)] }
 
     /// The model for entries of this kind of stream in the space; `nil` if the space is unknown or declared for the
     /// other kind.
-    func model(_ space: UInt8, of writer: WriterID) -> (any ConsistencyModel)? {
+    func model(_ space: UInt8, of writer: WriterID) -> (any SpaceModel)? {
         guard let model = models[Int(space)], model.isSingleWriter == !writer.isShared else { return nil }
         return model
     }

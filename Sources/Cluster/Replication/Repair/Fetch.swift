@@ -42,7 +42,7 @@ struct PeerBackoff: Sendable {
 
 /// Limits bytes per second, and permits a burst after a pause. The balance may be negative, as received bytes are
 /// counted on arrival.
-struct TokenBucket: Sendable {
+struct ByteBudget: Sendable {
     private let bytesPerSecond: Int64
     private let burst: Int64
     private var bytes: Int64

@@ -38,7 +38,7 @@ package struct Replicator: Sendable {
     var stalled: [LogName] = []
     var fetches: [Fetch] = []
     var storing: [PendingStore] = []
-    var bucket: TokenBucket
+    var bucket: ByteBudget
     var isPaused = false
     /// End of the pause after the ring had no space for a chunk.
     var noRoomUntil: MonotonicInstant?
@@ -62,7 +62,7 @@ package struct Replicator: Sendable {
         self.settings = settings
         alive = [node]
         known = [node]
-        bucket = TokenBucket(
+        bucket = ByteBudget(
             bytesPerSecond: settings.backfillBytesPerSecond, burst: 2 * ReplicatorLimits.chunkBytes)
     }
 

@@ -1,5 +1,6 @@
 // Pure.
 package import Commands
+import Decoders
 import Devices
 import Model
 package import Outputs

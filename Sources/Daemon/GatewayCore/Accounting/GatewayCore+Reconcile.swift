@@ -20,7 +20,7 @@ extension GatewayCore {
     /// Readings that a start reads again at most, for each sink: some tenths of a second on a small board.
     private static let maxReread = 200_000
     /// The reason of eviction for readings that the first equation counts and that no log has for a sink.
-    static let missedReason = "before-sink"
+    package static let missedReason = "before-sink"
 
     /// The account of one sink while it is restored.
     private struct Draft {

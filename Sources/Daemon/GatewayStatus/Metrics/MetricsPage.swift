@@ -71,6 +71,7 @@ package struct MetricsPage: Sendable {
             [("gateway", status.gateway), ("node", status.node.description)])
         text.gauge("covey_health", "0 ok, 1 degraded, 2 failed.", health.number)
         text.gauge("covey_health_reasons", "Sentences that covey status has for not being ok.", reasons.count)
+        writeConditions(&text)
         text.gauge("covey_alarms_active", "Alarms of this gateway.", status.core.latest.activeAlarms.count)
         text.counter(
             "covey_rule_readings_skipped_total", "Readings that came too fast for the rules.",
@@ -78,6 +79,22 @@ package struct MetricsPage: Sendable {
         text.counter(
             "covey_notifications_lost_total", "Notifications that were given up.", status.monitoring.lostNotifications)
         text.gauge("covey_uptime_seconds", "Since the gateway was opened.", status.uptime.inSeconds)
+    }
+
+    private func writeConditions(_ text: inout PrometheusText) {
+        for severity in Condition.Severity.allCases {
+            text.gauge(
+                "covey_conditions", "Conditions that need attention.",
+                status.conditions.count { $0.severity == severity },
+                [("severity", severity.rawValue)])
+        }
+        // Several conditions may have the same labels.
+        let groups = Dictionary(grouping: status.conditions) { [$0.code, $0.severity.rawValue, $0.subject] }
+        for (labels, group) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            text.gauge(
+                "covey_condition", "Conditions with this code and subject.", group.count,
+                [("code", labels[0]), ("severity", labels[1]), ("subject", labels[2])])
+        }
     }
 
     // MARK: Ledger

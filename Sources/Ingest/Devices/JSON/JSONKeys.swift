@@ -1,3 +1,5 @@
+import Model
+
 /// The keys of all open objects, to find duplicates. Keys are copied to one buffer with their escapes resolved, so that
 /// `"a"` and `"\u0061"` are equal. Memory is bounded by the document, and time by n log n for n keys.
 struct JSONKeys {
@@ -19,9 +21,7 @@ struct JSONKeys {
     mutating func append(_ name: ArraySlice<UInt8>) {
         let start = text.count
         text.append(contentsOf: name)
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for byte in name { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
-        entries.append(Entry(hash: hash, start: start, end: text.count))
+        entries.append(Entry(hash: name.stableHash, start: start, end: text.count))
     }
 
     /// Ends the object whose keys begin at index `first` and removes them. Returns a duplicate key if there is one.

@@ -258,7 +258,7 @@ struct JSONScanner {
 }
 
 /// Length of the byte order mark at the beginning of a payload, or 0. Editors and programs on Windows write one.
-func byteOrderMark(of payload: [UInt8]) -> Int {
+package func byteOrderMark(of payload: [UInt8]) -> Int {
     payload.count >= 3 && payload[0] == 0xEF && payload[1] == 0xBB && payload[2] == 0xBF ? 3 : 0
 }
 

@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 /// For formats whose values depend on the structure around them.
 extension JSONValue {
-    init(payload: [UInt8]) throws(Rejection) {
+    package init(payload: [UInt8]) throws(Rejection) {
         try checkText(payload)
         if let document = JSONValue(payload.dropFirst(byteOrderMark(of: payload))) {
             self = document
@@ -14,7 +14,7 @@ extension JSONValue {
     }
 
     /// The member or element at the end of a path.
-    func value(at path: [String]) -> JSONValue? {
+    package func value(at path: [String]) -> JSONValue? {
         path.reduce(Optional(self)) { value, name in
             guard case .array(let elements) = value else { return value?[name] }
             return Int(name).flatMap { elements.indices.contains($0) ? elements[$0] : nil }
@@ -22,7 +22,7 @@ extension JSONValue {
     }
 
     /// `nil` for `null`, an empty text, arrays and objects.
-    var scalar: Value? {
+    package var scalar: Value? {
         switch self {
         case .number(let text):
             // As with the decoder `json`, a whole number that a double cannot hold stays text.
@@ -33,7 +33,7 @@ extension JSONValue {
         }
     }
 
-    var time: Milliseconds? { scalar.flatMap { DeviceTime.read($0, zone: .utc) } }
+    package var time: Milliseconds? { scalar.flatMap { DeviceTime.read($0, zone: .utc) } }
 }
 
 extension Decoded {
@@ -42,7 +42,7 @@ extension Decoded {
     /// - Parameters:
     ///   - skipped: Names of members that are no readings.
     ///   - units: A table of ``Units`` by the ends of names.
-    mutating func add(
+    package mutating func add(
         _ json: JSONValue, as name: String, time: Milliseconds? = nil, skipping skipped: Set<String> = [],
         units: [String: String] = [:]
     ) throws(Rejection) {
@@ -75,7 +75,7 @@ extension Decoded {
 
 extension PlainValue {
     /// A number, a state or a text; `nil` if the sensor says that it has no value.
-    static func optional(_ payload: [UInt8], metric: String) throws(Rejection) -> Measurement? {
+    package static func optional(_ payload: [UInt8], metric: String) throws(Rejection) -> Measurement? {
         let bytes = trimmed(payload)
         if bytes.isEmpty || NotFinite.end(in: bytes, at: 0) == bytes.count || bytes.elementsEqual("None".utf8) {
             return nil

@@ -39,6 +39,6 @@ package func excerpt(_ bytes: some Collection<UInt8>) -> String {
 }
 
 /// A place in a document, for a message: `$.meta.rssi`, or `$` for the document itself.
-func place(_ path: some Collection<UInt8>) -> String {
+package func place(_ path: some Collection<UInt8>) -> String {
     path.isEmpty ? "$" : "$." + String(excerpt(path).dropFirst().dropLast())
 }

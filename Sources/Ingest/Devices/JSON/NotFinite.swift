@@ -1,10 +1,10 @@
 /// Finds `NaN`, `nan`, `-nan`, `Infinity` and `-inf` in place of a number. They are not valid JSON, but Python and old
 /// firmware write them.
-enum NotFinite {
+package enum NotFinite {
     private static let words: [StaticString] = ["infinity", "inf", "nan"]
 
     /// The position after such a word at `position`; `nil` if there is none.
-    static func end(in bytes: [UInt8], at position: Int) -> Int? {
+    package static func end(in bytes: [UInt8], at position: Int) -> Int? {
         var start = position
         if start < bytes.count, bytes[start] == UInt8(ascii: "-") { start += 1 }
         guard start < bytes.count, bytes[start] > UInt8(ascii: "9") else { return nil }

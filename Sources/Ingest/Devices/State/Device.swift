@@ -46,8 +46,7 @@ package actor Device {
     /// See ``DeviceState/overdueReport(now:)``.
     package func overdueReport(now: MonotonicInstant) -> RejectionReport? { state.overdueReport(now: now) }
 
-    /// See ``DeviceState/unreadable``. A stale device has been silent for longer than its expected interval.
-    package var health: (unreadable: Rejection?, isStale: Bool) { (state.unreadable, state.staleSince != nil) }
+    package var health: DeviceHealth { state.health }
 
     /// See ``DeviceState/retainedReadings``.
     package var retainedReadings: [Reading] { state.retainedReadings }

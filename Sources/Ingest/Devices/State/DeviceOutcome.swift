@@ -97,3 +97,14 @@ package struct DeviceStatus: Sendable {
     package let lastRejection: Rejection?
     package let lastRejectionAt: MonotonicInstant?
 }
+
+/// What may need attention at a device.
+package struct DeviceHealth: Sendable {
+    package let lastRejection: Rejection?
+    /// See ``DeviceState/unreadable``.
+    package let isUnreadable: Bool
+    /// `true` if the device has given a value since the gateway started.
+    package let hasDecoded: Bool
+    /// `true` if it has been silent for longer than its expected interval.
+    package let isStale: Bool
+}

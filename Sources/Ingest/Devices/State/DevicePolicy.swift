@@ -35,28 +35,6 @@ package struct DevicePolicy: Hashable, Sendable {
     }
 }
 
-/// The tokens of a ``Quota``. A message passes whole or not at all. One larger than the burst passes when the bucket is
-/// full.
-struct TokenBucket: Sendable {
-    private let quota: Quota
-    private var tokens: Double
-    private var filledAt: MonotonicInstant
-
-    init(_ quota: Quota, now: MonotonicInstant) {
-        self.quota = quota
-        tokens = Double(quota.burst)
-        filledAt = now
-    }
-
-    /// Takes `count` tokens; `false` if there are too few.
-    mutating func spend(_ count: Int, now: MonotonicInstant) -> Bool {
-        if now > filledAt {
-            let seconds = Double(now.nanoseconds - filledAt.nanoseconds) / 1e9
-            tokens = min(Double(quota.burst), tokens + seconds * quota.readingsPerSecond)
-            filledAt = now
-        }
-        guard tokens >= Double(min(count, quota.burst)) else { return false }
-        tokens -= Double(count)
-        return true
-    }
+extension TokenBucket {
+    init(_ quota: Quota) { self.init(rate: quota.readingsPerSecond, burst: Double(quota.burst)) }
 }

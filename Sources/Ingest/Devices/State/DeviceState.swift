@@ -19,6 +19,8 @@ package struct DeviceState: Sendable {
     private var lastRejection: (rejection: Rejection, at: MonotonicInstant)?
     /// Number of messages in a row that gave only rejections.
     private var unreadInRow = 0
+    /// `true` once a message has given a value.
+    private var hasDecoded = false
     /// Uptime assigned to the last queued message that had no time of its own.
     private var lastQueued = Microseconds(.min)
     /// Retained values of series that have no reading yet, by slot.
@@ -43,12 +45,12 @@ package struct DeviceState: Sendable {
         self.pressure = pressure
         createdAt = now
         series = SeriesTable(device: id, budget: budget)
-        bucket = policy.quota.map { TokenBucket($0, now: now) }
+        bucket = policy.quota.map { TokenBucket($0) }
     }
 
     /// Applies another policy, from the next message on. A changed quota starts with a full bucket.
     package mutating func adopt(_ policy: DevicePolicy, now: MonotonicInstant) {
-        if policy.quota != self.policy.quota { bucket = policy.quota.map { TokenBucket($0, now: now) } }
+        if policy.quota != self.policy.quota { bucket = policy.quota.map { TokenBucket($0) } }
         self.policy = policy
     }
 
@@ -113,6 +115,7 @@ package struct DeviceState: Sendable {
         if !decoded.measurements.isEmpty { unreadInRow = 0 } else if !decoded.rejections.isEmpty { unreadInRow += 1 }
         if !decoded.missing.isEmpty { note(missing: decoded, &outcome, now) }
         guard !decoded.measurements.isEmpty else { return }
+        hasDecoded = true
         outcome.counts.received += decoded.measurements.count
         if decoded.measurements.count > Limits.readingsPerMessage {
             let size =
@@ -268,7 +271,7 @@ package struct DeviceState: Sendable {
             outcome.counts.dropped.add(count, .lowPriority)
             return false
         }
-        if isQueued || bucket?.spend(count, now: now) ?? true { return true }
+        if isQueued || bucket?.take(count, now: now) ?? true { return true }
         outcome.counts.dropped.add(count, .quota)
         return false
     }
@@ -361,6 +364,13 @@ package struct DeviceState: Sendable {
 
     /// The last rejection, if the last few messages were all unreadable.
     package var unreadable: Rejection? { unreadInRow >= Self.unreadNoticed ? lastRejection?.rejection : nil }
+
+    package var health: DeviceHealth {
+        DeviceHealth(
+            lastRejection: lastRejection?.rejection, isUnreadable: unreadable != nil,
+            hasDecoded: hasDecoded || lastReadingAt != nil,
+            isStale: staleSince != nil)
+    }
 
     /// Retained values of series that have no reading yet.
     package var retainedReadings: [Reading] { retained.values.sorted { $0.series < $1.series } }

@@ -73,7 +73,7 @@ package struct ValueRule: Hashable, Sendable {
 
 extension [ValueRule] {
     /// The rule with exactly this name, or else the first that matches.
-    func rule(for metric: String) -> ValueRule? {
+    package func rule(for metric: String) -> ValueRule? {
         first { $0.pattern.pattern == metric } ?? first { $0.pattern.matches(metric) }
     }
 

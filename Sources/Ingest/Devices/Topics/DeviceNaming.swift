@@ -16,7 +16,7 @@ package enum DeviceNaming: Hashable, Sendable {
     package func name(in message: Message) throws(Rejection) -> String? {
         switch self {
         case .level: return nil
-        case .format(let kind): return try kind.deviceName(in: message)
+        case .format(let kind): return try kind.deviceName?(message) ?? nil
         case .friendlyName(let base): return try Zigbee2MQTTTopic(message, base: base).device.map(String.init)
         case .payload(let paths):
             let rules = LeafRules(paths: paths.map { .init(PathSetting(path: $0, kind: nil)) })

@@ -54,7 +54,9 @@ package struct TopicFilter: Hashable, Sendable {
         return .literal(String(part))
     }
 
-    static func split(_ topic: String) -> [Substring] { topic.split(separator: "/", omittingEmptySubsequences: false) }
+    package static func split(_ topic: String) -> [Substring] {
+        topic.split(separator: "/", omittingEmptySubsequences: false)
+    }
 
     /// The filter for the broker, with `+` for `{device}` and `{metric}`.
     package var subscription: String {

@@ -9,13 +9,13 @@ import Model
 /// | `NAME/ATTRIBUTE` | one plain value | that value (`output: attribute`) |
 /// | `NAME/availability`, `bridge/state` | `online`, `{"state":"online"}` | the flag `availability`, `state` |
 /// | `bridge/…`, `NAME/set…`, `NAME/get…` | anything | nothing: bridge messages and commands are not readings |
-enum Zigbee2MQTTTopic: Equatable {
+package enum Zigbee2MQTTTopic: Equatable {
     case state(device: Substring)
     case attribute(device: Substring, name: Substring)
     case availability(device: Substring, metric: String)
     case other
 
-    init(_ message: Message, base: String) throws(Rejection) {
+    package init(_ message: Message, base: String) throws(Rejection) {
         guard message.topic.hasPrefix(base + "/") else {
             throw Rejection(.unknownTopic, "\(excerpt(message.topic.utf8)) is not below \(excerpt(base.utf8))")
         }

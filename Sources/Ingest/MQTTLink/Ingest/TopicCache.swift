@@ -1,4 +1,5 @@
 import Glibc
+import Model
 
 /// Reuses one `String` for each topic, because a link receives the same few topics again and again.
 struct TopicCache {
@@ -8,12 +9,8 @@ struct TopicCache {
     private var topics: [UInt64: String] = [:]
 
     mutating func string(_ topic: UnsafePointer<CChar>) -> String {
-        var key: UInt64 = 0xCBF2_9CE4_8422_2325
-        var length = 0
-        while topic[length] != 0 {
-            key = (key ^ UInt64(UInt8(bitPattern: topic[length]))) &* 0x100_0000_01B3
-            length += 1
-        }
+        let length = strlen(topic)
+        let key = UnsafeRawBufferPointer(start: topic, count: length).stableHash
         if let known = topics[key], known.utf8.count == length, Self.equal(known, topic, length) { return known }
         let string = String(cString: topic)
         if topics.count >= Self.limit { topics.removeAll(keepingCapacity: true) }

@@ -4,6 +4,7 @@ import Gateway
 import GatewayPeers
 import Model
 import RingLog
+import Settings
 import TOMLConfiguration
 
 struct CheckCommand: ParsableCommand {
@@ -37,7 +38,7 @@ struct CheckCommand: ParsableCommand {
         case .success(let configuration):
             for note in configuration.notes { printMessage(note.text(path: config)) }
             if show {
-                try output.write(configuration.describe())
+                try output.write(GatewayConfiguration.describe(SettingsFile(path: config)))
             } else {
                 try output.line("\(config): no faults")
                 for sentence in configuration.advice + configuration.installationAdvice { try output.line(sentence) }

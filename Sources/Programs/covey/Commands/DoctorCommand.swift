@@ -1,12 +1,8 @@
 import ArgumentParser
-import Commissioning
+import ConnectorKit
 import Console
 import Doctor
-import Gateway
-import GatewayPeers
-import Glibc
 import Model
-import TOMLConfiguration
 
 /// `covey doctor`: checks the machine and everything that the configuration names.
 struct DoctorCommand: AsyncParsableCommand {
@@ -23,43 +19,14 @@ struct DoctorCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON array.")
     var json = false
 
-    /// Both limits together stay below the 15 s after which people press Ctrl-C.
-    private static let gatewayLimit = Duration.seconds(2)
-    private static let limit = Duration.seconds(12)
-
     func run() async throws {
         Progress.begin("checking")
-        var findings: [Finding] = []
-        switch GatewayConfiguration.load(path: file, inspect: { ClusterFiles.inspect($0) }) {
-        case .failure(let faults):
-            let isHidden = access(file, R_OK) != 0 && errno == EACCES
-            findings = faults.lines.map {
-                Finding("configuration", .problem, $0, remedy: isHidden ? "sudo covey doctor \(file)" : nil)
-            }
-        case .success(let configuration):
-            findings.append(Finding("configuration", .ok, "\(file) has no faults"))
-            findings += configuration.notes.map { Finding("configuration", .warning, $0.text(path: file)) }
-            findings += await check(configuration)
-            if file == ServiceCommand.configuration { findings += DriverDropIn.findings(configuration) }
-        }
+        let findings = await examine(configuration: file)
         Progress.end()
         let output = Output()
         if json { try output.line(document(findings)) } else { try print(findings, to: output) }
         try output.flush()
         if findings.contains(where: { $0.grade == .problem }) { throw ExitCode(Failure.Code.unhealthy.rawValue) }
-    }
-
-    private func check(_ configuration: GatewayConfiguration) async -> [Finding] {
-        let gateway = await RunningGateway.find(at: configuration.api.socket, within: Self.gatewayLimit)
-        let account = Account.ofGateway(socket: configuration.api.socket, configuration: file)
-        var checks = MachineChecks(configuration: configuration, account: account).all
-        checks += LineCheck.all(configuration, gateway)
-        checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
-        checks += configuration.uploads.map {
-            SinkCheck(upload: $0, configuration: configuration, account: account).check
-        }
-        checks += PeerCheck(configuration: configuration, gateway: gateway).all
-        return gateway.findings(configuration: file) + (await Check.runAll(checks, within: Self.limit))
     }
 
     /// Aligned columns. A terminal gets wrapped lines, everything else one line for each finding.

@@ -6,6 +6,7 @@ import GatewayCore
 import Glibc
 import Model
 import Posix
+import Settings
 import TOMLConfiguration
 
 /// `covey restore`: sets up the replacement of a gateway whose card is lost.

@@ -5,6 +5,7 @@ import Gateway
 import GatewayPeers
 import Glibc
 import Model
+import Settings
 import TOMLConfiguration
 
 /// `covey init`: finds sensors and writes a first configuration.

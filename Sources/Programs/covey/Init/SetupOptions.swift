@@ -1,6 +1,7 @@
 import ArgumentParser
 import Commissioning
 import Console
+import GPIOLines
 import Glibc
 import Model
 import TOMLConfiguration
@@ -83,7 +84,7 @@ struct SetupOptions: ParsableArguments {
         let colon = place.lastIndex(of: ":")
         let chip = colon.map { String(place[..<$0]) } ?? "gpiochip0"
         let line = colon.map { String(place[place.index(after: $0)...]) } ?? place
-        return SetupPlan.Line(device: halves[0], chip: chip, line: Int(line).map { .number($0) } ?? .name(line))
+        return SetupPlan.Line(device: halves[0], chip: chip, line: UInt32(line).map { .number($0) } ?? .name(line))
     }
 }
 

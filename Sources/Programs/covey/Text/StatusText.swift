@@ -10,13 +10,13 @@ struct StatusText {
     let now: Milliseconds
     private(set) var lines: [String] = []
 
-    /// Limit for the reasons that are listed. The others are counted.
+    /// Limit for the reasons, and for the warnings, that are listed. The others are counted.
     private static let reasonsShown = 8
 
     static func lines(_ status: JSONValue, _ terminal: Terminal, now: Milliseconds) -> [String] {
         var text = StatusText(status: status, terminal: terminal, now: now)
         text.heading()
-        text.remarks()
+        for step in text.nextSteps { text.remark("next", step) }
         text.life()
         text.ledger()
         text.sinks()
@@ -37,20 +37,41 @@ struct StatusText {
     // MARK: Head
 
     private mutating func heading() {
+        let conditions = status.conditions
         let health = cut(printable(status["health"]?.string ?? "–"), to: 12)
         let gateway = cut(printable(plain(status["gateway"])), to: terminal.width / 2)
-        let reasons = (status["reasons"]?.elements ?? []).map(\.plain)
-        let why = reasons.first ?? summary
-        let begun = columns(gateway) + 2 + columns(health)
-        let text = why.map { wrapped($0, to: terminal.width - 4, first: terminal.width - begun - 2) } ?? []
+        let (reasons, warnings) = (
+            conditions.filter { $0.severity > .warning }, conditions.filter { $0.severity == .warning }
+        )
+        let count = cut(conditions.warningCount, to: max(1, terminal.width - columns(gateway) - columns(health) - 4))
+        let begun = columns(gateway) + 2 + columns(health) + columns(count)
+        let text =
+            (reasons.first?.text ?? summary).map {
+                wrapped($0, to: terminal.width - 4, first: terminal.width - begun - 2)
+            } ?? []
         let first = text.first.map { ": " + $0 } ?? ""
-        lines.append(gateway + "  " + CellStyle(state: health).styled(health, terminal) + first)
+        lines.append(gateway + "  " + CellStyle(state: health).styled(health, terminal) + count + first)
         lines += text.dropFirst().map { "    " + $0 }
-        for reason in reasons.dropFirst().prefix(Self.reasonsShown) {
-            lines += hanging("  also: ", reason, to: terminal.width)
+        if let first = reasons.first { remedy(of: first) }
+        list(reasons.dropFirst(), as: "also")
+        list(warnings[...], as: "warning")
+    }
+
+    private mutating func list(_ conditions: ArraySlice<Condition>, as word: String) {
+        for condition in conditions.prefix(Self.reasonsShown) {
+            remark(word, condition.text)
+            remedy(of: condition)
         }
-        let hidden = reasons.count - 1 - Self.reasonsShown
-        if hidden > 0 { lines.append("  also: \(hidden) more; covey devices, covey uploads") }
+        let hidden = conditions.count - Self.reasonsShown
+        if hidden > 0 { remark(word, "\(hidden) more; covey doctor lists all") }
+    }
+
+    private mutating func remedy(of condition: Condition) {
+        guard !condition.remedy.isEmpty else { return }
+        let since = condition.since.map { " (began \(LocalTime.ago($0, now: now)))" } ?? ""
+        lines += hanging("    fix: ", condition.remedy + since, to: terminal.width).map {
+            CellStyle.dim.styled($0, terminal)
+        }
     }
 
     private mutating func life() {
@@ -66,29 +87,16 @@ struct StatusText {
         let pending = uploads.reduce(0) { $0 &+ (total($1["pending"]) ?? 0) }
         let text = "\(stored) reading\(stored == 1 ? "" : "s") stored"
         if uploads.isEmpty { return text }
-        return text + (pending == 0 ? ", all of them uploaded" : ", \(pending) on the way to the sinks")
-    }
-
-    /// Conditions that are not faults but need attention.
-    private mutating func remarks() {
-        let alarms = status["alarms"]?.elements ?? []
-        for alarm in alarms.prefix(Self.reasonsShown) {
-            remark("alarm", "\(alarm.text("name")), on \(alarm.text("gateway"))")
+        var lost = 0
+        for upload in uploads {
+            for cause in ["evicted", "refused", "damaged"] { lost &+= Int(total(upload[cause]) ?? 0) }
+            // Readings from before the upload was configured were never meant for it.
+            lost &-= Int(total(upload["evicted"]?["before-sink"]) ?? 0)
         }
-        if alarms.count > Self.reasonsShown {
-            remark("alarm", "\(alarms.count - Self.reasonsShown) more; covey latest '(alarms)'")
-        }
-        let ring = status["ring"]
-        let lost = total(ring?["lost"]) ?? 0
-        if lost > 0 {
-            remark("damaged", "\(lost) reading\(lost == 1 ? "" : "s") of the ring cannot be read any more")
-        }
-        let aside = total(ring?["set_aside"]) ?? 0
-        if aside > 0 {
-            remark("damaged", "\(aside) segment\(aside == 1 ? " is" : "s are") set aside; the gateway's log says why")
-        }
-        for warning in status.brokerWarnings.prefix(Self.reasonsShown) { remark("warning", warning) }
-        for step in nextSteps { remark("next", step) }
+        let parts =
+            (pending == 0 ? [] : ["\(pending) on the way to the sinks"])
+            + (lost == 0 ? [] : ["\(lost) refused or lost earlier"])
+        return ([text] + (parts.isEmpty ? ["all of them uploaded"] : parts)).joined(separator: ", ")
     }
 
     /// Parts that an empty gateway lacks, with the way to add them.

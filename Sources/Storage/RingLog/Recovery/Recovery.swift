@@ -33,6 +33,18 @@ struct Recovery {
         let header: SegmentHeader?
         var scan: SegmentScan?
         var footer: Footer?
+
+        package init(
+            segment: Int, kind: SegmentKind, generation: UInt64, header: SegmentHeader?, scan: SegmentScan? = nil,
+            footer: Footer? = nil
+        ) {
+            self.segment = segment
+            self.kind = kind
+            self.generation = generation
+            self.header = header
+            self.scan = scan
+            self.footer = footer
+        }
     }
 
     init(disk: any Disk, options: RingOptions, isReadOnly: Bool) {

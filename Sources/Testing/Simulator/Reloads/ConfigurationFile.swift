@@ -1,7 +1,8 @@
 import Environment
 import Model
-import Uploads
+import Settings
 import TOMLConfiguration
+import Uploads
 
 /// The part of a gateway's configuration file that changes during a history.
 struct ConfigurationFile: Hashable {

@@ -1,6 +1,8 @@
+import Decoders
 import Devices
 import Environment
 import GatewaySetup
+import Settings
 import TOMLConfiguration
 
 /// The devices of the shared broker in a gateway's configuration file. The daemon's own code makes the routes.

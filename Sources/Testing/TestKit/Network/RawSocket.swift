@@ -2,6 +2,9 @@ import Glibc
 
 /// Plain sockets on the loopback interface.
 package enum RawSocket {
+    /// A port of the loopback on which nothing listens.
+    package static func closedPort() throws -> Int { try unresponsiveListener().port }
+
     /// - Parameter own: The source address, any of 127.0.0.0/8.
     package static func connected(to port: Int, from own: String? = nil) throws -> Descriptor {
         let descriptor = Descriptor(socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0))

@@ -1,5 +1,6 @@
 package import FoundationEssentials
 import Glibc
+import Posix
 
 /// A connection to a gateway's Unix socket, for one request after the other. Its calls block.
 package struct ControlConnection: Sendable {
@@ -20,18 +21,10 @@ package struct ControlConnection: Sendable {
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             _ = setsockopt(socket.number, SOL_SOCKET, option, &time, socklen_t(MemoryLayout<timeval>.size))
         }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let bytes = Array(path.utf8)
-        guard bytes.count < MemoryLayout.size(ofValue: address.sun_path) else {
+        guard let address = UnixAddress(path) else {
             throw ChildFailure(description: "\(path) is too long for a socket")
         }
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
-        let result = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(socket.number, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-            }
-        }
+        let result = address.use { connect(socket.number, $0, $1) }
         guard result == 0 else { throw ChildFailure(path, errno) }
         self.socket = socket
     }

@@ -1,5 +1,4 @@
 import Gateway
-import GatewayRuntime
 package import MQTTLink
 import TOMLConfiguration
 

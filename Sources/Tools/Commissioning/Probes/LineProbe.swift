@@ -1,6 +1,7 @@
 import Console
-package import Devices
-package import GPIOLines
+import Devices
+import Drivers
+import GPIOLines
 import Gateway
 import GatewayRuntime
 package import Model
@@ -25,10 +26,10 @@ package enum LineProbe {
     package static func levels(of configuration: GatewayConfiguration) async throws -> [Level] {
         var levels: [Level] = []
         for device in configuration.devices {
-            guard case .gpio(let source) = device.source else { continue }
-            let place = "\(source.settings.chip) line \(source.settings.line)"
+            guard let source = device.gpio, source.output == nil else { continue }
+            let place = "\(source.line.chip) line \(source.line.line)"
             do {
-                let sample = try await value(of: source.settings, within: .seconds(1))
+                let sample = try await source.firstSample(within: .seconds(1))
                 levels.append(Level(device: device.id, place: place, value: sample?.value, fault: nil))
             } catch let error as GPIOError where error.isLasting {
                 throw Failure(.usage, "\(device.id): \(error)")
@@ -39,31 +40,6 @@ package enum LineProbe {
         return levels
     }
 
-    /// The first value; `nil` if none came in time. Throws the driver's error.
-    package static func value(of settings: GPIOSettings, within limit: Duration) async throws -> Sample? {
-        let driver = GPIODriver(settings)
-        let (samples, sample) = AsyncStream.makeStream(of: Sample.self, bufferingPolicy: .bufferingOldest(1))
-        let port = DriverPort(
-            clock: SystemClock(), emit: { for value in $0 { sample.yield(value) } }, heartbeat: {})
-        let thread = try ThreadExecutor(name: "gpio")
-        defer { thread.retire() }
-        return try await withThrowingTaskGroup(of: Sample?.self) { group in
-            group.addTask(executorPreference: thread) {
-                try await driver.run(port)
-                return nil
-            }
-            group.addTask {
-                for await value in samples { return value }
-                return nil
-            }
-            group.addTask {
-                try await Task.sleep(for: limit)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return try await group.next() ?? nil
-        }
-    }
 }
 
 extension GPIOError {

@@ -1,7 +1,8 @@
 import CAvahiSearch
 import Glibc
 import Model
-package import TOMLConfiguration
+package import Settings
+import TOMLConfiguration
 
 /// A broker or gateway that is announced by mDNS.
 package struct FoundService: Hashable, Sendable {

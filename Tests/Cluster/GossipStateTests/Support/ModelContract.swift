@@ -32,7 +32,7 @@ struct ModelContract: CustomStringConvertible, Sendable {
             }
             meet(&members, at(20))
             for (index, member) in members.enumerated() { judged.final.append(reading(member, index, space)) }
-            if let fault = members[0].store.model(space.rawValue)?.checker.faults(in: judged).first {
+            if let fault = EventualChecker().faults(in: judged).first {
                 throw Broken(description: fault)
             }
         },

@@ -1,0 +1,79 @@
+/// Something that needs attention. `covey status`, `covey doctor`, the page and the metrics all show one list of these.
+package struct Condition: Hashable, Sendable {
+    /// Raw values are the words of the API. The worst severity of a gateway's conditions decides its health.
+    package enum Severity: String, Comparable, CaseIterable, Sendable {
+        /// The gateway stays `ok`.
+        case warning
+        case degraded
+        case failed
+
+        package static func < (left: Severity, right: Severity) -> Bool {
+            allCases.firstIndex(of: left) ?? 0 < allCases.firstIndex(of: right) ?? 0
+        }
+    }
+
+    package let code: String
+    package var severity: Severity
+    /// The name of the broker, device, upload or gateway that it concerns; empty for the gateway as a whole.
+    package let subject: String
+    /// What has happened, as one line.
+    package let text: String
+    /// What to do, as one line.
+    package let remedy: String
+    /// When it began; `nil` until that is known.
+    package var since: Milliseconds?
+
+    package init(
+        _ kind: ConditionKind, _ subject: String = "", _ text: String, remedy: String? = nil, since: Milliseconds? = nil
+    ) {
+        code = kind.code
+        severity = kind.severity
+        self.subject = subject
+        self.text = text
+        self.remedy = remedy ?? kind.remedy
+        self.since = since
+    }
+
+    /// Reads what ``write(to:)`` has written. A severity of a later version counts as a warning.
+    package init?(_ json: JSONValue) {
+        guard let code = json["code"]?.string, let text = json["text"]?.string else { return nil }
+        self.code = code
+        self.text = text
+        severity = Severity(rawValue: json.text("severity")) ?? .warning
+        subject = json.text("subject")
+        remedy = json.text("remedy")
+        since = json["since_t"]?.integer.map { Milliseconds($0) }
+    }
+
+    package func write(to json: inout JSONWriter) {
+        json.object { json in
+            for (name, text) in [
+                ("code", code), ("severity", severity.rawValue), ("subject", subject), ("text", text),
+                ("remedy", remedy),
+            ] {
+                json.key(name)
+                json.string(text)
+            }
+            json.key("since_t")
+            if let since { json.integer(since.rawValue) } else { json.null() }
+        }
+    }
+}
+
+extension Collection {
+    /// A condition for each of the first few elements, and one that counts the others. Thousands of devices may have the
+    /// same fault.
+    package func conditions(
+        _ kind: ConditionKind, limit: Int = 5, others: (Int) -> String, each: (Element) -> Condition
+    ) -> [Condition] {
+        prefix(limit).map(each) + (count > limit ? [Condition(kind, "(others)", others(count - limit))] : [])
+    }
+}
+
+extension [Condition] {
+    /// What follows the health in the first line of a status: `, 2 warnings`. Empty without warnings.
+    package var warningCount: String {
+        let count = count { $0.severity == .warning }
+        return count == 0 ? "" : ", \(count) warning\(count == 1 ? "" : "s")"
+    }
+}

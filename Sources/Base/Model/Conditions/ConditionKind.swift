@@ -1,0 +1,161 @@
+/// A kind of ``Condition``. `Documentation/Reference/Conditions.md` is made from this list.
+package struct ConditionKind: Hashable, Sendable {
+    /// Scripts and monitors rely on it, so it never changes.
+    package let code: String
+    package let severity: Condition.Severity
+    /// For the manual.
+    package let meaning: String
+    /// What to do, unless a condition has a more precise remedy.
+    package let remedy: String
+
+    private init(_ code: String, _ severity: Condition.Severity, _ meaning: String, remedy: String) {
+        self.code = code
+        self.severity = severity
+        self.meaning = meaning
+        self.remedy = remedy
+    }
+
+    package static let diskNotWritable = ConditionKind(
+        "disk-not-writable", .failed, "The ring cannot be written, so readings stay in memory.",
+        remedy: "check the card: it may be full, read-only or worn out")
+    package static let diskHung = ConditionKind(
+        "disk-hung", .failed, "A commit has taken more than 5 s.",
+        remedy: "check the card: it may be full, read-only or worn out")
+    package static let segmentRetired = ConditionKind(
+        "segment-retired", .degraded, "A part of the ring cannot be written, and is not used any more.",
+        remedy: "plan to replace the card")
+    package static let brokerUnavailable = ConditionKind(
+        "broker-unavailable", .degraded, "There is no connection to a broker.",
+        remedy: "check the broker and the network: its sensors are not read meanwhile")
+    package static let subscriptionRefused = ConditionKind(
+        "subscription-refused", .degraded, "A broker refuses a subscription.",
+        remedy: "allow the gateway's user to read this topic at the broker")
+    package static let brokerSilent = ConditionKind(
+        "broker-silent", .degraded, "A broker has sent nothing for `silent_alarm`.",
+        remedy: "check the sensors and their topics, or raise silent_alarm")
+    package static let messagesDoubled = ConditionKind(
+        "messages-doubled", .degraded, "Two gateways store each message of one broker.",
+        remedy: "give both gateways the same url in [[broker]]")
+    package static let deviceUnreadable = ConditionKind(
+        "device-unreadable", .degraded,
+        "The last three messages of a device gave no reading, or its driver finds nothing.",
+        remedy: "check the sensor, and its [[device]] in the configuration")
+    package static let sinkUnavailable = ConditionKind(
+        "sink-unavailable", .degraded, "A receiver does not accept batches.",
+        remedy: "check the receiver and the uplink: readings are kept, and sent when it is back")
+    package static let readingsRefused = ConditionKind(
+        "readings-refused", .degraded, "A receiver has refused readings, and they were given up.",
+        remedy:
+            "remove the cause at the receiver, or leave the series out with except; covey uploads --json lists the readings"
+    )
+    package static let readingsEvicted = ConditionKind(
+        "readings-evicted", .degraded, "Readings were overwritten before a sink had them.",
+        remedy: "make the upload work again, or raise ring_size")
+    package static let readingsDamaged = ConditionKind(
+        "readings-damaged", .degraded, "Readings were damaged on the disk before a sink had them.",
+        remedy: "run covey ring repair, and plan to replace the card")
+    package static let readingsDropped = ConditionKind(
+        "readings-dropped", .degraded, "Readings were not stored, as the ring or a queue was full.",
+        remedy: "covey devices shows whose they are; make the uploads work again, or send less")
+    package static let leavingCluster = ConditionKind(
+        "leaving-cluster", .degraded, "The gateway leaves its cluster, or has left it.",
+        remedy: "stop the gateway once it has left, or restart it to join again")
+    package static let linkDown = ConditionKind(
+        "link-down", .degraded, "The link to the other gateways does not run.",
+        remedy: "check listen and key_file in [cluster]")
+    package static let mdnsFailing = ConditionKind(
+        "mdns-failing", .degraded, "Other gateways cannot be found by mDNS.",
+        remedy: "install and start avahi-daemon, or set seeds in [cluster]")
+    package static let protocolMismatch = ConditionKind(
+        "protocol-mismatch", .degraded, "Another gateway speaks an incompatible protocol.",
+        remedy: "upgrade the older gateway")
+    package static let certificateExpiring = ConditionKind(
+        "certificate-expiring", .degraded, "The gateway's certificate for the cluster has expired, or will soon.",
+        remedy: "replace the certificate, and run sudo systemctl reload covey")
+    package static let keyRotationStalled = ConditionKind(
+        "key-rotation-stalled", .degraded, "A change of the cluster's key does not progress.",
+        remedy: "covey key rotate shows what it waits for")
+    package static let peerMissing = ConditionKind(
+        "peer-missing", .degraded, "Another gateway does not answer.",
+        remedy: "check its power and network: the others upload its readings")
+    package static let copiesMissing = ConditionKind(
+        "copies-missing", .degraded, "Readings are on fewer disks than wanted.",
+        remedy: "start another gateway: they are copied then")
+    package static let bucketImpaired = ConditionKind(
+        "bucket-impaired", .degraded, "A bucket of shared state is unavailable, lacks voters, or has lost writes.",
+        remedy: "start the missing gateways; covey state shows the buckets")
+    package static let commandsUnavailable = ConditionKind(
+        "commands-unavailable", .degraded, "A device accepts no commands.",
+        remedy: "check the device, its broker, or covey-outputs.service")
+    package static let nameAmbiguous = ConditionKind(
+        "name-ambiguous", .degraded, "Several gateways have the same name.",
+        remedy: "set another name in [gateway] on one of them")
+    package static let notifierFailing = ConditionKind(
+        "notifier-failing", .degraded, "Notifications cannot be delivered.",
+        remedy: "check the receiver, and its [[notify]] in the configuration")
+    package static let alarmLimit = ConditionKind(
+        "alarm-limit", .degraded, "Alarms match more series than can be watched.",
+        remedy: "make the patterns of the alarms narrower")
+    package static let partQuarantined = ConditionKind(
+        "part-quarantined", .degraded, "A part of the gateway has failed again and again, and pauses.",
+        remedy: "remove the cause: the part is started again by itself")
+    package static let configurationRefused = ConditionKind(
+        "configuration-refused", .degraded, "The configuration file has faults, and the previous one is in use.",
+        remedy: "run covey check, and then sudo systemctl reload covey")
+    package static let restartNeeded = ConditionKind(
+        "restart-needed", .degraded, "A change of the configuration waits for a restart.",
+        remedy: "run sudo systemctl restart covey")
+    package static let ledgerUnbalanced = ConditionKind(
+        "ledger-unbalanced", .degraded, "The counts of readings do not add up.",
+        remedy: "report this fault of Covey, with the output of covey status --json")
+    package static let alarmActive = ConditionKind(
+        "alarm-active", .warning, "An alarm of this or another gateway is active.",
+        remedy: "look at the place that it names: the alarm ends by itself")
+    package static let peerNotDurable = ConditionKind(
+        "peer-not-durable", .warning, "Another gateway keeps its readings only in memory.",
+        remedy: "check the card: it may be full, read-only or worn out")
+    package static let ringDamaged = ConditionKind(
+        "ring-damaged", .warning, "The ring has readings or segments that cannot be read.",
+        remedy: "run covey ring repair, and plan to replace the card")
+    package static let sharingDoubtful = ConditionKind(
+        "sharing-doubtful", .warning, "Messages of a shared broker may be stored twice or late.",
+        remedy: "compare the [[broker]] and the version of the gateways")
+    package static let deviceStale = ConditionKind(
+        "device-stale", .warning, "A device has been silent for longer than `expected_interval`.",
+        remedy: "check the power and the connection of the sensor")
+    package static let deviceRejected = ConditionKind(
+        "device-rejected", .warning, "All messages of a device so far were rejected.",
+        remedy: "compare decoder and paths of its [[device]] with what the sensor sends")
+    package static let valuesRejected = ConditionKind(
+        "values-rejected", .warning, "Some messages or values were rejected lately.",
+        remedy: "covey devices shows the last error of each device")
+    package static let rateExceeded = ConditionKind(
+        "rate-exceeded", .warning, "Readings were dropped lately, as a device exceeds its `max_rate`.",
+        remedy: "make the device send less, or raise its max_rate")
+    package static let entityUnreadable = ConditionKind(
+        "entity-unreadable", .warning, "An announced entity cannot be read.",
+        remedy: "read its topic with a [[device]] of its own")
+    package static let matchesNothing = ConditionKind(
+        "matches-nothing", .warning,
+        "An alarm, derived input, rule, path, unit, filter or command names something that the gateway has not seen.",
+        remedy: "compare it with covey latest, and correct the configuration")
+    package static let inputUnusable = ConditionKind(
+        "input-unusable", .warning, "An alarm with a limit, or a derived series, gets texts in place of numbers.",
+        remedy: "turn the texts into numbers with map in the rules of the device")
+    package static let notificationsLost = ConditionKind(
+        "notifications-lost", .warning, "Notifications were given up lately.",
+        remedy: "check the receiver, and its [[notify]] in the configuration")
+    package static let rulesOverrun = ConditionKind(
+        "rules-overrun", .warning, "Readings came too fast for the alarms lately, and were not checked.",
+        remedy: "send less, or thin the series out with rules")
+
+    package static let all: [ConditionKind] = [
+        diskNotWritable, diskHung, segmentRetired, brokerUnavailable, subscriptionRefused, brokerSilent,
+        messagesDoubled, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted, readingsDamaged,
+        readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
+        keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
+        notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
+        alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected, valuesRejected,
+        rateExceeded, entityUnreadable, matchesNothing, inputUnusable, notificationsLost, rulesOverrun,
+    ]
+}

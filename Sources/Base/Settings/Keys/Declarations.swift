@@ -1,0 +1,73 @@
+/// The values that a key accepts, for the manual and for editors.
+package struct ValueForm: Sendable {
+    package indirect enum Shape: Sendable {
+        case text
+        case flag
+        case integer(ClosedRange<Int64>)
+        case number(ClosedRange<Double>?)
+        case words([String])
+        case array(Shape)
+        /// Any keys, with values of this shape.
+        case table(Shape)
+        case anyOf([Shape])
+        case anything
+    }
+
+    /// The type and its limits: `duration, 5 s to 18 h`.
+    package let text: String
+    package let shape: Shape
+
+    package init(_ text: String, _ shape: Shape = .text) {
+        self.text = text
+        self.shape = shape
+    }
+}
+
+/// One key, as its call of ``TableReader`` declares it.
+package struct KeyDeclaration: Sendable {
+    package enum Presence: Sendable {
+        case required
+        /// The default, as TOML.
+        case defaulted(String)
+        /// What holds without the key, in words.
+        case optional(String)
+    }
+
+    package let name: String
+    package let form: ValueForm
+    package let presence: Presence
+    package let help: String
+    /// When the key applies, such as `with mode = "output"`; `nil` for always.
+    package let condition: String?
+    /// The keys of each table in its value; empty if that has no tables.
+    package var members: [KeyDeclaration] = []
+}
+
+/// The keys of one kind of a section, such as `sink = "kafka"`.
+package struct VariantDeclaration: Sendable {
+    package let name: String
+    /// The key whose value selects this variant; `nil` if other keys imply it.
+    package let selector: String?
+    package let summary: String
+    /// Lines of TOML.
+    package let example: String
+    package let keys: [KeyDeclaration]
+
+    package var title: String { selector.map { "\($0) = \"\(name)\"" } ?? name }
+}
+
+/// All keys of a table.
+package struct TableDeclaration: Sendable {
+    package var keys: [KeyDeclaration] = []
+    package var variants: [VariantDeclaration] = []
+}
+
+package struct SectionDeclaration: Sendable {
+    package let name: String
+    /// How many the file may have; `nil` for a section that does not repeat.
+    package let limit: Int?
+    package let summary: String
+    package let table: TableDeclaration
+
+    package var header: String { limit == nil ? "[\(name)]" : "[[\(name)]]" }
+}

@@ -1,0 +1,94 @@
+// Checks that concern several keys, and keys that were not read.
+extension TableReader {
+    /// Position of the table's header, where missing keys are reported.
+    package var position: TextPosition { table.position }
+
+    package func has(_ key: String) -> Bool { table[key] != nil }
+
+    /// The text of a key as the file has it, without a check. It does not count as read.
+    package func peek(_ key: String) -> String? {
+        if case .string(let text) = table[key]?.item.value { text } else { nil }
+    }
+
+    package func keyPosition(_ key: String) -> TextPosition { table[key]?.keyPosition ?? position }
+
+    package func valuePosition(_ key: String) -> TextPosition { table[key]?.item.position ?? position }
+
+    /// `message` follows the key's name.
+    package func fault(_ key: String, _ message: String, suggestion: String? = nil) {
+        findings.fault(at: keyPosition(key), "`\(key)` \(message)", suggestion: suggestion)
+    }
+
+    /// Reports those of the keys that the table has, as they do not apply.
+    package func reject(_ keys: String..., because message: String, suggestion: String? = nil) {
+        for key in keys where has(key) {
+            known.append(key)
+            fault(key, message, suggestion: suggestion)
+        }
+    }
+
+    /// Reports `key` if the table has it without `other`.
+    package func require(_ other: String, with key: String, suggestion: String? = nil) {
+        if has(key), !has(other) { fault(key, "also needs `\(other)`", suggestion: suggestion) }
+    }
+
+    package func reportMissing(_ key: String, example: String) {
+        let unread = table.entries.map(\.key).filter { !known.contains($0) }
+        findings.fault(
+            at: position, "\(title) needs `\(key)`",
+            suggestion: Suggestion.nearest(to: key, among: unread).map { "did you mean that by `\($0)`?" }
+                ?? "for example \(example)")
+    }
+
+    /// Sets the suggestions for keys that do not exist, but that users try.
+    package func suggest(_ suggestions: [String: String]) { hints.merge(suggestions) { $1 } }
+
+    /// Runs `body`, and reports all keys that it has not read.
+    func run<Result>(_ body: (TableReader) -> Result) -> Result {
+        let result = body(self)
+        let unread = table.entries.filter {
+            !known.contains($0.key) && !findings.repairedLines.contains($0.keyPosition.line)
+        }
+        guard !unread.isEmpty else { return result }
+        let declared = Self.declaration(body)
+        for entry in unread { report(entry, declared) }
+        return result
+    }
+
+    /// The keys that `body` reads.
+    static func declaration<Result>(_ body: (TableReader) -> Result) -> TableDeclaration {
+        let reader = TableReader(.empty, title: "", in: DocumentReader(.empty, purpose: .declaring))
+        _ = body(reader)
+        return reader.declaration
+    }
+
+    private func report(_ entry: TOMLTable.Entry, _ declared: TableDeclaration) {
+        let key = entry.key
+        // The table's own variant comes first.
+        let variants = declared.variants.filter { $0.name == variant } + declared.variants
+        let owners = [("", declared.keys)] + variants.map { ($0.title, $0.keys) }
+        let owner = owners.lazy.compactMap { title, keys in
+            keys.first { $0.name == key }.map {
+                [title, $0.condition ?? ""].filter { !$0.isEmpty }.joined(separator: " ")
+            }
+        }.first
+        if let owner, hints[key] == nil {
+            // Without a valid variant, nobody can tell which keys apply.
+            guard variant != nil || variants.isEmpty else { return }
+            let isOwn = variants.isEmpty || declared.keys.contains { $0.name == key }
+            return fault(
+                key, "has no meaning in \(title)", suggestion: isOwn ? "it applies \(owner)" : "it belongs to \(owner)")
+        }
+        let isPlain = key.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } && key.utf8.count <= 64
+        let all = known + owners.flatMap { $0.1.map(\.name) }
+        findings.fault(
+            at: entry.keyPosition, "unknown key `\(isPlain ? key : quoted(key))` in \(title)",
+            suggestion: hints[key]
+                ?? Suggestion.text(
+                    for: key, among: all, else: "known here: " + Set(known).sorted().joined(separator: ", ")))
+    }
+}
+
+extension TOMLTable {
+    static var empty: TOMLTable { TOMLTable(position: TextPosition(line: 1, column: 1), entries: []) }
+}

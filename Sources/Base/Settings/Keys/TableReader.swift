@@ -1,0 +1,158 @@
+/// Reads one table. The call that reads a key is also its only declaration:
+///
+///     timeout = table.value("timeout", .duration(Bounds.timeout), default: .seconds(30), "Limit for one request.")
+///
+/// The same code serves three purposes, see ``Purpose``. For the manual it runs on an empty table. So it must read all
+/// its keys before it returns, and use ``when(_:_:_:)`` for those that depend on other keys.
+///
+/// A fault does not end the reading: the default takes the value's place, so that one run reports all faults.
+package final class TableReader {
+    enum Purpose {
+        case reading
+        /// Also collects the value in effect of each key, for `covey check --show`.
+        case describing
+        /// Collects the declarations of all keys.
+        case declaring
+    }
+
+    package let table: TOMLTable
+    /// The name of the table in messages: `[gateway]`, `[[device]] "door"`.
+    package let title: String
+    package let findings: Findings
+    /// The folder of the configuration file. Relative paths are relative to it.
+    package let folder: String
+    /// The whole file, for keys that name other sections.
+    package let document: DocumentReader
+    let purpose: Purpose
+    var known: [String] = []
+    var hints: [String: String] = [:]
+    /// `nil` if the table has no variants, or if its variant is missing or invalid.
+    var variant: String?
+    var declaration = TableDeclaration()
+    /// One for each key, as TOML or as a comment.
+    var lines: [String] = []
+    private var condition: String?
+
+    init(_ table: TOMLTable, title: String, in document: DocumentReader) {
+        self.table = table
+        self.title = title
+        self.document = document
+        findings = document.findings
+        folder = document.folder
+        purpose = document.purpose
+    }
+
+    // MARK: Keys
+
+    /// A key with a default.
+    ///
+    /// - Parameter shown: The default in words, if it depends on other keys or on the machine.
+    package func value<Value>(
+        _ key: String, _ type: ValueType<Value>, default fallback: Value, shown: String? = nil, _ help: String
+    ) -> Value {
+        declare(key, type, shown.map { .optional($0) } ?? .defaulted(type.write?(fallback) ?? ""), help)
+        let value = read(key, type) ?? fallback
+        describe(key, type, value, else: "not set")
+        return value
+    }
+
+    /// A key without a default. Returns `nil` if it is missing or invalid.
+    ///
+    /// - Parameter unset: What holds without the key.
+    package func optional<Value>(_ key: String, _ type: ValueType<Value>, unset: String = "none", _ help: String)
+        -> Value?
+    {
+        declare(key, type, .optional(unset), help)
+        let value = read(key, type)
+        describe(key, type, value, else: unset == "none" ? "not set" : unset)
+        return value
+    }
+
+    /// A key that must be there. Returns `nil` if it is missing or invalid.
+    ///
+    /// - Parameter example: A value as TOML, for the message about the missing key.
+    package func required<Value>(_ key: String, _ type: ValueType<Value>, example: String, _ help: String) -> Value? {
+        declare(key, type, .required, help)
+        if !has(key) { reportMissing(key, example: "\(key) = \(example)") }
+        let value = read(key, type)
+        describe(key, type, value, else: "not set")
+        return value
+    }
+
+    /// Reads keys that apply only in some cases. Returns `nil` if they do not apply.
+    ///
+    /// - Parameter description: The case in words, such as `with mode = "output"`.
+    @discardableResult
+    package func when<Result>(_ applies: Bool, _ description: String, _ body: () -> Result?) -> Result? {
+        guard purpose == .declaring else { return applies ? body() : nil }
+        let outer = exchange(&condition, with: description)
+        defer { condition = outer }
+        _ = body()
+        return nil
+    }
+
+    /// Reads each table in the table `key`, in the order of the file.
+    package func tables<Part>(
+        _ key: String, example: String, isRequired: Bool = false, _ help: String,
+        _ body: (_ name: String, TableReader) -> Part?
+    ) -> [Part] {
+        let type = ValueType<[TOMLTable.Entry]>(ValueForm("table of tables", .table(.anything))) { item in
+            guard case .table(let table) = item.value, (1...Bounds.metrics).contains(table.entries.count) else {
+                throw InvalidValue("must contain 1 to \(Bounds.metrics) tables", suggestion: "for example \(example)")
+            }
+            return table.entries
+        }
+        declare(key, type, isRequired ? .required : .optional("none"), help)
+        if purpose == .declaring {
+            declaration.keys[declaration.keys.count - 1].members = Self.declaration { body("name", $0) }.keys
+        }
+        if isRequired, !has(key) { reportMissing(key, example: example) }
+        var described: [(key: String, value: String)] = []
+        let parts = (read(key, type) ?? []).compactMap { entry -> Part? in
+            let title = "\(quoted(entry.key)) of `\(key)`"
+            guard case .table(let table) = entry.item.value else {
+                findings.fault(
+                    at: entry.item.position, "\(title) must be a table, not \(entry.item.description)",
+                    suggestion: "for example \(example)")
+                return nil
+            }
+            let inner = TableReader(table, title: title, in: document)
+            for member in table.entries {
+                guard case .table = member.item.value else { continue }
+                inner.hints[member.key] = "quote names with dots: \(key).\(quoted(entry.key + "." + member.key))"
+            }
+            let part = inner.run { body(entry.key, $0) }
+            described.append(
+                (entry.key, "{ " + inner.lines.filter { !$0.hasPrefix("#") }.joined(separator: ", ") + " }"))
+            return part
+        }
+        if purpose == .describing, !described.isEmpty { lines.append("\(key) = \(TOMLText.table(described))") }
+        return parts
+    }
+
+    private func read<Value>(_ key: String, _ type: ValueType<Value>) -> Value? {
+        known.append(key)
+        guard let entry = table[key], !findings.repairedLines.contains(entry.keyPosition.line) else { return nil }
+        do {
+            return try type.read(entry.item, key, self)
+        } catch {
+            let fault = error as? InvalidValue ?? InvalidValue("is invalid: \(error)")
+            findings.fault(at: entry.item.position, "`\(key)` \(fault.message)", suggestion: fault.suggestion)
+            return nil
+        }
+    }
+
+    private func declare<Value>(
+        _ key: String, _ type: ValueType<Value>, _ presence: @autoclosure () -> KeyDeclaration.Presence, _ help: String
+    ) {
+        guard purpose == .declaring else { return }
+        declaration.keys.append(
+            KeyDeclaration(name: key, form: type.form(), presence: presence(), help: help, condition: condition))
+    }
+
+    private func describe<Value>(_ key: String, _ type: ValueType<Value>, _ value: Value?, else unset: String) {
+        guard purpose == .describing else { return }
+        let text = value.flatMap { type.write?($0) ?? table[key].map { TOMLText.text(of: $0.item) } }
+        lines.append(text.map { "\(key) = \($0)" } ?? "# \(key): \(unset)")
+    }
+}

@@ -1,0 +1,81 @@
+import Model
+
+extension ValueType<String> {
+    /// A text of a special form. `read` throws ``InvalidValue``.
+    package static func text(_ form: String, read: @escaping (TOMLItem) throws -> String) -> ValueType {
+        ValueType(ValueForm(form), write: TOMLText.quoted, read: read)
+    }
+
+    package static var text: ValueType { text("text", read: Read.text) }
+    package static var name: ValueType { text("name", read: Names.plain) }
+    package static var topicLevel: ValueType { text("one level of a topic", read: Names.topicLevel) }
+    package static var metric: ValueType { text.checked("name of a metric", Names.checkMetric) }
+    package static var unit: ValueType { text.checked("text of up to \(Limits.unitBytes) bytes", Names.checkUnit) }
+
+    /// A topic without wildcards.
+    package static var topic: ValueType {
+        text.checked("topic") { topic in
+            guard !topic.contains(where: "+#{".contains) else {
+                throw InvalidValue("must be one topic without '+', '#' and braces, not \(quoted(topic))")
+            }
+        }
+    }
+
+    /// The absolute path of a file that need not exist.
+    package static var path: ValueType {
+        ValueType(form: { ValueForm("path") }, write: TOMLText.quoted) { item, _, table in
+            let path = try Read.text(item)
+            guard !path.hasPrefix("~") else {
+                throw InvalidValue(
+                    "must be a path, not \(quoted(path)): ~ is only expanded by a shell",
+                    suggestion: "write /home/NAME/…")
+            }
+            return Paths.absolute(path, in: table.folder)
+        }
+    }
+
+    /// A file with a password or a token in its first line.
+    package static var secretFile: ValueType {
+        file("file with the secret in its first line", isSecret: true, Paths.secretFault)
+    }
+    package static var certificateFile: ValueType { file("PEM file", isSecret: false, Paths.certificateFault) }
+    package static var privateKeyFile: ValueType { file("PEM file", isSecret: true, Paths.certificateFault) }
+
+    /// The absolute path of a file that must be readable.
+    private static func file(_ form: String, isSecret: Bool, _ fault: @escaping (String) -> String?) -> ValueType {
+        ValueType(form: { ValueForm(form) }, write: TOMLText.quoted) { item, key, table in
+            let path = try ValueType.path.read(item, key, table)
+            let findings = table.findings
+            findings.namedFiles.insert(path)
+            guard findings.files != .none else { return path }
+            if let problem = Paths.readability(of: path) ?? fault(path) {
+                let report = findings.files == .fault ? findings.fault : findings.note
+                report(item.position, "`\(key)`: \(problem)", nil)
+            }
+            if isSecret, Paths.isReadableByOthers(path) {
+                findings.note(
+                    at: item.position, "`\(key)`: every user of this machine can read \(path)",
+                    suggestion: "chmod 640 and chgrp covey")
+            }
+            return path
+        }
+    }
+}
+
+extension Names {
+    package static func checkMetric(_ name: String) throws {
+        guard (1...Limits.metricNameBytes).contains(name.utf8.count),
+            name.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F && !"+#/".utf8.contains($0) })
+        else {
+            throw InvalidValue(
+                "must be a name of 1 to \(Limits.metricNameBytes) bytes without spaces, '/', '+' and '#', not \(quoted(name))"
+            )
+        }
+    }
+
+    package static func checkUnit(_ unit: String) throws {
+        guard (1...Limits.unitBytes).contains(unit.utf8.count) else {
+            throw InvalidValue("must have 1 to \(Limits.unitBytes) bytes, not \(unit.utf8.count)")
+        }
+    }
+}

@@ -1,0 +1,71 @@
+/// The bytes of a TOML file with settings.
+package struct SettingsFile {
+    /// What a reader has made of a file without faults.
+    package struct Contents<Value> {
+        package let value: Value
+        /// In the order of the file.
+        package let notes: [Fault]
+        /// TOML with all defaults written out; empty unless it was requested.
+        package let description: String
+    }
+
+    private let bytes: [UInt8]
+    /// Relative paths in the file are relative to the folder of this one.
+    private let path: String
+
+    package init(bytes: [UInt8], path: String) {
+        self.bytes = bytes
+        self.path = path
+    }
+
+    package init(path: String) throws(ConfigurationFaults) {
+        switch Paths.read(path, limit: Bounds.fileBytes) {
+        case .success(let bytes): self.init(bytes: bytes, path: path)
+        case .failure(let error):
+            throw ConfigurationFaults(path: path, faults: [Fault(line: 1, column: 1, message: error.message)])
+        }
+    }
+
+    /// The sections and keys that `body` reads.
+    package static func declarations<Value>(_ body: (DocumentReader) -> Value) -> [SectionDeclaration] {
+        let document = DocumentReader(.empty, purpose: .declaring)
+        _ = body(document)
+        return document.declarations
+    }
+
+    /// Accepts any bytes, and reports all faults in one run.
+    package func read<Value>(
+        files: FileCheck, describes: Bool = false, _ body: (DocumentReader) -> Value
+    ) throws(ConfigurationFaults) -> Contents<Value> {
+        guard bytes.count <= Bounds.fileBytes else {
+            let message = "it is larger than \(Bounds.fileBytes >> 20) MiB; is it a configuration?"
+            throw failure([Fault(line: 1, column: 1, message: message)])
+        }
+        if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) {
+            throw failure([Fault(line: 1, column: 1, message: "this file is in UTF-16", suggestion: "save it as UTF-8")]
+            )
+        }
+        let text = SyntaxRepair.parse(bytes)
+        guard let root = text.root else { throw failure(text.faults) }
+        let findings = Findings(files: files, repairedLines: text.lines, faults: text.faults)
+        let document = DocumentReader(
+            root, purpose: describes ? .describing : .reading, findings: findings, folder: Paths.folder(of: path),
+            isWhole: text.isWhole)
+        let value = body(document)
+        document.reportUnknownSections()
+        guard findings.faults.isEmpty else { throw failure(findings.faults) }
+        return Contents(
+            value: value, notes: Findings.inOrder(findings.notes),
+            description: document.descriptions.joined(separator: "\n"))
+    }
+
+    private func failure(_ unordered: [Fault]) -> ConfigurationFaults {
+        let faults = Findings.inOrder(unordered)
+        guard faults.count > Bounds.faults else { return ConfigurationFaults(path: path, faults: faults) }
+        let rest = faults[Bounds.faults]
+        let message = "and \(faults.count - Bounds.faults) more faults from this line on"
+        return ConfigurationFaults(
+            path: path,
+            faults: faults[..<Bounds.faults] + [Fault(line: rest.line, column: rest.column, message: message)])
+    }
+}

@@ -1,0 +1,61 @@
+import ConnectorKit
+import Drivers
+import Outputs
+import Settings
+
+/// Checks of devices that accept commands, which need other sections.
+struct CommandChecks {
+    let findings: Findings
+    let configuration: GatewayConfiguration
+
+    func run(_ all: [Located<DeviceConfiguration>]) {
+        let devices = all.filter(\.value.acceptsCommands)
+        if devices.count > commandDeviceLimit {
+            return findings.fault(
+                at: devices[commandDeviceLimit].position,
+                "at most \(commandDeviceLimit) devices may accept commands")
+        }
+        var outputs: [String: OutputRules] = [:]
+        for device in devices {
+            if let rules = device.value.gpio?.output { outputs[device.value.id] = rules }
+        }
+        var seen: Set<String> = []
+        for device in devices {
+            let id = device.value.id
+            if id.contains("{device}") {
+                findings.fault(
+                    at: device.position, "`commands` needs one device, not the pattern \(quoted(id))",
+                    suggestion: "write a [[device]] for each relay")
+            } else if !seen.insert(id).inserted {
+                findings.fault(
+                    at: device.position, "device \(quoted(id)) has `commands` twice",
+                    suggestion: "give each relay its own id")
+            } else if configuration.isShared(device.value),
+                !configuration.buckets.contains(where: { $0.name == StateConfiguration.claimsBucket })
+            {
+                findings.fault(
+                    at: device.position, "gateways of the cluster must agree who sends a command to \(quoted(id))",
+                    suggestion:
+                        "add [[state]] with name = \"commands\" and model = \"linearizable\" on three gateways; "
+                        + "or exclusive = true, if only this gateway has `commands` for it")
+            }
+            for other in outputs[id]?.interlock ?? [] { checkInterlock(device, other, outputs) }
+        }
+    }
+
+    private func checkInterlock(
+        _ device: Located<DeviceConfiguration>, _ other: String, _ outputs: [String: OutputRules]
+    ) {
+        let id = device.value.id
+        if other == id || outputs[other] == nil {
+            let others = outputs.keys.filter { $0 != id }.sorted()
+            findings.fault(
+                at: device.position,
+                "`interlock` names \(quoted(other)), which is not another GPIO output of this file",
+                suggestion: others.isEmpty ? nil : "have: " + others.joined(separator: ", "))
+        } else if outputs[id]?.safeLevel == true || outputs[other]?.safeLevel == true {
+            findings.fault(
+                at: device.position, "\(quoted(id)) and \(quoted(other)) are interlocked, so both need safe = \"off\"")
+        }
+    }
+}

@@ -1,0 +1,50 @@
+import Posix
+package import Settings
+
+/// `[api]`.
+package struct APIConfiguration: Hashable, Sendable {
+    /// Absolute path of the Unix socket, at most 107 bytes.
+    package var socket: String
+    /// Additional address for HTTP; `nil` for only the socket.
+    package var listen: HostPort?
+    /// Absolute paths. Outside the loopback there are a token, a certificate and its key.
+    package var readTokenFile: String?
+    package var controlTokenFile: String?
+    package var certFile: String?
+    package var keyFile: String?
+}
+
+extension APIConfiguration {
+    init(_ table: TableReader) {
+        let socketPath = ValueType.path.checked("path of up to \(UnixAddress.longestPath) bytes") { path in
+            guard path.utf8.count > UnixAddress.longestPath else { return }
+            throw InvalidValue(
+                "has \(path.utf8.count) bytes; the path of a Unix socket may have at most \(UnixAddress.longestPath)")
+        }
+        socket = table.value(
+            "socket", socketPath, default: "/run/covey/covey.sock",
+            "The socket for `covey status` and the other commands.")
+        listen = table.optional(
+            "listen", .hostPort,
+            "Serves the web page, `/v1/…`, `/metrics` and `/healthz`. Other addresses than the loopback need a token and TLS."
+        )
+        readTokenFile = table.optional(
+            "read_token_file", .secretFile,
+            "The token for reading. Without one, everyone on a loopback address may read.")
+        controlTokenFile = table.optional(
+            "control_token_file", .secretFile,
+            "The token that also allows commands and changes of shared state. Without one, only the socket allows them."
+        )
+        certFile = table.optional("cert_file", .certificateFile, "The server's certificate, for TLS.")
+        keyFile = table.optional("key_file", .privateKeyFile, "The key of that certificate.")
+        if table.has("cert_file") != table.has("key_file") {
+            table.fault("cert_file", "and `key_file` belong together")
+        }
+        if let listen, !listen.isLoopback, certFile == nil || readTokenFile ?? controlTokenFile == nil {
+            table.findings.fault(
+                at: table.valuePosition("listen"),
+                "`listen`: \(listen) is not a loopback address, and needs a token and TLS",
+                suggestion: "set read_token_file, cert_file and key_file, or write \"127.0.0.1:\(listen.port)\"")
+        }
+    }
+}

@@ -1,0 +1,140 @@
+import ConnectorKit
+package import MQTTLink
+package import Model
+package import Settings
+
+/// One `[[broker]]`.
+package struct BrokerConfiguration: Hashable, Sendable {
+    package var name: String
+    package var address: HostPort
+    /// `nil` for a URL with `mqtt://`.
+    package var tls: TLSFiles?
+    package var username: String?
+    /// Absolute path. The first line of the file is the password. It is read at each connection.
+    package var passwordFile: String?
+    package var clientID: String
+    /// Client id of the second connection, which publishes.
+    package var publishClientID: String
+    /// ALPN protocol for a TLS port that several protocols share; `nil` for none.
+    package var alpn: String?
+    package var version: MQTTVersion
+    /// 5 s to 18 h.
+    package var keepAlive: Duration
+    /// How long the broker keeps the session and queues messages while the gateway is offline.
+    package var sessionExpiry: Duration
+    /// 10 to 65535 messages that the broker may send without an acknowledgement.
+    package var receiveMaximum: Int
+    /// Time without a message on an open connection before an alarm; `nil` for never.
+    package var silentAlarm: Duration?
+    /// `true` to publish the retained topics `covey/GATEWAY/…` at this broker.
+    package var publish: Bool
+    /// `true` if the gateways of a cluster share the processing of this broker's messages.
+    package var shared: Bool
+    /// `nil` for the default; see ``GatewayConfiguration/hasControlTopics(at:)``.
+    package var control: Bool?
+}
+
+extension BrokerConfiguration {
+    /// `nil` if the name or the address is missing or invalid.
+    init?(_ table: TableReader, gateway: String) {
+        let name = table.required(
+            "name", .name, example: #""local""#, "The name by which devices and uploads refer to the broker.")
+        let url = table.required(
+            "url", ValueType(ValueForm("`mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`"), read: Address.broker),
+            example: #""mqtt://127.0.0.1:1883""#, "The default port is 1883, or 8883 with TLS.")
+        tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
+        alpn = table.when(url?.isTLS ?? true, "with mqtts://") {
+            table.optional(
+                "alpn", .text, "The protocol name for TLS ports with several protocols, such as 443 of AWS IoT.")
+        }
+        if url?.isTLS == false {
+            table.reject("alpn", because: "has no meaning without TLS", suggestion: "did you mean mqtts:// in `url`?")
+        }
+        username = table.optional("username", .text, "The user at the broker.")
+        passwordFile = table.optional("password_file", .secretFile, "The password of that user.")
+        clientID = table.value(
+            "client_id", Self.clientName, default: "covey-\(gateway)", shown: "`covey-` and the gateway's name",
+            "The broker keeps the messages for an absent gateway under this id.")
+        publishClientID = table.value(
+            "publish_client_id", Self.clientName, default: clientID + "-publish", shown: "`client_id` and `-publish`",
+            "The id of the second connection, which publishes.")
+        version = table.value(
+            "version", .choice, default: .automatic, "The version of MQTT. `auto` tries 5, and then 3.1.1.")
+        // MQTT encodes seconds in 16 bits. Below 5 s, short delays would cause disconnects.
+        keepAlive = table.value(
+            "keep_alive", .duration(.seconds(5) ... .seconds(18 * 3600)), default: .seconds(60),
+            "A dead connection is noticed after this time. It limits `commit_window` to a quarter of it.")
+        // A session of less than a minute would not survive a restart.
+        sessionExpiry = table.value(
+            "session_expiry", .duration(.seconds(60) ... .seconds(365 * 86_400)), default: .seconds(7 * 86_400),
+            "How long the broker keeps messages for an absent gateway, with MQTT 5.")
+        // Below 10, almost every message would need its own sync.
+        receiveMaximum = table.value(
+            "receive_maximum", .integer(10...65_535), default: 4096,
+            "Unacknowledged messages; half of them are one commit. Set the broker's own limit at least as high.")
+        let silence = table.value(
+            "silent_alarm", .duration(.seconds(1) ... .seconds(365 * 86_400), zero: "off"), default: .seconds(600),
+            "The gateway is `degraded` after this time without a message.")
+        silentAlarm = silence == .zero ? nil : silence
+        publish = table.value(
+            "publish", .flag, default: true,
+            "Publishes the retained topics `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.")
+        shared = table.value(
+            "shared", .flag, default: true, "Gateways of one cluster share the messages of this broker.")
+        control = table.optional(
+            "control", .flag, unset: "on, if the gateway publishes here and has shared state or commands",
+            "Accepts commands and changes of shared state from all who may publish at this broker.")
+        table.suggest([
+            "password": "write the password to a file, and its path to password_file",
+            "host": "write url = \"mqtt://HOST:PORT\"", "port": "write url = \"mqtt://HOST:PORT\"",
+            "user": "did you mean `username`?", "tls": "write mqtts:// in `url`",
+        ])
+        table.require("username", with: "password_file")
+        if let url, passwordFile != nil, !url.isTLS, !url.address.isLoopback {
+            table.findings.note(
+                at: table.valuePosition("url"), "the password is sent unencrypted to \(url.address)",
+                suggestion: "use mqtts://")
+        }
+        if publishClientID == clientID {
+            table.fault("publish_client_id", "must differ from `client_id`: a broker allows one connection per id")
+        }
+        if control == true, !publish {
+            table.findings.fault(at: table.valuePosition("control"), "`control` needs publish = true")
+        }
+        guard let name, let url else { return nil }
+        self.name = name
+        address = url.address
+    }
+
+    private static var clientName: ValueType<String> {
+        ValueType.text.checked("text of up to \(Bounds.nameBytes) bytes") { text in
+            if text.utf8.count > Bounds.nameBytes { throw InvalidValue("must have at most \(Bounds.nameBytes) bytes") }
+        }
+    }
+}
+
+extension BrokerConfiguration {
+    /// - Parameter window: How long a message may wait for its commit: the shortest time of the broker's devices.
+    package func settings(commitWindow window: Duration, publishes: Bool = false) -> BrokerSettings {
+        var settings = BrokerSettings(
+            name: name, host: address.host, port: address.port,
+            tls: tls, clientID: publishes ? publishClientID : clientID)
+        settings.alpn = alpn
+        settings.username = username
+        settings.passwordFile = passwordFile
+        settings.keepAlive = keepAlive
+        settings.sessionExpiry = sessionExpiry
+        settings.receiveMaximum = receiveMaximum
+        settings.silentAlarm = silentAlarm
+        settings.commitWindow = window
+        settings.version = version
+        return settings
+    }
+
+    /// For a further connection, which needs a client id of its own.
+    package func settings(clientSuffix: String) -> BrokerSettings {
+        var settings = settings(commitWindow: .zero)
+        settings.clientID += "-" + clientSuffix
+        return settings
+    }
+}

@@ -1,0 +1,107 @@
+package import ConnectorKit
+package import Devices
+package import Drivers
+import Model
+import Settings
+
+/// One `[[device]]`. A device may have several elements, each with its own topics and decoder.
+package struct DeviceConfiguration: Hashable, Sendable {
+    /// The settings of a whole device, which are in its first element.
+    package struct Policy: Hashable, Sendable {
+        fileprivate static let keys = ["commit_window", "max_rate", "expected_interval", "priority"]
+
+        /// The device's own setting, or that of `[storage]`.
+        var commitWindow: Duration
+        var maximumRate: Rate?
+        var expectedInterval: Duration?
+        var priority: Int
+
+        fileprivate init(_ table: TableReader, _ storage: StorageConfiguration) {
+            commitWindow = table.value(
+                "commit_window", StorageConfiguration.window, default: storage.commitWindow,
+                shown: "that of `[storage]`",
+                "The longest time until a reading of this device is synced.")
+            maximumRate = table.optional(
+                "max_rate", .rate, unset: "no limit", "Further readings are acknowledged, dropped and counted.")
+            expectedInterval = table.optional(
+                "expected_interval", .duration(.milliseconds(10) ... .seconds(365 * 86_400)), unset: "never stale",
+                "The device is `stale` after a longer silence.")
+            priority = table.value(
+                "priority", .integer(0...9), default: 5,
+                "Readings of priority 0 to 4 are dropped when pending readings fill 50, 60, 70, 80 and 90 % of the ring."
+            )
+        }
+    }
+
+    /// A device's id, or a pattern with one `{device}` that is replaced by a part of the topic or payload.
+    package var id: String
+    @ByValue package var source: any DriverConnector
+    package var rules: [ValueRule]
+    private var limits: Policy
+
+    package var commitWindow: Duration { limits.commitWindow }
+
+    package var policy: DevicePolicy {
+        DevicePolicy(
+            expectedInterval: limits.expectedInterval,
+            quota: limits.maximumRate.map { Quota(readingsPerSecond: $0.perSecond) },
+            priority: Priority(limits.priority), rules: rules)
+    }
+
+    /// `nil` for other drivers.
+    package var mqtt: MQTTSource? { source as? MQTTSource }
+    package var gpio: GPIOSource? { source as? GPIOSource }
+
+    package var acceptsCommands: Bool { gpio?.output != nil || mqtt?.commands != nil }
+}
+
+extension DeviceConfiguration {
+    static func all(in document: DocumentReader, storage: StorageConfiguration) -> [Located<DeviceConfiguration>] {
+        var policies: [String: Policy] = [:]
+        let drivers = driverConnectors.map { driver in
+            Variant<any DriverConnector>(name: driver.name, summary: driver.summary, example: driver.example) { table in
+                if table.isPattern, !driver.namesDevices {
+                    table.findings.fault(
+                        at: table.valuePosition("id"), "`id` must not contain {device} with driver = \"\(driver.name)\""
+                    )
+                }
+                return driver.init(table)
+            }
+        }
+        let corrections = Dictionary(
+            driverConnectors.flatMap { driver in driver.otherNames.map { ($0, "did you mean \"\(driver.name)\"?") } }
+        ) { first, _ in first }
+        return document.sections(
+            "device", by: "id", limit: Limits.devices,
+            "A sensor, a meter or a relay. Several elements with `driver = \"mqtt\"` may share an `id`; the first one then has the settings of the whole device.",
+            mayRepeat: { first, other in areOneDevice(first, other, document.findings) }
+        ) { table in
+            let id = table.required(
+                "id", .text("name of up to \(Limits.deviceNameBytes) bytes", read: Names.deviceID), example: #""door""#,
+                "The name of the device. With `{device}` in it, each sender becomes a device of its own.")
+            let source = table.select("driver", among: drivers, corrections: corrections, "How the device is read.")
+            let rules = ValueRule.all(in: table)
+            let first = id.flatMap { policies[$0] }
+            let own = first == nil || Policy.keys.contains(where: table.has) ? Policy(table, storage) : nil
+            table.suggest(["name": "did you mean `id`?", "pin": "did you mean `line`?"])
+            guard let id, let source, let policy = first ?? own else { return nil }
+            policies[id] = policy
+            return DeviceConfiguration(id: id, source: source, rules: rules, limits: policy)
+        }
+    }
+
+    /// `true` if two elements with the same id describe one device, which is allowed for MQTT. Reports settings of the
+    /// whole device in the second one.
+    private static func areOneDevice(_ first: TOMLTable, _ other: TOMLTable, _ findings: Findings) -> Bool {
+        func isMQTT(_ table: TOMLTable) -> Bool {
+            if case .string(MQTTSource.name) = table["driver"]?.item.value { true } else { false }
+        }
+        guard isMQTT(first), isMQTT(other) else { return false }
+        for entry in other.entries where Policy.keys.contains(entry.key) {
+            findings.fault(
+                at: entry.keyPosition, "`\(entry.key)` applies to the whole device, which already has a [[device]]",
+                suggestion: "move it there, to line \(first.position.line)")
+        }
+        return true
+    }
+}

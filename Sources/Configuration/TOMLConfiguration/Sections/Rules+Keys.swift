@@ -1,0 +1,91 @@
+import Rules
+import Settings
+
+extension ValueType<Duration> {
+    static var ruleTime: ValueType { .duration(.seconds(1) ... .seconds(31 * 86_400)) }
+}
+
+extension AlarmRule {
+    init(_ table: TableReader, notifiers: [NotifierConfiguration]) {
+        self.init(
+            name: table.required("name", .name, example: #""frost""#, "The name in notifications.") ?? "",
+            series: table.required(
+                "series", .text, example: #""soil-*/temperature""#,
+                "A pattern of `DEVICE/METRIC`. Upper and lower case differ.") ?? "")
+        above = table.optional(
+            "above", .number,
+            "The alarm begins above this value. It needs at least one of `above`, `below` and `silent`.")
+        below = table.optional("below", .number, "The alarm begins below this value.")
+        hysteresis = table.value(
+            "hysteresis", .nonNegative, default: 0, "How far the value must return before the alarm ends.")
+        hold = table.value(
+            "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero,
+            "How long the value must be beyond its limit.")
+        silence = table.optional("silent", .ruleTime, "The alarm begins after this time without a reading.")
+        window = table.optional(
+            "window", .ruleTime, unset: "each value is compared", "Compares an aggregate of the values of this time.")
+        aggregate =
+            table.when(table.has("window") || table.has("aggregate"), "with window") {
+                table.value(
+                    "aggregate", .choice, default: Aggregate.mean, "`change` is the rate of change for each window.")
+            } ?? .mean
+        // A monitor of heartbeats would take an alarm for a sign of health.
+        notify = table.value(
+            "notify", Self.notifierNames, default: notifiers.filter { $0.heartbeat == nil }.map(\.name),
+            shown: "all without a heartbeat", "The `[[notify]]` elements that are told.")
+        command = table.optional("command", Self.commandWords, "Sent when the alarm begins.") ?? []
+        clearCommand = table.optional("clear_command", Self.commandWords, "Sent when the alarm ends.") ?? []
+        table.suggest(["for": "did you mean `hold`?"])
+        for name in notify where !notifiers.contains(where: { $0.name == name }) {
+            table.fault("notify", "names no [[notify]] of this file: \(quoted(name))")
+        }
+        if !["above", "below", "silent"].contains(where: table.has) {
+            table.findings.fault(at: table.position, "\(table.title) needs `above`, `below` or `silent`")
+        }
+        table.require("window", with: "aggregate")
+        if let above, let below, above - below < 2 * hysteresis {
+            table.fault("above", "must exceed `below` by twice the hysteresis, or the alarm would never end")
+        }
+    }
+
+    private static var notifierNames: ValueType<[String]> {
+        ValueType(
+            ValueForm("name, or an array of names", .anyOf([.text, .array(.text)])),
+            write: { TOMLText.array($0.map(TOMLText.quoted)) }
+        ) { item in
+            if case .array(let names) = item.value, names.isEmpty { return [] }
+            return try Names.list(item, limit: Bounds.listed, Read.text)
+        }
+    }
+
+    private static var commandWords: ValueType<[String]> {
+        ValueType(ValueForm("array of device, verb and perhaps an argument", .array(.text))) { item in
+            guard case .array(let items) = item.value, (2...3).contains(items.count) else {
+                throw InvalidValue(
+                    "must be an array of device, verb and perhaps an argument",
+                    suggestion: #"for example ["heater", "on"]"#)
+            }
+            return try items.map(Read.text)
+        }
+    }
+}
+
+extension DerivedSeries {
+    init(_ table: TableReader) {
+        self.init(
+            name: table.required("name", .name, example: #""total""#, "The series is `derived/NAME`.") ?? "",
+            function: table.required(
+                "function", .choice, example: #""sum""#,
+                "`difference` is the first input minus the others. `energy` integrates powers in W or kW to kWh.")
+                ?? .sum,
+            inputs: table.required(
+                "series", .list(), example: #"["meter-1/power", "meter-2/power"]"#,
+                "The inputs, each as `DEVICE/METRIC`.") ?? [])
+        interval = table.value("interval", .ruleTime, default: interval, "The time between two results.")
+        maximumAge = table.value(
+            "max_age", .ruleTime, default: maximumAge, "An older input counts as unknown, and there is no result.")
+        if inputs.contains(where: { !$0.contains("/") || $0.contains("*") }) {
+            table.fault("series", "must name each input as DEVICE/METRIC, without patterns")
+        }
+    }
+}

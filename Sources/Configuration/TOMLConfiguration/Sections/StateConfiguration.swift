@@ -1,0 +1,58 @@
+import Outputs
+import Settings
+
+/// One `[[state]]`: a bucket of shared state.
+package struct StateConfiguration: Hashable, Sendable {
+    /// The bucket in which gateways claim the commands of devices that several of them reach.
+    package static let claimsBucket = "commands"
+
+    package var name: String
+    package var model: Consistency
+    package var store: Store
+    /// The gateways that create a linearizable bucket; empty for the default.
+    package var voters: [String]
+
+    /// Raw values are the words of the configuration.
+    package enum Consistency: String, Hashable, Sendable, CaseIterable {
+        case eventual, causal, linearizable
+    }
+
+    /// Raw values are the words of the configuration.
+    package enum Store: String, Hashable, Sendable, CaseIterable {
+        case disk, memory
+    }
+}
+
+extension StateConfiguration {
+    /// `nil` if the name is missing or invalid.
+    init?(_ table: TableReader, gateway: String) {
+        let name = table.required(
+            "name", .name, example: #""setpoints""#,
+            "The bucket `commands` decides which gateway sends a command to a device that several reach.")
+        let model = table.value("model", .choice, default: Consistency.eventual, "The consistency of the bucket.")
+        store = table.value("store", .choice, default: .disk, "Where this gateway keeps the values.")
+        // As many as a bucket may have later.
+        let names = ValueType.list(of: .topicLevel, limit: 7).checked("names of 1 to 7 gateways") { names in
+            guard model == .linearizable else {
+                throw InvalidValue(
+                    "has no meaning with model = \"\(model.rawValue)\"", suggestion: "model = \"linearizable\"")
+            }
+            guard table.document.has("cluster") || names == [gateway] else {
+                throw InvalidValue("names other gateways, but there is no [cluster]")
+            }
+        }
+        voters =
+            table.optional(
+                "voters", names, unset: "the first three to meet", "The gateways that create a linearizable bucket.")
+            ?? []
+        table.suggest(["consistency": "did you mean `model`?", "storage": "did you mean `store`?"])
+        guard let name else { return nil }
+        self.name = name
+        self.model = model
+        if name == Self.claimsBucket, model != .linearizable || store != .disk {
+            table.findings.fault(
+                at: table.valuePosition("name"), "the bucket \"commands\" holds the claims of device commands",
+                suggestion: "model = \"linearizable\" and store = \"disk\", or another name")
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package import Model
+import Settings
+
+/// `[storage]`.
+package struct StorageConfiguration: Hashable, Sendable {
+    /// A whole number of segments of 4 MiB, at least 8.
+    package var ringSize: ByteCount
+    /// How long a reading may wait for its sync, unless its device has another setting. With zero it is synced at once.
+    package var commitWindow: Duration
+    /// How many gateways must store a reading before it is acknowledged.
+    package var acks: Int
+    package var whenFull: WhenFull
+    /// With ``WhenFull/downsample``: the window whose readings are replaced by min, max, mean and count.
+    package var downsampleWindow: Duration
+    /// How long readings wait for a trusted clock before they are uploaded as `clock-unsynced`.
+    package var clockWait: Duration
+    /// Maximum age of readings that all required sinks have accepted. With `nil` they are kept until their space is
+    /// needed.
+    package var keep: Duration?
+    /// Within this time, the whole ring is read once to detect damaged data. Zero turns this off.
+    package var scrubInterval: Duration
+    /// Total amount of data that may be written to the card, according to its manufacturer; `nil` if unknown.
+    package var cardEndurance: ByteCount?
+
+    /// The policy when readings that are not yet uploaded fill the ring. Raw values are the words of the configuration.
+    package enum WhenFull: String, Hashable, Sendable, CaseIterable {
+        case dropOldest = "drop-oldest"
+        case rejectNew = "reject-new"
+        case downsample
+    }
+}
+
+extension StorageConfiguration {
+    private static let segmentBytes: Int64 = 4 << 20
+
+    /// Losing more than a minute of readings would not count as durable.
+    static var window: ValueType<Duration> { .duration(.zero ... .seconds(60), zero: "sync") }
+
+    init(_ table: TableReader) {
+        // With fewer than eight segments there is no space to merge and to evict whole ones.
+        let size = table.value(
+            "ring_size", .size(.mebibytes(32) ... .mebibytes(1 << 20)), default: .mebibytes(1024),
+            "The size of the ring, which the first start allocates. `covey check` shows how long an outage it covers.")
+        ringSize = ByteCount(size.rawValue / Self.segmentBytes * Self.segmentBytes)
+        commitWindow = table.value(
+            "commit_window", Self.window, default: .seconds(1),
+            "The longest time until a reading is synced. A power cut may cost this much if the source does not repeat it. Longer windows spare the card."
+        )
+        acks = table.value(
+            "acks", .integer(1...16), default: 1,
+            "How many gateways must store a reading before it is acknowledged; fewer while fewer are alive.")
+        whenFull = table.value(
+            "when_full", .choice, default: .dropOldest,
+            "What happens when readings that are not uploaded fill the ring.")
+        let downsamples = whenFull == .downsample
+        // Windows below a second save little space, and above a day they keep little information.
+        let usualWindow = Duration.seconds(600)
+        downsampleWindow =
+            table.when(downsamples || table.has("downsample_window"), #"with when_full = "downsample""#) {
+                table.value(
+                    "downsample_window", .duration(.seconds(1) ... .seconds(86_400)), default: usualWindow,
+                    "Old readings are replaced by min, max, mean and count of each window.")
+            } ?? usualWindow
+        // NTP usually answers within seconds after the network is up, or not for a long time.
+        clockWait = table.value(
+            "clock_wait", .duration(.zero ... .seconds(86_400)), default: .seconds(30),
+            "How long readings wait for a trusted time before they get the quality `clock-unsynced`.")
+        keep = table.optional(
+            "keep", .duration(.seconds(1) ... .seconds(3650 * 86_400)), unset: "until the space is needed",
+            "The age at which uploaded readings are removed.")
+        // Often enough to find damaged data while peers still have copies. Reading 1 GiB in a week is 2 KB/s.
+        scrubInterval = table.value(
+            "scrub_interval", .duration(.seconds(1) ... .seconds(365 * 86_400), zero: "off"),
+            default: .seconds(7 * 86_400),
+            "The whole ring is read once in this time, to find and repair damage.")
+        cardEndurance = table.optional(
+            "card_endurance", .size(ByteCount(1_000_000_000)...ByteCount(100_000_000_000_000_000)), unset: "not known",
+            "How much may be written to the card (TBW). `covey status` then shows its remaining life.")
+        if acks > 1, !table.document.has("cluster") {
+            table.findings.note(
+                at: table.keyPosition("acks"), "`acks` = \(acks) has no effect without [cluster]",
+                suggestion: "there are no peers to wait for")
+        }
+        if table.has("downsample_window"), !downsamples {
+            table.findings.note(
+                at: table.keyPosition("downsample_window"), "`downsample_window` has no effect",
+                suggestion: "write `when_full` = \"downsample\" as well")
+        }
+    }
+}

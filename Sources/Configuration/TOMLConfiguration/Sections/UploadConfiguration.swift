@@ -1,0 +1,55 @@
+package import ConnectorKit
+package import Model
+package import Settings
+import Sinks
+
+/// One `[[upload]]`.
+package struct UploadConfiguration: Hashable, Sendable {
+    package var name: String
+    @ByValue package var target: any SinkConnector
+    /// `true` if readings must be uploaded here before their space may be reused.
+    package var required: Bool
+    /// How long a partial chunk waits for more readings.
+    package var linger: Duration
+    /// Maximum rate of readings; `nil` for no limit.
+    package var maximumRate: Rate?
+    package var chunksInFlight: Int
+    package var filter: SeriesFilter
+
+    /// `nil` if the name or a key that the sink needs is missing or invalid.
+    init?(_ table: TableReader) {
+        let name = table.required("name", .name, example: #""cloud""#, "The name in the status and in metrics.")
+        let sinks = sinkConnectors.map { sink in
+            Variant<any SinkConnector>(name: sink.name, summary: sink.summary, example: sink.example) { sink.init($0) }
+        }
+        let target = table.select("sink", among: sinks, "The kind of receiver.")
+        let defaults = sinkConnectors.first { $0.name == table.peek("sink") }?.defaults ?? UploadDefaults()
+        func exceptions(_ isException: (UploadDefaults) -> Bool) -> String {
+            sinkConnectors.filter { isException($0.defaults) }.map { "`\($0.name)`" }.joined(separator: ", ")
+        }
+        let only = table.optional(
+            "only", .list(), unset: "all series", "Patterns of `DEVICE` or `DEVICE/METRIC` to send, such as `soil-*`.")
+        let except = table.optional("except", .list(), "Patterns to leave out, also of those in `only`.")
+        filter = SeriesFilter(only: (only ?? []).map(Glob.init), except: (except ?? []).map(Glob.init))
+        required = table.value(
+            "required", .flag, default: defaults.isRequired,
+            shown: "`true`, except for \(exceptions { !$0.isRequired })",
+            "Readings are kept until this sink has them.")
+        linger = table.value(
+            "linger", .duration(.zero ... .seconds(600)), default: .seconds(1),
+            "How long an incomplete chunk of 512 readings waits for more.")
+        maximumRate = table.optional("max_rate", .rate, unset: "no limit", "The most readings to send, for slow links.")
+        chunksInFlight = table.value(
+            "chunks_in_flight", .integer(1...Int64(Limits.chunksInFlight)),
+            default: defaults.isOrdered ? 1 : Limits.chunksInFlight,
+            shown: "\(Limits.chunksInFlight), but 1 for \(exceptions(\.isOrdered))",
+            "How many chunks are sent at a time.")
+        table.suggest([
+            "token": "write the token to a file, and its path to token_file",
+            "password": "write the password to a file, and its path to password_file",
+        ])
+        guard let name, let target else { return nil }
+        self.name = name
+        self.target = target
+    }
+}

@@ -1,0 +1,85 @@
+package import Model
+package import Settings
+
+// Keys that several connectors have.
+extension TableReader {
+    /// `true` if the `id` of this `[[device]]` contains `{device}`.
+    package var isPattern: Bool { peek("id")?.contains("{device}") ?? false }
+
+    /// The key `broker`, which may be left out if the file has only one.
+    package func broker() -> String? {
+        let (names, isComplete) = document.names(of: "broker")
+        let have = names.isEmpty ? "describe one with [[broker]]" : "have: " + names.joined(separator: ", ")
+        let type = ValueType.text.checked("name") { name in
+            guard isComplete, !names.contains(name) else { return }
+            throw InvalidValue(
+                "names no [[broker]] of this file: \(quoted(name))",
+                suggestion: Suggestion.nearest(to: name, among: names).map { "did you mean \"\($0)\"?" } ?? have)
+        }
+        let only = names.count == 1 && !has("broker") ? names[0] : ""
+        let name = value("broker", type, default: only, shown: "the only broker", "The `name` of a `[[broker]]`.")
+        if name.isEmpty, !has("broker"), isComplete || !names.isEmpty {
+            findings.fault(at: position, "\(title) needs `broker`", suggestion: have)
+        }
+        return name.isEmpty ? nil : name
+    }
+
+    /// The key `timeout` of a sink.
+    package func timeout() -> Duration {
+        value("timeout", .duration(Bounds.timeout), default: .seconds(30), "The limit for one request.")
+    }
+
+    /// The key `interval` of a driver that polls.
+    package func interval(default fallback: Duration = .seconds(10), _ help: String = "The time between two readings.")
+        -> Duration
+    {
+        value("interval", .duration(Bounds.interval), default: fallback, help)
+    }
+
+    /// The key `require_subscriber` of a sink that publishes.
+    package func needsSubscriber() -> Bool {
+        value(
+            "require_subscriber", .flag, default: true,
+            "Messages that no subscriber receives are sent again. Set `false` if the broker itself processes them.")
+    }
+
+    /// The keys `ca_file`, `cert_file` and `key_file` of a client. Returns `nil` without TLS.
+    ///
+    /// - Parameter scheme: That of a `url` with TLS.
+    package func tlsFiles(isTLS: Bool, scheme: String) -> TLSFiles? {
+        if !isTLS {
+            reject(
+                "ca_file", "cert_file", "key_file", because: "has no meaning without TLS",
+                suggestion: "did you mean \(scheme) in `url`?")
+        }
+        return when(isTLS, "with \(scheme)") {
+            for (key, other) in [("cert_file", "key_file"), ("key_file", "cert_file")] {
+                require(other, with: key, suggestion: "a client certificate and its key are used together")
+            }
+            return TLSFiles(
+                caFile: optional(
+                    "ca_file", .certificateFile, unset: "those of the system", "The authorities that are trusted."),
+                certFile: optional("cert_file", .certificateFile, "A client certificate."),
+                keyFile: optional("key_file", .privateKeyFile, "The key of that certificate."))
+        }
+    }
+}
+
+extension Names {
+    /// `true` for 1 to `limit` ASCII letters, digits and `marks`.
+    package static func isName(_ name: some StringProtocol, of marks: String, limit: Int) -> Bool {
+        (1...limit).contains(name.count)
+            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+    }
+}
+
+extension ValueType<String> {
+    /// The absolute path of a character device.
+    package static var deviceFile: ValueType {
+        text.checked("path below `/dev`") { path in
+            guard path.hasPrefix("/") else {
+                throw InvalidValue("must be a path such as \"/dev/ttyUSB0\", not \(quoted(path))")
+            }
+        }
+    }
+}

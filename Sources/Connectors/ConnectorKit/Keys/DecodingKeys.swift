@@ -1,0 +1,188 @@
+import Decoders
+package import Devices
+import Model
+package import Settings
+
+extension ValueType<DecoderKind> {
+    package static var decoder: ValueType { .choice(DecoderKind.all, name: \.name) }
+}
+
+// The keys that say how payloads are decoded.
+extension TableReader {
+    /// For a driver without topics.
+    package func payloadFormat() -> PayloadFormat {
+        let decoder = value(
+            "decoder", .decoder, default: .json, "The format of the messages. Those that need a topic are not allowed.")
+        if decoder.topicUse != .none { fault("decoder", "\"\(decoder.name)\" needs the topics of driver = \"mqtt\"") }
+        var format = PayloadFormat(decoder, decoding: decoding(decoder))
+        if let paths = devicePath() {
+            format.naming = .payload(paths)
+            if !isPattern { fault("device_path", "names devices, but `id` does not contain {device}") }
+        } else if isPattern, decoder.namesDevices {
+            format.naming = .format(decoder)
+        }
+        return format
+    }
+
+    package func devicePath() -> [String]? {
+        let limit = 4
+        let type = ValueType<[String]>(
+            ValueForm("path in the payload, or an array of up to \(limit)", .anyOf([.text, .array(.text)]))
+        ) { item in
+            guard case .array(let items) = item.value else { return [try PathSetting.path(item)] }
+            guard (1...limit).contains(items.count) else { throw InvalidValue("must contain 1 to \(limit) paths") }
+            return try items.map(PathSetting.path)
+        }
+        return optional("device_path", type, "The members of the payload that name the device, in place of `{device}`.")
+    }
+
+    /// - Parameters:
+    ///   - decoder: `nil` if it is missing or invalid.
+    ///   - hasManyMetrics: `true` if the topic may name the metric, so that a plain value may have several units.
+    package func decoding(_ decoder: DecoderKind?, hasManyMetrics: Bool = false) -> DecoderSettings {
+        var keys = decoder?.keys ?? Set(DecoderKind.Key.allCases)
+        if decoder?.isPlain == true, !hasManyMetrics { keys.remove(.units) }
+        func read<Value>(_ key: DecoderKind.Key, _ body: (String) -> Value?) -> Value? {
+            if let decoder, !keys.contains(key) {
+                let instead: [DecoderKind.Key: String] = [
+                    .unit: "units = { METRIC = \"…\" }", .units: "`unit`", .metric: "paths = { METRIC = \"PATH\" }",
+                ]
+                reject(
+                    key.rawValue, because: "has no meaning with decoder = \"\(decoder.name)\"",
+                    suggestion: instead[key].map {
+                        keys.contains(.paths) || decoder.isPlain ? "use \($0)" : "use `rules`"
+                    })
+            }
+            let users = DecoderKind.all.filter { $0.keys.contains(key) }.map(\.name).joined(separator: ", ")
+            return when(keys.contains(key), "with decoder \(users)") { body(key.rawValue) }
+        }
+        var settings = DecoderSettings()
+        settings.metric = read(.metric) {
+            optional($0, .metric, unset: "value, or what the wildcards of the topic match", "The name of the value.")
+        }
+        settings.unit = read(.unit) { optional($0, .unit, "The unit of the value.") }
+        settings.paths =
+            read(.paths) {
+                optional(
+                    $0, PathSetting.list, unset: "every number, flag and short text",
+                    "The values to read: `[\"meta.rssi\"]`, `{ signal = \"meta.rssi\" }`, or `{ signal = { path = \"meta.rssi\", unit = \"dBm\", kind = \"number\" } }`."
+                )
+            } ?? []
+        settings.units =
+            read(.units) { optional($0, Self.units, "Units by metric, such as `{ temperature = \"°C\" }`.") } ?? [:]
+        let local = DecoderKind.all.filter(\.sendsLocalTime).map(\.name).joined(separator: " and ")
+        settings.zone =
+            read(.timeZone) {
+                value(
+                    $0, Self.zone, default: decoder?.sendsLocalTime == true ? ZoneFiles.local : .utc,
+                    shown: "`\"UTC\"`, but `\"local\"` for \(local)", "The zone of device times that name none.")
+            } ?? .utc
+        settings.timePath = read(.timePath) {
+            optional(
+                $0, .text("path in the payload", read: PathSetting.path), unset: "time, timestamp, ts or datetime",
+                "The device's own time.")
+        }
+        let usualBase = settings.baseTopic
+        settings.baseTopic =
+            read(.baseTopic) { value($0, .text, default: usualBase, "As in the settings of Zigbee2MQTT.") } ?? usualBase
+        return settings
+    }
+
+    private static var units: ValueType<[String: String]> {
+        ValueType(ValueForm("table of texts", .table(.text))) { item in
+            guard case .table(let table) = item.value else {
+                throw InvalidValue(
+                    "must be a table, not \(item.description)", suggestion: "units = { temperature = \"°C\" }")
+            }
+            guard table.entries.count <= Bounds.metrics else {
+                throw InvalidValue("may contain at most \(Bounds.metrics) units")
+            }
+            var units: [String: String] = [:]
+            for entry in table.entries {
+                guard case .string(let unit) = entry.item.value else {
+                    throw InvalidValue(
+                        "contains \(entry.item.description) for \(quoted(entry.key))",
+                        suggestion: "quote dotted metrics: \"a.b\" = \"V\"")
+                }
+                try Names.checkUnit(unit)
+                units[entry.key] = unit
+            }
+            return units
+        }
+    }
+
+    private static var zone: ValueType<TimeZoneRules> {
+        ValueType(
+            ValueForm("`\"UTC\"`, `\"local\"`, `\"+02:00\"` or `\"Europe/Berlin\"`"),
+            write: { TOMLText.quoted($0.name) }
+        ) { item in
+            let text = try Read.text(item)
+            if text == "UTC" || text == "Z" { return .utc }
+            if text == "local" { return ZoneFiles.local }
+            let digits = text.utf8.dropFirst().filter { $0 != UInt8(ascii: ":") }
+            let sign = text.hasPrefix("+") ? 1 : text.hasPrefix("-") ? -1 : 0
+            if sign != 0, digits.count == 4, text.utf8.count == 6, text.dropFirst(3).first == ":",
+                let number = Int(String(decoding: digits, as: UTF8.self)), number / 100 <= 14, number % 100 < 60
+            {
+                return TimeZoneRules(name: text, offset: sign * (number / 100 * 3600 + number % 100 * 60))
+            }
+            if let zone = ZoneFiles.named(text) { return zone }
+            let isInstalled = ZoneFiles.named("Europe/Berlin") != nil
+            throw InvalidValue(
+                "must be \"UTC\", \"local\", an offset such as \"+02:00\" or a zone such as \"Europe/Berlin\", not \(quoted(text))",
+                suggestion: isInstalled ? nil : "install the package tzdata for zones with names")
+        }
+    }
+}
+
+extension PathSetting {
+    fileprivate static var list: ValueType<[PathSetting]> {
+        ValueType(
+            ValueForm(
+                "array of paths, or table by metric", .anyOf([.array(.text), .table(.anyOf([.text, .table(.text)]))]))
+        ) { item in
+            let paths =
+                switch item.value {
+                case .array(let items): try items.map { PathSetting(path: try path($0)) }
+                case .table(let table): try table.entries.map(named)
+                default:
+                    throw InvalidValue(
+                        "must be an array of paths or a table, not \(item.description)", suggestion: "[\"meta.rssi\"]")
+                }
+            guard (1...Bounds.metrics).contains(paths.count) else {
+                throw InvalidValue(
+                    "must contain 1 to \(Bounds.metrics) paths", suggestion: "without `paths`, every value is read")
+            }
+            return paths
+        }
+    }
+
+    fileprivate static func path(_ item: TOMLItem) throws -> String {
+        guard case .string(let path) = item.value else {
+            throw InvalidValue("contains \(item.description), which is not a path")
+        }
+        let parts = path.split(separator: ".", omittingEmptySubsequences: false)
+        guard path.utf8.count <= Limits.metricNameBytes, parts.count <= Limits.jsonDepth, !parts.contains("") else {
+            throw InvalidValue(
+                "contains \(quoted(path)), which is not a dotted path", suggestion: "for example \"meta.rssi\"")
+        }
+        return path
+    }
+
+    private static func named(_ entry: TOMLTable.Entry) throws -> PathSetting {
+        try Names.checkMetric(entry.key)
+        guard case .table(let table) = entry.item.value else {
+            return PathSetting(path: try path(entry.item), metric: entry.key)
+        }
+        guard let pathItem = table["path"]?.item else { throw InvalidValue("needs `path` in \(quoted(entry.key))") }
+        if let other = table.entries.first(where: { !["path", "unit", "kind"].contains($0.key) }) {
+            throw InvalidValue(
+                "has an unknown key \(quoted(other.key)) in \(quoted(entry.key))", suggestion: "have: path, unit, kind")
+        }
+        let unit = try table["unit"].map { try Read.text($0.item) }
+        try unit.map(Names.checkUnit)
+        return PathSetting(
+            path: try path(pathItem), metric: entry.key, unit: unit,
+            kind: try table["kind"].map { try Read.choice($0.item, ValueKind.self) })
+    }
+}

@@ -1,0 +1,100 @@
+package import HTTPClient
+import Model
+package import Settings
+
+extension HTTPSinkConfiguration {
+    /// Reads the keys of everything that posts by HTTP.
+    ///
+    /// - Parameters:
+    ///   - example: A URL, for the message about a missing one.
+    ///   - mayCompress: `false` if the format has a compression of its own.
+    ///   - mayConfirm: `false` if the protocol defines the answers.
+    package init?(_ table: TableReader, example: String, mayCompress: Bool = true, mayConfirm: Bool = true) {
+        let address = table.required(
+            "url", ValueType(ValueForm("`http://…` or `https://…`"), read: Address.http), example: "\"\(example)\"",
+            "Redirects are not followed.")
+        self.init(url: address?.url ?? "")
+        headers =
+            table.optional("headers", Self.headerTable, "Further headers, such as `{ X-Site = \"north\" }`.") ?? []
+        tokenFile = table.optional("token_file", .secretFile, "Sent in the header `Authorization`.")
+        username = table.optional("username", .text, "For basic authentication, in place of a token.")
+        passwordFile = table.optional("password_file", .secretFile, "The password of that user.")
+        let tls = table.tlsFiles(isTLS: address?.isTLS ?? true, scheme: "https://")
+        caFile = tls?.caFile
+        certFile = tls?.certFile
+        keyFile = tls?.keyFile
+        proxy = table.optional(
+            "proxy", .text("`http://HOST:PORT`", read: Address.proxy), "`http_proxy` in the environment is ignored.")
+        proxyUsername = table.optional("proxy_username", .text, "For a proxy that requires a login.")
+        proxyPasswordFile = table.optional("proxy_password_file", .secretFile, "The password of that user.")
+        if mayCompress {
+            gzip = table.value(
+                "gzip", .flag, default: false, "Sends about a tenth of the bytes. The receiver must support it.")
+        }
+        if mayConfirm {
+            confirmation = table.optional(
+                "confirm", .text, unset: "status 2xx is enough",
+                "A text that the answer must contain, for receivers that always answer 200. `echo` means `log`, `base` and `count` of the batch."
+            ).map { $0 == "echo" ? .echo : .text($0) }
+        }
+        timeout = table.timeout()
+        for (key, needed) in [
+            ("username", "password_file"), ("password_file", "username"), ("proxy_username", "proxy"),
+            ("proxy_password_file", "proxy_username"),
+        ] {
+            table.require(needed, with: key)
+        }
+        if username != nil, table.has("token_file") { table.fault("username", "cannot be used with `token_file`") }
+        guard let address else { return nil }
+        let host = Address.parts(url).flatMap { Address.split($0.authority) }?.host ?? ""
+        if tokenFile ?? passwordFile != nil, !address.isTLS, !HostPort(host: host, port: 1).isLoopback {
+            table.findings.note(
+                at: table.valuePosition("url"), "the \(tokenFile == nil ? "password" : "token") is sent unencrypted",
+                suggestion: "use https://")
+        }
+    }
+
+    private static let headerLimit = 32
+    /// Headers that the sink sets itself.
+    private static let reserved = [
+        "content-type", "content-length", "content-encoding", "transfer-encoding", "host", "connection",
+        "idempotency-key",
+    ]
+
+    private static var headerTable: ValueType<[Header]> {
+        ValueType(ValueForm("table of up to \(headerLimit) texts", .table(.text))) { item in
+            guard case .table(let table) = item.value else {
+                throw InvalidValue(
+                    "must be a table, not \(item.description)", suggestion: "headers = { X-Site = \"north\" }")
+            }
+            guard table.entries.count <= headerLimit else {
+                throw InvalidValue("may contain at most \(headerLimit) headers")
+            }
+            return try table.entries.map { entry in
+                guard Header.isName(entry.key) else {
+                    throw InvalidValue("contains \(quoted(entry.key)), which is not a header name")
+                }
+                guard !reserved.contains(entry.key.lowercased()) else {
+                    throw InvalidValue("must not contain \(entry.key)", suggestion: "the sink sets it itself")
+                }
+                guard case .string(let value) = entry.item.value, value.utf8.allSatisfy({ (0x20...0x7E).contains($0) })
+                else {
+                    throw InvalidValue(
+                        "must contain only texts of printable ASCII, not \(entry.item.description) for \(entry.key)")
+                }
+                return Header(name: entry.key, value: value)
+            }
+        }
+    }
+}
+
+extension SinkContext {
+    /// A sink that posts each batch in this format.
+    package func httpSink(_ settings: HTTPSinkConfiguration, format: any HTTPFormat) throws -> HTTPSink {
+        var settings = settings
+        settings.timeout = limited(settings.timeout)
+        // Receivers only have to confirm readings.
+        if probeLimit != nil { settings.confirmation = nil }
+        return try HTTPSink(settings, format: format, transport: transport)
+    }
+}

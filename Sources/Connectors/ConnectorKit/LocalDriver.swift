@@ -1,0 +1,75 @@
+package import Devices
+package import Environment
+import Model
+
+/// Reads one `[[device]]` element until it is cancelled, on a thread of its own. Unlike a GPIO line it can wait, so a
+/// slow disk slows it down and costs no readings.
+///
+/// A sensor that does not answer is a rejection. A thrown error is a crash, after which the supervisor starts it again.
+package protocol LocalDriver: Sendable {
+    func run(_ port: any LocalPort) async throws
+}
+
+/// The gateway as a ``LocalDriver`` sees it.
+package protocol LocalPort: Sendable {
+    var clock: any Clock { get }
+    /// Reports that the driver is alive.
+    func heartbeat()
+    func log(_ line: String)
+    /// Stores values and counts rejections.
+    ///
+    /// - Parameters:
+    ///   - name: Replaces `{device}` in the element's id, if that has one.
+    ///   - waitsForDisk: `true` to return only when the values are durable.
+    /// - Returns: The reason if everything was rejected.
+    @discardableResult
+    func deliver(_ decoded: Decoded, from name: String?, waitsForDisk: Bool) async -> Rejection?
+}
+
+/// The reason why a driver has ended.
+package struct DriverFailure: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) {
+        self.description = description
+    }
+}
+
+extension LocalPort {
+    package func deliver(_ decoded: Decoded, from name: String? = nil) async {
+        await deliver(decoded, from: name, waitsForDisk: false)
+    }
+
+    package func readFailed(_ reason: String) async {
+        await deliver(Decoded(rejections: [Rejection(.readFailed, reason)]))
+    }
+
+    /// Decodes a payload. `name` is used if the payload does not name its device.
+    @discardableResult
+    package func deliver(
+        _ payload: [UInt8], _ format: PayloadFormat, from name: String? = nil, waitsForDisk: Bool = false
+    ) async -> Rejection? {
+        let message = Message(topic: "value", payload: payload)
+        do throws(Rejection) {
+            let name = format.naming == .level ? name : try format.naming.name(in: message)
+            let decoded = format.decoder.makeDecoder(format.decoding).decode(message)
+            return await deliver(decoded, from: name, waitsForDisk: waitsForDisk)
+        } catch {
+            return await deliver(Decoded(rejections: [error]), from: nil, waitsForDisk: false)
+        }
+    }
+
+    /// Runs `body` now and then at this interval. Turns that were missed are skipped.
+    package func every(_ interval: Duration, _ body: () async throws -> Void) async throws {
+        var due = clock.now
+        while true {
+            try await body()
+            due = max(due.advanced(by: interval), clock.now)
+            repeat {
+                heartbeat()
+                try Task.checkCancellation()
+                try await clock.sleep(until: min(due, clock.now.advanced(by: .seconds(10))))
+            } while clock.now < due
+        }
+    }
+}

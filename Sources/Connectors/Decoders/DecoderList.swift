@@ -1,0 +1,21 @@
+package import Devices
+
+extension DecoderKind {
+    /// All formats, sorted by name. Each has a folder beside this file.
+    package static let all: [DecoderKind] = [
+        .chirpstack,
+        .esphome,
+        .json,
+        .line,
+        .number,
+        .rtl433,
+        .senml,
+        .shelly,
+        .sparkplug,
+        .tasmota,
+        .text,
+        .ttn,
+        .victron,
+        .zigbee2mqtt,
+    ]
+}

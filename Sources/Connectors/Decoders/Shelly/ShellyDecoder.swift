@@ -1,0 +1,95 @@
+package import Devices
+import Model
+
+/// `shelly`:
+///
+/// | topic | metrics |
+/// |---|---|
+/// | `ID/events/rpc` | `switch:0.apower` of `NotifyStatus` and `NotifyFullStatus`; `input:0.event` of `NotifyEvent` |
+/// | `ID/status/COMPONENT` | as for `NotifyStatus` |
+/// | `ID/online` | `online` |
+/// | `shellies/ID/relay/0/power` (Gen 1) | `relay.0.power` |
+struct ShellyDecoder: Decoder {
+    private static let skipped: Set<String> = ["id", "ts", "by_minute", "minute_ts"]
+    /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
+    private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
+
+    func decode(_ message: Message) -> Decoded {
+        let levels = TopicFilter.split(message.topic)
+        return Decoded { () throws(Rejection) in
+            var decoded = Decoded()
+            if levels.suffix(2) == ["events", "rpc"] {
+                try notification(JSONValue(payload: message.payload), &decoded)
+            } else if levels.count > 2, levels[levels.count - 2] == "status" {
+                try decoded.add(
+                    JSONValue(payload: message.payload), as: String(levels[levels.count - 1]), skipping: Self.skipped,
+                    units: Units.shelly)
+            } else if levels.last == "online" {
+                try firstGeneration(["online"], message.payload, &decoded)
+            } else if let root = levels.firstIndex(of: "shellies"), root + 2 < levels.count {
+                try firstGeneration(levels[(root + 2)...], message.payload, &decoded)
+            }
+            return decoded
+        }
+    }
+
+    private func notification(_ json: JSONValue, _ decoded: inout Decoded) throws(Rejection) {
+        guard let parameters = json["params"] else { throw Rejection(.missingPath, "$.params: not in the document") }
+        let time = parameters["ts"]?.time
+        guard json.text("method") == "NotifyEvent" else {
+            return try decoded.add(parameters, as: "", time: time, skipping: Self.skipped, units: Units.shelly)
+        }
+        for event in parameters["events"]?.elements ?? [] {
+            guard let value = event["event"]?.scalar else { continue }
+            // One message may have several events of a button.
+            decoded.add {
+                Measurement(
+                    metric: event.text("component") + ".event", value: value, deviceTime: event["ts"]?.time ?? time,
+                    timing: .atDeviceTime)
+            }
+        }
+    }
+
+    private func firstGeneration(
+        _ path: ArraySlice<Substring>, _ payload: [UInt8], _ decoded: inout Decoded
+    ) throws(Rejection) {
+        guard !path.contains(where: Self.ignored.contains) else { return }
+        let name = path.joined(separator: ".")
+        if payload.first == UInt8(ascii: "{") || payload.first == UInt8(ascii: "[") {
+            return try decoded.add(JSONValue(payload: payload), as: name, units: Units.shelly)
+        }
+        guard var measurement = try PlainValue.optional(payload, metric: name) else { return }
+        switch measurement.value {
+        case .number where name != "sensor.temperature":
+            measurement.unit = path.last { Int($0) == nil }.flatMap { Units.shellyGen1[String($0)] }
+        // A roller is `open`, `close` or `stop`, a door `open` or `close`, and an overloaded relay is off.
+        case .flag where path.first == "roller": measurement.value = try PlainValue.text(PlainValue.trimmed(payload))
+        case .text("close") where path.first != "roller", .text("overpower") where path.first == "relay":
+            measurement.value = .flag(false)
+        default: break
+        }
+        decoded.add { measurement }
+    }
+}
+
+extension DecoderKind {
+    package static let shelly = DecoderKind(
+        "shelly", topicUse: .metrics, topics: { _ in ["{device}/events/rpc", "shellies/{device}/+/#"] },
+        make: { _ in ShellyDecoder() })
+}
+
+extension Units {
+    /// By the last level that is no number. `sensor/temperature` is °C or °F, as set in the device.
+    fileprivate static let shellyGen1 = table(
+        """
+        W power; var reactive_power; V voltage adc; A current; Wmin energy returned_energy; Wh total total_returned; \
+        °C temperature ext_temperature; °F temperature_f ext_temperature_f; % humidity ext_humidity battery pos; lx lux
+        """)
+
+    /// By the end of the path, without the phase.
+    fileprivate static let shelly = table(
+        """
+        W apower act_power; VA aprt_power; V voltage V; A current; Hz freq; °C tC; °F tF; % rh percent current_pos; \
+        lx lux; dBm rssi; s uptime; Wh aenergy.total act_energy act_ret_energy total_act total_act_ret
+        """)
+}

@@ -1,0 +1,70 @@
+package import Devices
+package import Environment
+package import Model
+
+/// Follows the births at one broker. It must see all Sparkplug messages in their order, also those that another
+/// gateway stores. Pure.
+///
+/// Births are not saved: a node may have given its aliases to other metrics while this gateway was away.
+package struct SparkplugHost: Sendable {
+    private struct Node: Sendable {
+        var births: [String: SparkplugDecoder] = [:]
+        var session: SparkplugPayload.Content?
+        var sequence: UInt64?
+        /// `true` from a new connection to the node's next message, whose number shows if one was missed.
+        var mayHaveGap = false
+        var askedAt: MonotonicInstant?
+    }
+
+    private static let askInterval = Duration.seconds(30)
+
+    private var nodes: [String: Node] = [:]
+    /// Metrics of all births; at most ``Limits/series``.
+    private var size = 0
+
+    package init() {}
+
+    package mutating func reconnected() {
+        for name in nodes.keys.sorted() { nodes[name]?.mayHaveGap = true }
+    }
+
+    /// Returns the decoder for this message, and a request for a rebirth to publish if one is needed.
+    package mutating func receive(
+        _ message: Message, now: MonotonicInstant, wall: Milliseconds
+    ) -> (decoder: any Decoder, request: Message?) {
+        guard let topic = SparkplugTopic(message.topic), let payload = try? SparkplugPayload(message.payload),
+            !message.isRetained, topic.name.utf8.count <= Limits.deviceNameBytes,
+            nodes[topic.node] != nil || nodes.count < Limits.devices
+        else { return (SparkplugDecoder(), nil) }
+        var node = nodes.removeValue(forKey: topic.node) ?? Node()
+        defer { nodes[topic.node] = node }
+        if topic.isNode, topic.kind == .death {
+            // The will of an earlier connection may come after the birth of the next.
+            let isLate = node.session != nil && node.session != payload[SparkplugPayload.session]
+            return (isLate ? Decoded() : SparkplugDecoder(), nil)
+        }
+        let isNew = topic.isNode && topic.kind == .birth
+        if isNew || node.mayHaveGap && payload.sequence != node.sequence.map({ ($0 &+ 1) % 256 }) {
+            size -= node.births.values.reduce(0) { $0 + $1.count }
+            (node.births, node.session) = ([:], isNew ? payload[SparkplugPayload.session] : nil)
+        }
+        (node.sequence, node.mayHaveGap) = (payload.sequence, false)
+        if topic.kind == .birth {
+            size -= node.births.removeValue(forKey: topic.name)?.count ?? 0
+            let birth = SparkplugDecoder(birth: payload.metrics)
+            if birth.count > 0, size + birth.count <= Limits.series {
+                node.births[topic.name] = birth
+                size += birth.count
+            }
+        }
+        let decoder = node.births[topic.name] ?? SparkplugDecoder()
+        guard topic.kind == .data, payload.metrics.contains(where: { decoder.definition(of: $0) == nil }),
+            node.askedAt.map({ $0.duration(to: now) >= Self.askInterval }) ?? true
+        else { return (decoder, nil) }
+        node.askedAt = now
+        let rebirth = SparkplugPayload.Metric(
+            name: SparkplugPayload.rebirth, time: wall, type: SparkplugPayload.type(of: .flag(true)),
+            content: .value(.flag(true)))
+        return (decoder, Message(topic: topic.node, payload: SparkplugPayload(time: wall, metrics: [rebirth]).encoded))
+    }
+}

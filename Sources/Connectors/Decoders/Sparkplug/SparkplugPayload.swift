@@ -1,0 +1,162 @@
+package import Devices
+package import Model
+
+/// The parts of a Sparkplug B payload that concern readings.
+package struct SparkplugPayload: Sendable {
+    package struct Metric: Sendable {
+        package var name: String?
+        package var alias: UInt64?
+        package var time: Milliseconds?
+        /// The number of its data type, which usually only a birth has.
+        package var type: UInt64?
+        package var unit: String?
+        package var isHistorical = false
+        package var content = Content.null
+
+        package init(name: String? = nil, time: Milliseconds? = nil, type: UInt64? = nil, content: Content = .null) {
+            self.name = name
+            self.time = time
+            self.type = type
+            self.content = content
+        }
+    }
+
+    package enum Content: Hashable, Sendable {
+        case null
+        /// The bits of an integer, whose sign depends on the type.
+        case integer(UInt64)
+        case value(Value)
+        /// Bytes, arrays and data sets.
+        case unsupported
+    }
+
+    package static let rebirth = "Node Control/Rebirth"
+    /// Pairs the birth of a node with its death.
+    package static let session = "bdSeq"
+
+    package var time: Milliseconds?
+    package var sequence: UInt64?
+    /// The members of templates are metrics `INSTANCE/MEMBER`.
+    package var metrics: [Metric]
+
+    package init(time: Milliseconds?, sequence: UInt64? = nil, metrics: [Metric]) {
+        self.time = time
+        self.sequence = sequence
+        self.metrics = metrics
+    }
+
+    package subscript(name: String) -> Content? { metrics.first { $0.name == name }?.content }
+
+    /// The data types Double, Boolean and String.
+    package static func type(of value: Value) -> UInt64 {
+        switch value {
+        case .number: 10
+        case .flag: 11
+        case .text: 12
+        }
+    }
+
+    // MARK: Decoding
+
+    package init(_ bytes: [UInt8]) throws(Rejection) {
+        metrics = []
+        var reader = ByteReader(bytes, bytes.indices)
+        do throws(FormatError) {
+            while let field = try reader.protobufField() {
+                switch field {
+                case (1, .varint(let value)): time = Milliseconds(Int64(clamping: value))
+                case (2, .bytes(let metric)): try add(metric, in: nil, depth: 0)
+                case (3, .varint(let value)): sequence = value
+                default: break
+                }
+            }
+        } catch {
+            throw Rejection(.malformed, "byte \(reader.position): not a Sparkplug B payload")
+        }
+    }
+
+    private mutating func add(_ bytes: ByteReader, in parent: Metric?, depth: Int) throws(FormatError) {
+        guard depth < Limits.jsonDepth, metrics.count < Limits.series else { throw .invalid("size") }
+        var (reader, metric, isNull) = (bytes, Metric(time: parent?.time), false)
+        var template: ByteReader?
+        metric.isHistorical = parent?.isHistorical ?? false
+        while let field = try reader.protobufField() {
+            switch field {
+            case (1, .bytes(let name)) where !name.isAtEnd:
+                let name = parent == nil ? name.remainingText : parent?.name.map { $0 + "/" + name.remainingText }
+                // One byte too many is enough for the rejection.
+                metric.name = name.map { String(decoding: $0.utf8.prefix(Limits.metricNameBytes + 1), as: UTF8.self) }
+            case (2, .varint(let alias)): metric.alias = alias
+            case (3, .varint(let time)): metric.time = Milliseconds(Int64(clamping: time))
+            case (4, .varint(let type)) where type != 0: metric.type = type
+            case (5, .varint(let flag)): metric.isHistorical = flag != 0
+            case (7, .varint(let flag)): isNull = flag != 0
+            case (9, .bytes(let properties)): metric.unit = try Self.unit(in: properties)
+            case (10...11, .varint(let bits)): metric.content = .integer(bits)
+            case (12, .fixed32(let bits)): metric.content = .value(.number(Double(decimal: Float(bitPattern: bits))))
+            case (13, .fixed64(let bits)): metric.content = .value(.number(Double(bitPattern: bits)))
+            case (14, .varint(let flag)): metric.content = .value(.flag(flag != 0))
+            case (15, .bytes(let text)): metric.content = .value(.text(text.remainingText))
+            case (18, .bytes(let members)): template = members
+            case (16...19, _): metric.content = .unsupported
+            default: break
+            }
+        }
+        if isNull { metric.content = .null }
+        guard var template else { return metrics.append(metric) }
+        let first = metrics.count
+        while let field = try template.protobufField() {
+            if case (2, .bytes(let member)) = field { try add(member, in: metric, depth: depth + 1) }
+            // A definition has no values.
+            if case (5, .varint(1)) = field { return metrics.removeSubrange(first...) }
+        }
+    }
+
+    private static func unit(in properties: ByteReader) throws(FormatError) -> String? {
+        var (reader, keys, values) = (properties, [String](), [ByteReader]())
+        while let field = try reader.protobufField() {
+            if case (1, .bytes(let key)) = field { keys.append(key.remainingText) }
+            if case (2, .bytes(let value)) = field { values.append(value) }
+        }
+        guard var value = zip(keys, values).first(where: { $0.0 == "engUnit" })?.1 else { return nil }
+        while let field = try value.protobufField() {
+            guard case (8, .bytes(let text)) = field, text.end - text.position <= Limits.unitBytes else { continue }
+            return Units.announced(text.remainingText)
+        }
+        return nil
+    }
+
+    // MARK: Encoding
+
+    package var encoded: [UInt8] {
+        var writer = ProtobufWriter()
+        if let time { writer.varint(1, UInt64(clamping: time.rawValue)) }
+        for metric in metrics { writer.message(2) { Self.write(metric, to: &$0) } }
+        if let sequence { writer.varint(3, sequence) }
+        return writer.bytes
+    }
+
+    private static func write(_ metric: Metric, to writer: inout ProtobufWriter) {
+        if let name = metric.name { writer.text(1, name) }
+        if let alias = metric.alias { writer.varint(2, alias) }
+        if let time = metric.time { writer.varint(3, UInt64(clamping: time.rawValue)) }
+        if let type = metric.type { writer.varint(4, type) }
+        if metric.isHistorical { writer.varint(5, 1) }
+        if let unit = metric.unit {
+            writer.message(9) { properties in
+                properties.text(1, "engUnit")
+                properties.message(2) { value in
+                    value.varint(1, type(of: .text(unit)))
+                    value.text(8, unit)
+                }
+            }
+        }
+        switch metric.content {
+        case .null, .unsupported: writer.varint(7, 1)
+        case .integer(let bits): writer.varint(11, bits)
+        case .value(.number(let number)): writer.double(13, number)
+        case .value(.flag(let flag)): writer.varint(14, flag ? 1 : 0)
+        case .value(.text(let text)): writer.text(15, text)
+        }
+    }
+}

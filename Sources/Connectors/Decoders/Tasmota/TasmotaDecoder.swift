@@ -1,0 +1,121 @@
+package import Devices
+import Model
+
+/// `tasmota`: messages of the Tasmota firmware. Users can configure the order of prefix and topic, so only the last
+/// level of the topic tells the kind of a message:
+///
+/// | last level | payload | result |
+/// |---|---|---|
+/// | `SENSOR`, `STATE`, `RESULT`, `STATUS8`, … | a JSON object | its values by their paths; `Time` is the device's time |
+/// | `POWER`, `POWER1`, … | `ON`, `OFF` | a flag with the name of the level |
+/// | `LWT` | `Online`, `Offline` | the flag `LWT` |
+///
+/// `TempUnit`, `PressureUnit` and `SpeedUnit` are the units of the values beside them. A topic with a level `cmnd` is a
+/// command to the device, not a reading. `null` means that a sensor has not answered yet.
+package struct TasmotaDecoder: Decoder {
+    private let settings: DecoderSettings
+    private let rules: LeafRules
+
+    package init(_ settings: DecoderSettings = DecoderSettings()) {
+        self.settings = settings
+        rules = LeafRules(
+            paths: settings.paths.map(LeafRules.NamedPath.init), metadataPaths: Self.remarks, readsOnOff: true)
+    }
+
+    /// `STATUS8` and similar answers wrap the members of `SENSOR` and `STATE` in another object.
+    private static let remarks: [[UInt8]] = ["", "StatusSNS.", "StatusSTS."].flatMap { prefix in
+        ["Time", "TempUnit", "PressureUnit", "SpeedUnit"].map { Array((prefix + $0).utf8) }
+    }
+
+    package func decode(_ message: Message) -> Decoded {
+        do throws(Rejection) {
+            let levels = message.topic.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+            if levels.contains(where: { $0.elementsEqual("cmnd".utf8) }) {
+                throw Rejection(
+                    .unknownTopic, "\(excerpt(message.topic.utf8)) is a command to the device, not a reading")
+            }
+            let first = message.payload.dropFirst(byteOrderMark(of: message.payload)).first { $0 > 0x20 }
+            if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") { return try document(message.payload) }
+            return try plain(
+                PlainValue.content(of: message), metric: levels.last.map { String(decoding: $0, as: UTF8.self) } ?? "")
+        } catch {
+            return Decoded(rejections: [error])
+        }
+    }
+
+    private func plain(_ payload: [UInt8], metric: String) throws(Rejection) -> Decoded {
+        guard (1...Limits.metricNameBytes).contains(metric.utf8.count) else {
+            throw Rejection(.badName, "the topic's last level, \(excerpt(metric.utf8)), cannot name a metric")
+        }
+        let read = try PlainValue.read(payload)
+        return Decoded(measurements: [
+            Measurement(metric: metric, unit: settings.units[metric] ?? read.unit, value: read.value)
+        ])
+    }
+
+    private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {
+        var leaves = try LeafCollector.collect(payload, rules: rules)
+        var time: Milliseconds?
+        var units = PayloadUnits()
+        for remark in leaves.metadata {
+            switch remark.path.suffix(4).elementsEqual("Time".utf8) {
+            case true:
+                time = DeviceTime.read(remark.value, zone: settings.zone)
+                if time == nil { leaves.reject(Rejection(.wrongType, "\(place(remark.path)): not a time")) }
+            case false: units.apply(remark)
+            }
+        }
+        return Decoded(leaves, time: time, units: settings.units, unit: units.unit)
+    }
+}
+
+/// The units of a Tasmota payload: those in the payload, and those that Tasmota's documentation specifies.
+private struct PayloadUnits {
+    private var temperature: String?
+    private var pressure: String?
+    private var speed: String?
+
+    mutating func apply(_ remark: LeafCollector.Metadata) {
+        guard case .text(let unit) = remark.value, (1...Limits.unitBytes).contains(unit.utf8.count) else { return }
+        if remark.path.suffix(8).elementsEqual("TempUnit".utf8) {
+            temperature = unit == "C" || unit == "F" ? "°" + unit : unit
+        } else if remark.path.suffix(9).elementsEqual("SpeedUnit".utf8) {
+            speed = unit
+        } else {
+            pressure = unit
+        }
+    }
+
+    func unit(for leaf: LeafCollector.Found) -> String? {
+        guard case .number = leaf.value else { return nil }
+        // The phases of an energy meter are array elements: ENERGY.Voltage.0.
+        var components = leaf.path.split(separator: UInt8(ascii: "."))
+        if components.count > 1, let last = components.last, last.allSatisfy({ (0x30...0x39).contains($0) }) {
+            components.removeLast()
+        }
+        guard let name = components.last.map({ String(decoding: $0, as: UTF8.self) }) else { return nil }
+        switch name {
+        case "Temperature", "DewPoint": return temperature
+        case "Pressure", "SeaPressure": return pressure
+        default: break
+        }
+        let group = components.count > 1 ? String(decoding: components[components.count - 2], as: UTF8.self) : ""
+        if group == "Speed", ["Act", "Avg", "Min", "Max"].contains(name) { return speed }
+        return Units.tasmota[name] ?? Units.tasmota[group + "." + name]
+    }
+}
+
+extension DecoderKind {
+    package static let tasmota = DecoderKind(
+        "tasmota", keys: [.paths, .units, .timeZone], sendsLocalTime: true, topics: { _ in ["tele/{device}/SENSOR"] },
+        make: { TasmotaDecoder($0) })
+}
+
+extension Units {
+    fileprivate static let tasmota = table(
+        """
+        % Humidity Wifi.RSSI; lx Illuminance; s UptimeSec; kWh ENERGY.Total ENERGY.Yesterday ENERGY.Today; \
+        W ENERGY.Power; VA ENERGY.ApparentPower; var ENERGY.ReactivePower; V ENERGY.Voltage; A ENERGY.Current; \
+        dBm Wifi.Signal
+        """)
+}

@@ -1,0 +1,66 @@
+import ConnectorKit
+import Devices
+import Model
+import Settings
+
+struct ExecSettings: DriverConnector {
+    static let name = "exec"
+    static let summary =
+        "Runs a program. Each line that it prints is one message. Afterwards run `sudo covey init --drivers`."
+    static let example = #"command = ["python3", "/etc/covey/sensor.py"]"#
+    static let namesDevices = true
+
+    /// The program and its arguments.
+    var command: [String]
+    var format: PayloadFormat
+    /// `nil` for a program that keeps running.
+    var interval: Duration?
+    /// Limit for a run with an interval, or else for the time between two lines.
+    var timeout: Duration?
+    /// Files below `/dev` that the service's sandbox must allow.
+    var devices: [String]
+
+    init?(_ table: TableReader) {
+        command =
+            table.required(
+                "command", Self.words(in: table.folder), example: #"["python3", "/etc/covey/sensor.py"]"#,
+                "The program and its arguments. No shell is involved.") ?? []
+        format = table.payloadFormat()
+        interval = table.optional(
+            "interval", .duration(Bounds.interval), unset: "it keeps running", "For a program that prints and exits.")
+        timeout =
+            table.optional(
+                "timeout", .duration(Bounds.interval), unset: "30 s with an interval, otherwise no limit",
+                "The limit for one run, or for the silence of a program that keeps running.")
+            ?? interval.map { _ in .seconds(30) }
+        devices = table.optional("devices", .list(of: .deviceFile), "What the sandbox must let the program open.") ?? []
+        if table.isPattern, format.naming == .level {
+            table.fault("id", "contains {device}, but nothing names the device", suggestion: "set `device_path`")
+        }
+        if command.isEmpty { return nil }
+    }
+
+    private static func words(in folder: String) -> ValueType<[String]> {
+        ValueType(ValueForm("array of texts", .array(.text)), write: { TOMLText.array($0.map(TOMLText.quoted)) }) {
+            item in
+            guard case .array(let items) = item.value, (1...Bounds.listed).contains(items.count) else {
+                throw InvalidValue("must be an array of a program and its arguments", suggestion: example)
+            }
+            // Arguments may be empty, or scripts of several lines.
+            var words = try items.map { item in
+                if case .string(let text) = item.value, !text.utf8.contains(0) { text } else { try Read.text(item) }
+            }
+            if words[0].contains("/") { words[0] = Paths.absolute(words[0], in: folder) }
+            return words
+        }
+    }
+
+    var input: DeviceInput { .local(ExecDriver(settings: self)) }
+
+    var sandbox: SandboxNeeds {
+        // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.
+        SandboxNeeds(
+            devices: devices, files: command,
+            directives: ["MemoryDenyWriteExecute=no"] + (devices.isEmpty ? [] : ["RestrictAddressFamilies=AF_NETLINK"]))
+    }
+}

@@ -1,0 +1,35 @@
+import ConnectorKit
+import Devices
+import Model
+import Settings
+
+struct FileSettings: DriverConnector {
+    static let name = "file"
+    static let summary = "Reads numbers from files, such as those of DS18B20, hwmon and IIO sensors."
+    static let example = #"path = "/sys/bus/w1/devices/28-*/temperature""#
+    static let namesDevices = true
+    static let otherNames = ["sysfs", "iio", "hwmon", "w1"]
+
+    /// A shell pattern. One of its components may be `{device}`.
+    var path: String
+    var interval: Duration
+    var metric: String?
+    var unit: String?
+
+    init?(_ table: TableReader) {
+        let path = table.required(
+            "path", .path, example: #""/sys/bus/w1/devices/28-*/temperature""#,
+            "A pattern with `*`, `?` and `[…]` as in a shell. One component may be `{device}`.")
+        interval = table.interval()
+        metric = table.optional("metric", .metric, unset: "what the name of the file implies", "The name of the value.")
+        unit = table.optional("unit", .unit, unset: "what the name of the file implies", "The unit of the value.")
+        guard let path else { return nil }
+        self.path = path
+        if path.split(separator: "/").filter({ $0.contains("{") }) != (table.isPattern ? ["{device}"] : []) {
+            table.fault("path", "must have {device} as one whole component if `id` contains it, and otherwise not")
+        }
+    }
+
+    var input: DeviceInput { .local(FileDriver(settings: self)) }
+    var sandbox: SandboxNeeds { SandboxNeeds(files: [path]) }
+}

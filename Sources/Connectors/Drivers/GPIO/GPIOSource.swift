@@ -1,0 +1,135 @@
+package import ConnectorKit
+import Devices
+package import GPIOLines
+import Model
+package import Outputs
+package import Settings
+
+/// One line of a GPIO chip, as an input or an output.
+package struct GPIOSource: DriverConnector {
+    private enum Mode: String, CaseIterable {
+        case level, count, frequency, output
+    }
+
+    private enum Level: String, CaseIterable {
+        case off, on
+    }
+
+    package static let name = "gpio"
+    package static let summary =
+        "Reads or switches one GPIO line. Needs libgpiod, and the service's user needs the group `gpio`."
+    package static let example = """
+        chip = "/dev/gpiochip0"
+        line = 17
+        """
+
+    package let line: GPIOSettings
+    /// `nil` for an input.
+    package let output: OutputRules?
+
+    package init?(_ table: TableReader) {
+        let chip = table.value(
+            "chip", ValueType.text.checked("name, label or path", Self.checkChip), default: "gpiochip0",
+            "A label such as `pinctrl-bcm2835` stays the same if the kernel numbers the chips anew.")
+        let number = table.required(
+            "line", Self.lineName, example: #"3, or its name: line = "DOOR""#,
+            "The number on the chip, or the name in the board's device tree.")
+        let mode = table.value(
+            "mode", .choice, default: Mode.level,
+            "`level` reports changes, `count` the number of edges, `frequency` hertz. An `output` has the verbs on, off and pulse."
+        )
+        let activeLow = table.value("active_low", .flag, default: false, "A low level means on.")
+        let place = GPIOSettings(chip: chip, line: number ?? .number(0), activeLow: activeLow)
+        let input = table.when(mode != .output, "as an input") {
+            Self.input(table, at: place, mode: GPIOSettings.Mode(rawValue: mode.rawValue) ?? .level)
+        }
+        output = table.when(mode == .output, #"with mode = "output""#) { Self.outputRules(table) }
+        guard number != nil else { return nil }
+        line = input ?? place
+    }
+
+    /// Levels are reported at their edges or sampled, and counts and frequencies need edges.
+    private static func input(_ table: TableReader, at place: GPIOSettings, mode: GPIOSettings.Mode) -> GPIOSettings {
+        let edge = table.value(
+            "edge", .choice, default: mode == .level ? GPIOSettings.Edge.both : .rising,
+            shown: "`\"both\"` for a level, otherwise `\"rising\"`",
+            "The edges that count. With `none` the level is sampled.")
+        let bias = table.value(
+            "bias", .choice, default: GPIOSettings.Bias.asIs,
+            "The resistor in the chip. Many port expanders have none, and ignore this key.")
+        let isSampled = edge == .none && mode == .level
+        let debounce = table.when(!isSampled, "with edges") {
+            table.value(
+                "debounce", .duration(GPIOSettings.debounceRange), default: .zero,
+                "How long a level must hold before it counts.")
+        }
+        let interval = table.when(mode != .level || isSampled, "for counts, frequencies and sampled levels") {
+            table.interval()
+        }
+        if edge == .none, mode != .level {
+            table.fault(
+                "edge", "= \"none\" gives nothing for mode = \"\(mode.rawValue)\"",
+                suggestion: "rising, falling or both")
+        } else if isSampled {
+            table.reject(
+                "debounce", because: "has no meaning with edge = \"none\"", suggestion: "a sampled level has no edges")
+        } else if mode == .level {
+            table.reject(
+                "interval", because: "has no meaning here: level changes are reported at once",
+                suggestion: "mode = \"count\" or \"frequency\", or edge = \"none\" to sample")
+        }
+        if mode == .level, edge == .rising || edge == .falling {
+            table.findings.note(
+                at: table.valuePosition("edge"),
+                "`edge` = \"\(edge.rawValue)\" with mode = \"level\" reports only half of the changes",
+                suggestion: "use \"both\" to report all changes")
+        }
+        return GPIOSettings(
+            chip: place.chip, line: place.line, mode: mode, edge: edge, bias: bias, activeLow: place.activeLow,
+            debounce: debounce ?? .zero, interval: interval ?? .seconds(10))
+    }
+
+    private static func outputRules(_ table: TableReader) -> OutputRules {
+        let time = ValueType.duration(.zero ... .seconds(86_400))
+        var rules = OutputRules()
+        rules.safeLevel =
+            table.value(
+                "safe", .choice, default: Level.off,
+                "The level at the start, and whenever the gateway stops, crashes or hangs.") == .on
+        rules.minimumOn = table.value("min_on", time, default: .zero, "Commands that would switch off earlier fail.")
+        rules.minimumOff = table.value("min_off", time, default: .zero, "Commands that would switch on earlier fail.")
+        rules.interlock =
+            table.optional(
+                "interlock", .list(of: .text("id", read: Names.deviceID), limit: commandDeviceLimit),
+                "Outputs of this gateway that are never on together with this one.") ?? []
+        table.reject("edge", "bias", "debounce", "interval", because: "has no meaning with mode = \"output\"")
+        return rules
+    }
+
+    private static func checkChip(_ chip: String) throws {
+        guard !chip.contains(" "), chip.hasPrefix("/") || !chip.contains("/") else {
+            throw InvalidValue("must be a chip such as gpiochip0 or a path below /dev, not \(quoted(chip))")
+        }
+    }
+
+    private static var lineName: ValueType<GPIOSettings.Line> {
+        ValueType(ValueForm("0 to 1023, or a name", .anyOf([.integer(0...1023), .text]))) { item in
+            switch item.value {
+            case .integer: return .number(UInt32(try Read.integer(item, in: 0...1023)))
+            case .string:
+                let name = try Read.text(item)
+                // The kernel's names of lines have 32 bytes, including the final zero.
+                guard name.utf8.count <= 31 else {
+                    throw InvalidValue("must be a name of at most 31 bytes, not \(quoted(name))")
+                }
+                return .name(name)
+            default: throw InvalidValue("must be a number or a name, not \(item.description)")
+            }
+        }
+    }
+
+    package var input: DeviceInput { output == nil ? .sampled(GPIODriver(line)) : .provided }
+    package var claims: [ResourceClaim] {
+        [ResourceClaim(conflict: "two devices read line \(line.line) of \(line.chip)")]
+    }
+}

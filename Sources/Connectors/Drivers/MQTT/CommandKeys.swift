@@ -1,0 +1,95 @@
+import Outputs
+import Settings
+
+extension MQTTOutput {
+    private static let verbLimit = 32
+
+    /// `nil` without `commands`.
+    ///
+    /// - Parameter readings: The device's first topic.
+    init?(_ table: TableReader, readings: String?) {
+        let dialect = table.optional(
+            "commands", ValueType<Dialect>.choice,
+            "How the device takes commands. All but `template` have the verbs on and off; `shelly` means Gen 2 and later."
+        )
+        guard let output = table.when(table.has("commands"), "with `commands`", { Self.read(table, dialect, readings) })
+        else { return nil }
+        self = output
+    }
+
+    private static func read(_ table: TableReader, _ dialect: Dialect?, _ readings: String?) -> MQTTOutput? {
+        let topic =
+            table.optional(
+                "command_topic", .topic, unset: "it follows from topic, except with template",
+                "Tasmota's second relay has `cmnd/NAME/POWER2`.")
+            ?? dialect.flatMap { MQTTOutput.topic(for: $0, readings: readings ?? "+") }
+        var output = MQTTOutput(dialect ?? .template, topic: topic ?? "")
+        let stateTopic = table.optional(
+            "state_topic", .topic, unset: "it follows from command_topic, except with template",
+            "Where the device reports its state.")
+        let path = table.optional(
+            "state_path", .text, unset: "the whole payload", "The state's path in a JSON payload.")
+        output.customReport = stateTopic.map { Report($0, path) }
+        output.customVerbs =
+            table.optional(
+                "verbs", verbTable,
+                "The payload of each verb, or `{ payload = …, state = … }` if another state confirms it. `{arg}` is the argument."
+            ) ?? [:]
+        let isShelly = dialect == .shelly || dialect == nil
+        output.channel =
+            table.when(isShelly, #"with commands = "shelly""#) {
+                table.value("channel", .integer(0...255), default: 0, "The relay.")
+            } ?? 0
+        output.timeout = table.value(
+            "command_timeout", .duration(Bounds.timeout), default: output.timeout,
+            "Without a report of the new state in this time, the outcome is unknown.")
+        output.isExclusive = table.value(
+            "exclusive", .flag, default: false,
+            "No other gateway has `commands` for this device. Otherwise a cluster needs the bucket `commands`.")
+        guard let dialect else { return nil }
+        let needed = [
+            (topic == nil, "command_topic", "\"cmnd/pump/POWER\""),
+            (path != nil || topic != nil && output.reports.isEmpty, "state_topic", "\"stat/pump/POWER\""),
+            (dialect == .template, "verbs", "{ on = \"ON\", off = \"OFF\" }"),
+        ]
+        for (isNeeded, key, example) in needed where isNeeded && !table.has(key) {
+            table.reportMissing(key, example: "\(key) = \(example)")
+        }
+        if !isShelly {
+            table.reject(
+                "channel", because: "belongs to commands = \"shelly\"", suggestion: "name the relay in command_topic")
+        }
+        if stateTopic != nil, stateTopic == topic {
+            table.findings.fault(
+                at: table.valuePosition("state_topic"),
+                "`state_topic` must differ from the command topic: a command would confirm itself")
+        }
+        return topic == nil ? nil : output
+    }
+
+    private static var verbTable: ValueType<[String: Verb]> {
+        ValueType(ValueForm("table of up to \(verbLimit) verbs", .table(.anyOf([.text, .table(.text)])))) { item in
+            let example = "for example { on = \"ON\", open = { payload = \"OPEN\", state = \"opening\" } }"
+            guard case .table(let table) = item.value, (1...verbLimit).contains(table.entries.count) else {
+                throw InvalidValue("must be a table of 1 to \(verbLimit) verbs", suggestion: example)
+            }
+            var verbs: [String: Verb] = [:]
+            for entry in table.entries {
+                guard Names.isPlain(entry.key) else {
+                    throw InvalidValue("has the verb \(quoted(entry.key)); use letters, digits, '-', '_' and '.'")
+                }
+                guard case .table(let verb) = entry.item.value else {
+                    let text = try Read.text(entry.item)
+                    verbs[entry.key] = Verb(payload: text, state: text)
+                    continue
+                }
+                guard verb.entries.count == 2, let payload = verb["payload"], let state = verb["state"] else {
+                    throw InvalidValue(
+                        "needs `payload` and `state` for \(entry.key), and nothing else", suggestion: example)
+                }
+                verbs[entry.key] = Verb(payload: try Read.text(payload.item), state: try Read.text(state.item))
+            }
+            return verbs
+        }
+    }
+}

@@ -1,0 +1,53 @@
+import ConnectorKit
+import HTTPClient
+import Settings
+import Uploads
+
+struct MailNotifier: NotifierConnector {
+    static let name = "e-mail"
+    static let summary = "Sends each notification by SMTP. A `url` that begins with `smtp` selects this kind."
+    static let example = """
+        url = "smtp://mail.example:587"
+        to = "grower@example.org"
+        """
+
+    let account: MailAccount
+
+    static func isMeant(by table: TableReader) -> Bool { table.peek("url")?.hasPrefix("smtp") ?? false }
+
+    init?(_ table: TableReader) {
+        let url = table.required(
+            "url", ValueType.text.checked("`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`", Self.checkURL),
+            example: #""smtp://mail.example:587""#, "`smtp` uses STARTTLS if there is a `username` or a `ca_file`.")
+        let address = ValueType.text.checked("address", Self.checkAddress)
+        let to = table.required("to", .list(of: address), example: #""name@example.org""#, "The recipients.") ?? []
+        account = MailAccount(
+            url: url ?? "",
+            from: table.value("from", address, default: to.first ?? "", shown: "the first of `to`", "The sender."),
+            to: to, username: table.optional("username", .text, "The user at the mail server."),
+            passwordFile: table.optional("password_file", .secretFile, "The password of that user."),
+            caFile: table.optional(
+                "ca_file", .certificateFile, unset: "those of the system", "The authorities that are trusted."))
+        if table.has("username") != table.has("password_file") {
+            table.fault("username", "and `password_file` belong together")
+        }
+    }
+
+    private static func checkURL(_ url: String) throws {
+        guard let (scheme, authority, path) = Address.parts(url), ["smtp", "smtps"].contains(scheme),
+            Address.split(authority) != nil,
+            path.isEmpty
+        else { throw InvalidValue("must be smtp://HOST[:PORT] or smtps://HOST[:PORT]") }
+    }
+
+    private static func checkAddress(_ text: String) throws {
+        guard text.split(separator: "@").count == 2, text.allSatisfy({ $0.isASCII && !" <>,".contains($0) }) else {
+            throw InvalidValue("must be an address such as \"name@example.org\", not \(quoted(text))")
+        }
+    }
+
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+        let text = notification.members.map { "\($0.key): \($0.value)\r\n" }.joined()
+        return await account.send(subject: notification.text, text: text, by: context.transport)
+    }
+}

@@ -1,0 +1,33 @@
+import ConnectorKit
+import Model
+import Settings
+import Uploads
+
+struct FileUpload: SinkConnector {
+    static let name = "file"
+    static let summary = "Appends each batch to a file, as one line of JSON."
+    static let example = #"path = "/var/lib/covey/readings.jsonl""#
+
+    let path: String
+    let rotateAt: ByteCount
+
+    init?(_ table: TableReader) {
+        let path = table.required(
+            "path", .path, example: #""/var/lib/covey/readings.jsonl""#,
+            "The service may write only below `/var/lib/covey`.")
+        rotateAt = table.value(
+            "rotate_at", .size(.kibibytes(64) ... .mebibytes(1 << 20)), default: .mebibytes(64),
+            "At this size the file is renamed, and a new one begins.")
+        guard let path else { return nil }
+        self.path = path
+    }
+
+    var place: String { path }
+    var isRemadeByReload: Bool { false }
+
+    func identity(node: NodeID) -> String { localIdentity(node: node) }
+
+    func makeSink(_ context: SinkContext) -> any Sink { FileSink(path: path, rotateAt: rotateAt) }
+
+    func probe(_ probe: SinkProbe) -> [Finding] { [probe.checkFolder(of: path)] }
+}

@@ -1,0 +1,34 @@
+import ConnectorKit
+import Model
+import Settings
+import Uploads
+
+struct HomeAssistantUpload: SinkConnector {
+    static let name = "homeassistant"
+    static let summary = "Announces each series to Home Assistant by MQTT discovery, and publishes its current value."
+    static let example = #"discovery_prefix = "homeassistant""#
+    static let defaults = UploadDefaults(isRequired: false)
+
+    let broker: String
+    let prefix: String
+
+    init?(_ table: TableReader) {
+        let broker = table.broker()
+        prefix = table.value(
+            "discovery_prefix", .topic, default: "homeassistant", "As in Home Assistant's MQTT settings.")
+        guard let broker else { return nil }
+        self.broker = broker
+    }
+
+    var place: String { "\(prefix) of broker \(broker)" }
+    var brokerUse: BrokerUse? { BrokerUse(broker: broker, topic: "covey-values/series", hasSession: true) }
+
+    func identity(node: NodeID) -> String { localIdentity(node: node) }
+
+    func makeSink(_ context: SinkContext) throws -> any Sink {
+        HomeAssistantSink(try context.requireSession(), prefix: prefix)
+    }
+
+    /// The check of the broker covers it. A message would change what the receiver shows.
+    func probe(_ probe: SinkProbe) -> [Finding] { [] }
+}

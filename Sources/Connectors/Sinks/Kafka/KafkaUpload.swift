@@ -1,0 +1,61 @@
+import ConnectorKit
+import Model
+import Settings
+import Uploads
+
+struct KafkaUpload: SinkConnector {
+    static let name = "kafka"
+    static let summary = "Produces a record of JSON for each reading. Needs the package librdkafka1."
+    static let example = #"servers = ["10.0.0.5:9092"]"#
+
+    let servers: [String]
+    let topic: String
+    let properties: [String: String]
+    let passwordFile: String?
+    let timeout: Duration
+
+    init?(_ table: TableReader) {
+        let server = ValueType.text("`HOST:PORT`") { try Read.hostPort($0).description }
+        let servers = table.required(
+            "servers", .list(of: server), example: #"["10.0.0.5:9092"]"#, "The bootstrap servers.")
+        topic = table.value("topic", .text, default: "readings", "The topic of the records.")
+        properties =
+            table.optional("properties", Self.propertyTable, "Properties of librdkafka, such as `security.protocol`.")
+            ?? [:]
+        passwordFile = table.optional("password_file", .secretFile, "The value of `sasl.password`.")
+        timeout = table.timeout()
+        if !Names.isName(topic, of: "._-", limit: 249) {
+            table.fault("topic", "must be up to 249 letters, digits, '.', '_' and '-'")
+        }
+        guard let servers else { return nil }
+        self.servers = servers
+    }
+
+    private static var propertyTable: ValueType<[String: String]> {
+        ValueType(ValueForm("table of texts", .table(.text))) { item in
+            let example = #"properties = { "security.protocol" = "ssl" }"#
+            guard case .table(let table) = item.value, table.entries.count <= Bounds.listed else {
+                throw InvalidValue("must be a table of up to \(Bounds.listed) texts", suggestion: example)
+            }
+            var properties: [String: String] = [:]
+            for entry in table.entries {
+                guard case .string(let text) = entry.item.value else {
+                    throw InvalidValue("must have its names and values in quotes", suggestion: example)
+                }
+                guard entry.key != "sasl.password" else {
+                    throw InvalidValue("must not contain a password", suggestion: "use `password_file`")
+                }
+                properties[entry.key] = text
+            }
+            return properties
+        }
+    }
+
+    var place: String { "\(topic) of \(servers.sorted().joined(separator: ","))" }
+
+    func makeSink(_ context: SinkContext) throws -> any Sink {
+        try KafkaSink(
+            servers: servers, topic: topic, properties: properties, passwordFile: passwordFile,
+            timeout: context.limited(timeout))
+    }
+}

@@ -1,0 +1,71 @@
+import ConnectorKit
+import MQTTLink
+import Model
+import Settings
+import Uploads
+
+struct MQTTUpload: SinkConnector {
+    static let name = "mqtt"
+    static let summary = "Publishes each batch as one message of JSON, with QoS 1."
+    static let example = #"topic = "site/north/{gateway}/readings""#
+
+    let broker: String
+    let topic: String
+    let needsSubscriber: Bool
+
+    init?(_ table: TableReader) {
+        let broker = table.broker()
+        let topic = table.required(
+            "topic", ValueType.text.checked("topic", Self.check), example: #""site/north/{gateway}/readings""#,
+            "`{gateway}`, `{node}` and `{log}` are replaced. No device may read it.")
+        needsSubscriber = table.needsSubscriber()
+        guard let broker, let topic else { return nil }
+        self.broker = broker
+        self.topic = topic
+    }
+
+    private static func check(_ topic: String) throws {
+        guard !topic.contains("+"), !topic.contains("#"), topic.utf8.count <= 1024 else {
+            throw InvalidValue("must be a topic without + and #, not \(quoted(topic))")
+        }
+        let rest = ["{gateway}", "{node}", "{log}"].reduce(topic) { $0.replacing($1, with: "") }
+        guard !rest.contains("{"), !rest.contains("}") else {
+            throw InvalidValue(
+                "contains an unknown name in braces: \(quoted(topic))", suggestion: "have: {gateway}, {node}, {log}")
+        }
+    }
+
+    var place: String { "\(topic) of broker \(broker)" }
+    var brokerUse: BrokerUse? { BrokerUse(broker: broker, topic: topic, hasSession: false) }
+
+    /// Brokers are compared by name, as the gateways of one site have the same configuration.
+    func identity(node: NodeID) -> String { "mqtt \(broker) \(topic)" }
+
+    func makeSink(_ context: SinkContext) throws -> any Sink {
+        let link = try context.publisher(at: broker)
+        return try MQTTSink(topic: topic) { topic, payload in
+            await link.publish(topic: topic, payload: payload).outcome(of: topic, needsSubscriber: needsSubscriber)
+        }
+    }
+
+    func probe(_ probe: SinkProbe) async -> [Finding] {
+        guard let settings = probe.brokers[broker] else { return [] }
+        let (states, state) = AsyncStream.makeStream(of: String?.self, bufferingPolicy: .bufferingOldest(1))
+        let link = PublishLink(settings: settings, presence: nil, seed: 0) { event in
+            switch event {
+            case .connected: state.yield(nil)
+            case .disconnected(let failure, _): state.yield(failure.message)
+            default: break
+            }
+        }
+        let running = Task {
+            do { try await link.run(heartbeat: {}) } catch { state.yield("\(error)") }
+        }
+        defer { running.cancel() }
+        for await failure in states {
+            if let failure { return [Finding(probe.check, .problem, failure)] }
+            break
+        }
+        return await probe.sendEmptyBatch(to: self, place: "broker \(broker)", publishers: [broker: link])
+    }
+}

@@ -1,0 +1,172 @@
+package import ConnectorKit
+import Decoders
+import Devices
+import MQTTLink
+package import Model
+import Supervision
+import Synchronization
+package import Uploads
+
+/// The gateway as an edge node of Sparkplug B. Readings that are no longer current are sent as historical values.
+///
+/// The specification asks for QoS 0. This uses QoS 1, as a reading may only be given up once the broker has it.
+package actor SparkplugSink: SessionSink {
+    /// Changed on the link's thread.
+    private final class Signals: Sendable {
+        let needsBirth = Atomic(true)
+        let isHostOnline = Atomic(false)
+        let changes = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+
+        func requestBirth() {
+            needsBirth.store(true, ordering: .releasing)
+            changes.offer(())
+        }
+    }
+
+    private struct Failure: Error {
+        let outcome: SendOutcome
+    }
+
+    private let context: SessionContext
+    private let group: String
+    private let host: String?
+    private let needsSubscriber: Bool
+    private let link: PublishLink
+    private let firstSession: UInt64
+    private let signals = Signals()
+    private let turn = AsyncLock()
+    private var sequence: UInt8 = 0
+    /// The metrics of each device's birth by their names, with their current values.
+    private var births: [DeviceID: [String: NativeBatch.Item]] = [:]
+
+    /// `host`: the primary host. Readings wait while it is offline.
+    package init(_ context: SessionContext, group: String, host: String?, needsSubscriber: Bool) {
+        self.context = context
+        self.group = group
+        self.host = host
+        self.needsSubscriber = needsSubscriber
+        let node = context.gateway.asTopicLevel
+        // The will of the previous process should have another number.
+        let first = UInt64(truncatingIfNeeded: context.now().rawValue / 1000)
+        firstSession = first
+        link = PublishLink(
+            settings: context.broker, presence: nil,
+            will: { connects in
+                let death = SparkplugPayload(time: context.now(), metrics: [Self.session(first &+ connects &+ 1, nil)])
+                return Message(topic: "spBv1.0/\(group)/NDEATH/\(node)", payload: death.encoded)
+            }, seed: node.stableHash, events: context.events)
+        let commands = "spBv1.0/\(group)/NCMD/\(node)"
+        link.listen(
+            .init(filters: [commands] + (host.map { ["spBv1.0/STATE/" + $0] } ?? []), orderFilters: []) {
+                [signals] message in
+                if message.topic != commands {
+                    signals.isHostOnline.store(
+                        JSONValue(message.payload)?["online"] == .flag(true), ordering: .releasing)
+                    signals.requestBirth()
+                } else if (try? SparkplugPayload(message.payload))?[SparkplugPayload.rebirth] == .value(.flag(true)) {
+                    signals.requestBirth()
+                }
+            } notReadyReason: { [signals] reason in
+                if reason == nil {
+                    signals.changes.offer(())
+                } else {
+                    signals.isHostOnline.store(false, ordering: .releasing)
+                    signals.needsBirth.store(true, ordering: .releasing)
+                }
+            })
+    }
+
+    package func run(heartbeat: @escaping @Sendable () -> Void) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { while try await self.signals.changes.next(upTo: 1) != nil { _ = await self.publish([]) } }
+            defer { group.cancelAll() }
+            try await link.run(heartbeat: heartbeat)
+        }
+    }
+
+    /// A peer's readings are omitted: under this node's name, its `door` would pass for this gateway's.
+    package func send(_ batch: NativeBatch) async -> SendOutcome {
+        batch.gateway == context.gateway ? await publish(batch.items) : .omitted
+    }
+
+    private func publish(_ items: [NativeBatch.Item]) async -> SendOutcome {
+        await turn.enter()
+        defer { turn.leave() }
+        if let host, !signals.isHostOnline.load(ordering: .acquiring) {
+            return .unavailable(reason: "the primary host \(host) is not online", retryAfter: nil)
+        }
+        let current = Set(await context.latest(Set(items.map(\.series)), false))
+        do throws(Failure) {
+            if signals.needsBirth.exchange(false, ordering: .acquiringAndReleasing) { try await publishBirths() }
+            for (device, items) in Dictionary(grouping: items, by: \.series.device) {
+                try await publish(items, of: device, current: current)
+            }
+            return .accepted
+        } catch {
+            // The host has missed a sequence number.
+            signals.needsBirth.store(true, ordering: .releasing)
+            return error.outcome
+        }
+    }
+
+    private func publishBirths() async throws(Failure) {
+        (sequence, births) = (0, [:])
+        for item in await context.latest(nil, false).sorted(by: { $0.time < $1.time }) {
+            births[item.series.device, default: [:]][item.series.metric] = item
+        }
+        let rebirth = SparkplugPayload.Metric(
+            name: SparkplugPayload.rebirth, time: context.now(), type: SparkplugPayload.type(of: .flag(false)),
+            content: .value(.flag(false)))
+        try await publish("NBIRTH", nil, [Self.session(firstSession &+ link.status.connects, context.now()), rebirth])
+        for device in births.keys.sorted() { try await publishBirth(of: device) }
+    }
+
+    private func publishBirth(of device: DeviceID) async throws(Failure) {
+        let metrics = births[device, default: [:]].sorted { $0.key < $1.key }.map { _, item in
+            var metric = Self.metric(item)
+            metric.unit = item.series.unit
+            return metric
+        }
+        try await publish("DBIRTH", device, metrics)
+    }
+
+    private func publish(
+        _ items: [NativeBatch.Item], of device: DeviceID, current: Set<NativeBatch.Item>
+    ) async throws(Failure) {
+        var (metrics, needsBirth) = ([SparkplugPayload.Metric](), false)
+        for item in items {
+            var metric = Self.metric(item)
+            let known = births[device]?[item.series.metric]
+            metric.isHistorical = !current.contains(item) && known.map { item.time < $0.time } ?? false
+            metrics.append(metric)
+            if metric.isHistorical { continue }
+            births[device, default: [:]][item.series.metric] = item
+            needsBirth = needsBirth || known?.series != item.series || known.map(Self.metric)?.type != metric.type
+        }
+        if needsBirth { try await publishBirth(of: device) }
+        try await publish("DDATA", device, metrics)
+    }
+
+    private func publish(_ kind: String, _ device: DeviceID?, _ metrics: [SparkplugPayload.Metric])
+        async throws(Failure)
+    {
+        let levels = ["spBv1.0", group, kind, context.gateway] + (device.map { [$0.rawValue] } ?? [])
+        let topic = levels.map(\.asTopicLevel).joined(separator: "/")
+        let payload = SparkplugPayload(time: context.now(), sequence: UInt64(sequence), metrics: metrics)
+        sequence &+= 1
+        let outcome = await link.publish(topic: topic, payload: payload.encoded).outcome(
+            of: topic, needsSubscriber: needsSubscriber)
+        guard outcome == .accepted else { throw Failure(outcome: outcome) }
+    }
+
+    private static func metric(_ item: NativeBatch.Item) -> SparkplugPayload.Metric {
+        .init(
+            name: item.series.metric, time: item.time, type: SparkplugPayload.type(of: item.value),
+            content: .value(item.value))
+    }
+
+    /// Its type is Int64.
+    private static func session(_ number: UInt64, _ time: Milliseconds?) -> SparkplugPayload.Metric {
+        .init(name: SparkplugPayload.session, time: time, type: 4, content: .integer(number % 256))
+    }
+}

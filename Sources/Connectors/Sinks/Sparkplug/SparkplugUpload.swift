@@ -1,0 +1,42 @@
+import ConnectorKit
+import Model
+import Settings
+import Uploads
+
+struct SparkplugUpload: SinkConnector {
+    static let name = "sparkplug"
+    static let summary = "Makes the gateway an edge node of Sparkplug B."
+    static let example = #"group = "north""#
+    static let defaults = UploadDefaults(isRequired: false)
+
+    let broker: String
+    let group: String
+    let primaryHost: String?
+    let needsSubscriber: Bool
+
+    init?(_ table: TableReader) {
+        let level = ValueType.text.checked("one level of a topic") { name in
+            if name.contains(where: "+#/".contains) { throw InvalidValue("must not contain '+', '#' and '/'") }
+        }
+        let broker = table.broker()
+        group = table.value("group", level, default: "covey", "The group id.")
+        primaryHost = table.optional("primary_host", level, "Readings wait while this host is offline.")
+        needsSubscriber = table.needsSubscriber()
+        guard let broker else { return nil }
+        self.broker = broker
+    }
+
+    var place: String { "spBv1.0/\(group) of broker \(broker)" }
+    var brokerUse: BrokerUse? {
+        BrokerUse(broker: broker, topic: "spBv1.0/\(group)/DDATA/{gateway}/device", hasSession: true)
+    }
+
+    func identity(node: NodeID) -> String { localIdentity(node: node) }
+
+    func makeSink(_ context: SinkContext) throws -> any Sink {
+        SparkplugSink(try context.requireSession(), group: group, host: primaryHost, needsSubscriber: needsSubscriber)
+    }
+
+    /// The check of the broker covers it. A message would change what the receiver shows.
+    func probe(_ probe: SinkProbe) -> [Finding] { [] }
+}

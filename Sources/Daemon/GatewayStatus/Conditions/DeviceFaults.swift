@@ -1,0 +1,48 @@
+package import Devices
+package import Model
+
+/// What is wrong with the devices of a gateway. Each list is sorted by name.
+package struct DeviceFaults: Sendable {
+    /// Devices of which no message could be decoded lately, with the last fault.
+    package var unreadable: [(device: DeviceID, fault: Rejection)] = []
+    /// Devices that have sent too few messages for ``unreadable``, all of them rejected.
+    package var rejected: [(device: DeviceID, fault: Rejection)] = []
+    package var stale: [DeviceID] = []
+    package var lastRejections: [DeviceID: Rejection] = [:]
+    /// Announcements that give no device or not all of its values, by their topics.
+    package var announcements: [(topic: String, fault: Rejection)] = []
+
+    package init() {}
+
+    package mutating func add(_ device: DeviceID, _ health: DeviceHealth) {
+        if health.isStale { stale.append(device) }
+        guard let fault = health.lastRejection else { return }
+        lastRejections[device] = fault
+        if health.isUnreadable {
+            unreadable.append((device, fault))
+        } else if !health.hasDecoded {
+            rejected.append((device, fault))
+        }
+    }
+
+    /// Devices whose rejections have a condition of their own.
+    var reported: Set<DeviceID> { Set((unreadable + rejected).map(\.device)) }
+
+    var conditions: [Condition] {
+        unreadable.conditions(.deviceUnreadable, others: { "nor those of \($0) other devices" }) { device, fault in
+            Condition(.deviceUnreadable, device.rawValue, "no message of device \(device) can be read: \(fault.detail)")
+        }
+            + rejected.conditions(.deviceRejected, others: { "all messages of \($0) more devices were rejected" }) {
+                device, fault in
+                Condition(
+                    .deviceRejected, device.rawValue, "all messages of device \(device) were rejected: \(fault.detail)")
+            }
+            + stale.conditions(.deviceStale, others: { "no recent readings from \($0) more devices" }) { device in
+                Condition(.deviceStale, device.rawValue, "no recent readings from \(device)")
+            }
+            + announcements.conditions(.entityUnreadable, others: { "\($0) more announcements cannot be read" }) {
+                topic, fault in
+                Condition(.entityUnreadable, topic, "the announcement \(topic) cannot be read: \(fault.detail)")
+            }
+    }
+}

@@ -1,0 +1,100 @@
+// Pure.
+import Devices
+import Environment
+import GatewayCore
+import Model
+import Uploads
+
+// Conditions that follow from counters. They last for some time after the last increase.
+extension ConditionHistory {
+    /// - Parameter lastRejections: The last fault of each device that has one.
+    mutating func losses(
+        of core: GatewayCore, monitoring: MonitoringDocument, lastRejections: [DeviceID: Rejection],
+        reported: Set<DeviceID>, now: MonotonicInstant
+    ) -> [Condition] {
+        var conditions: [Condition] = []
+        for sink in core.sinks { conditions += losses(of: sink, now: now) }
+        let dropped = core.ledger.total.dropped
+        let causes =
+            [DropReason.lowPriority, .mailboxFull].map(\.rawValue) + GatewayCore.Refusal.allCases.map(\.rawValue)
+        for cause in causes {
+            conditions += lasting(.readingsDropped, cause, dropped[cause], now: now) {
+                "\(readings($0)) dropped: \(cause)"
+            }
+        }
+        var (overRate, rejected) = ([(DeviceID, UInt64)](), [(DeviceID, UInt64)]())
+        for device in core.ledger.devices {
+            let counts = core.ledger[device]
+            if let count = recent("quota \(device)", counts.dropped[DropReason.quota.rawValue], now: now) {
+                overRate.append((device, count))
+            }
+            if let count = recent("rejected \(device)", counts.rejected.total, now: now), !reported.contains(device) {
+                rejected.append((device, count))
+            }
+        }
+        conditions += overRate.conditions(.rateExceeded, others: { "\($0) more devices exceed their max_rate" }) {
+            device, count in
+            Condition(
+                .rateExceeded, device.rawValue, "device \(device) exceeds its max_rate: \(readings(count)) dropped")
+        }
+        conditions += rejected.conditions(.valuesRejected, others: { "values of \($0) more devices were rejected" }) {
+            device, count in
+            guard device != Ledger.unrouted else {
+                return Condition(
+                    .valuesRejected, device.rawValue, "\(counted(count, "message")) rejected before a device was known",
+                    remedy: "the gateway's log names the topics: journalctl -u covey")
+            }
+            let last = lastRejections[device].map { "; the last: \($0.detail)" } ?? ""
+            return Condition(
+                .valuesRejected, device.rawValue, "device \(device): \(counted(count, "value")) rejected\(last)")
+        }
+        if let count = recent("notifications", monitoring.lostNotifications, within: Self.pastLoss, now: now) {
+            conditions.append(Condition(.notificationsLost, "", "\(counted(count, "notification")) given up"))
+        }
+        if let count = recent("skipped", monitoring.skippedReadings, now: now) {
+            conditions.append(Condition(.rulesOverrun, "", "\(readings(count)) not checked by the alarms"))
+        }
+        return conditions
+    }
+
+    private mutating func losses(of sink: SinkState, now: MonotonicInstant) -> [Condition] {
+        let (name, counts) = (sink.name, sink.machine.counts)
+        // Readings from before the upload was configured were never meant for it.
+        let evicted = counts.evicted.filter { $0.reason != GatewayCore.missedReason }.reduce(0) {
+            $0 + UInt64($1.count)
+        }
+        return lasting(.readingsRefused, name, UInt64(counts.refused), now: now) { count in
+            let reason = sink.machine.snapshot(now: now).refused.last.map { ": \($0.reason)" } ?? ""
+            return "\(readings(count)) refused by sink \(name)\(reason)"
+        }
+            + lasting(.readingsEvicted, name, evicted, now: now) { "\(readings($0)) lost before sink \(name) had them" }
+            + lasting(.readingsDamaged, name, UInt64(counts.damaged), now: now) {
+                "\(readings($0)) damaged before sink \(name) had them"
+            }
+    }
+
+    /// A loss of readings: of its kind's severity while it is current, and then a warning.
+    private mutating func lasting(
+        _ kind: ConditionKind, _ subject: String, _ value: UInt64, now: MonotonicInstant, text: (UInt64) -> String
+    ) -> [Condition] {
+        guard let growth = growth(of: "\(kind.code) \(subject)", value: value, within: Self.pastLoss, now: now) else {
+            return []
+        }
+        var condition = Condition(kind, subject, text(growth.amount))
+        if growth.age >= Self.currentLoss { condition.severity = .warning }
+        return [condition]
+    }
+
+    private mutating func recent(
+        _ name: String, _ value: UInt64, within limit: Duration = currentLoss, now: MonotonicInstant
+    ) -> UInt64? {
+        growth(of: name, value: value, within: limit, now: now)?.amount
+    }
+}
+
+private func readings(_ count: UInt64) -> String { counted(count, "reading") }
+
+/// `1 value was`, `2 values were`.
+private func counted(_ count: UInt64, _ noun: String) -> String {
+    count == 1 ? "1 \(noun) was" : "\(count) \(noun)s were"
+}

@@ -1,0 +1,149 @@
+// Pure.
+import Devices
+import Drivers
+package import Model
+import Rules
+package import TOMLConfiguration
+
+/// Compares the names in a configuration with the series that exist. `covey check` cannot, as sensors choose their own
+/// metrics.
+package struct References {
+    private let configuration: GatewayConfiguration
+    private let series: [Series]
+    /// Series whose latest value is a text.
+    private let texts: Set<Series>
+    /// The id of the element that has made each device.
+    private let elements: [DeviceID: String]
+
+    /// Finding the nearest name costs time, so further ones are only counted.
+    private static let limit = 16
+
+    /// - Parameter latest: The latest reading of each series, also of other gateways.
+    package init(_ configuration: GatewayConfiguration, latest: [Reading], elements: [DeviceID: String]) {
+        self.configuration = configuration
+        self.elements = elements
+        series = latest.map(\.series)
+        texts = Set(latest.filter { $0.value.asNumber == nil }.map(\.series))
+    }
+
+    private struct Unmatched {
+        let subject: String
+        let text: String
+        let remedy: () -> String?
+    }
+
+    package var conditions: [Condition] {
+        let unmatched = alarms + derivedInputs + filters + deviceKeys + commands
+        return unmatched.conditions(.matchesNothing, limit: Self.limit, others: { "\($0) more names match nothing" }) {
+            Condition(.matchesNothing, $0.subject, $0.text, remedy: $0.remedy())
+        } + unusableInputs
+    }
+
+    private func unmatched(_ pattern: Glob, of subject: String, key: String, isExact: Bool = false) -> Unmatched? {
+        guard !series.contains(where: { isExact ? $0.description == pattern.pattern : pattern.matches($0) }) else {
+            return nil
+        }
+        return Unmatched(subject: subject, text: "\(subject): \(key) \"\(pattern.pattern)\" matches no series so far") {
+            renaming(of: pattern.pattern) ?? Self.question(NearestName.series(pattern.pattern, among: series))
+        }
+    }
+
+    private static func question(_ name: String?) -> String? { name.map { "did you mean \"\($0)\"?" } }
+
+    private func renaming(of pattern: String) -> String? {
+        let metric = String(pattern.split(separator: "/").last ?? "")
+        let rule = configuration.devices.lazy.flatMap(\.rules).first {
+            $0.rename != nil && $0.pattern.pattern == metric
+        }
+        return rule?.rename.map { "a rule renames \(metric): use \"\($0)\"" }
+    }
+
+    private var alarms: [Unmatched] {
+        configuration.monitoring.alarms.compactMap { alarm in
+            // A derived series appears after its inputs, which have a condition of their own.
+            let isDerived = configuration.monitoring.derived.contains {
+                alarm.series.matches(Series(device: .derived, metric: $0.name))
+            }
+            return isDerived ? nil : unmatched(alarm.series, of: "alarm \(alarm.name)", key: "series")
+        }
+    }
+
+    private var derivedInputs: [Unmatched] {
+        configuration.monitoring.derived.flatMap { rule in
+            rule.inputs.compactMap { unmatched(Glob($0), of: "derived \(rule.name)", key: "input", isExact: true) }
+        }
+    }
+
+    private var filters: [Unmatched] {
+        configuration.uploads.flatMap { upload in
+            [("only", upload.filter.only), ("except", upload.filter.except)].flatMap { key, patterns in
+                // The device of the alarms has no series until the first one begins.
+                patterns.filter { !$0.pattern.hasPrefix(DeviceID.alarms.rawValue) }
+                    .compactMap { unmatched($0, of: "upload \(upload.name)", key: key) }
+            }
+        }
+    }
+
+    /// Rules, paths and units of elements whose devices have sent something.
+    private var deviceKeys: [Unmatched] {
+        let byElement = Dictionary(grouping: series) { elements[$0.device] }
+        return configuration.devices.flatMap { device -> [Unmatched] in
+            guard let own = byElement[device.id] else { return [] }
+            let metrics = NearestName.metrics(of: own)
+            func check(_ key: String, _ name: String, isMatched: Bool) -> Unmatched? {
+                if isMatched { return nil }
+                return Unmatched(
+                    subject: "device \(device.id)",
+                    text: "device \(device.id): \(key) \"\(name)\" matches no stored metric so far"
+                ) {
+                    Self.question(NearestName.name(name, among: metrics))
+                }
+            }
+            func isStored(_ metric: String) -> Bool {
+                metrics.contains(device.rules.rule(for: metric)?.rename ?? metric)
+            }
+            let decoding = device.mqtt?.decoding ?? DecoderSettings()
+            return device.rules.compactMap { rule in
+                check(
+                    "rule", rule.pattern.pattern,
+                    isMatched: rule.rename.map(metrics.contains) ?? metrics.contains(where: rule.pattern.matches))
+            }
+                + decoding.paths.compactMap { check("path", $0.path, isMatched: isStored($0.metric ?? $0.path)) }
+                + decoding.units.keys.sorted().compactMap { check("unit of", $0, isMatched: isStored($0)) }
+        }
+    }
+
+    private var commands: [Unmatched] {
+        let devices = configuration.devices.filter(\.acceptsCommands).map(\.id)
+        return configuration.monitoring.alarms.flatMap { alarm in
+            Set([alarm.command.first, alarm.clearCommand.first].compactMap(\.self)).subtracting(devices).sorted().map {
+                device in
+                Unmatched(
+                    subject: "alarm \(alarm.name)",
+                    text: "alarm \(alarm.name): no device \"\(device)\" of this gateway accepts commands"
+                ) {
+                    Self.question(NearestName.name(device, among: devices))
+                        ?? "give its [[device]] the key commands or mode = \"output\", unless another gateway has it"
+                }
+            }
+        }
+    }
+
+    private var unusableInputs: [Condition] {
+        guard !texts.isEmpty else { return [] }
+        let limits = configuration.monitoring.alarms.filter { $0.above != nil || $0.below != nil }.compactMap { alarm in
+            // A wide pattern may include texts beside the numbers that it is meant for.
+            let matched = series.filter(alarm.series.matches)
+            return matched.allSatisfy(texts.contains) ? matched.first.map { ("alarm \(alarm.name)", $0) } : nil
+        }
+        let inputs = configuration.monitoring.derived.compactMap { rule in
+            series.first { texts.contains($0) && rule.inputs.contains($0.description) }.map {
+                ("derived \(rule.name)", $0)
+            }
+        }
+        return (limits + inputs).conditions(.inputUnusable, others: { "\($0) more rules get texts" }) {
+            subject, series in
+            Condition(.inputUnusable, subject, "\(subject) needs numbers, but \(series) has a text")
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package import Model
+
+/// Parses the time that a device sends with its values.
+package enum DeviceTime {
+    /// Reads ISO 8601 text, in `zone` if the text names none, or a number since 1970. The size of the number shows if
+    /// it counts seconds, milliseconds, microseconds or nanoseconds. `nil` for anything else.
+    package static func read(_ value: Value, zone: TimeZoneRules) -> Milliseconds? {
+        switch value {
+        case .number(let number): read(number)
+        case .text(let text): Milliseconds(iso8601: text, zone: zone) ?? Double(text).flatMap(read)
+        case .flag: nil
+        }
+    }
+
+    private static func read(_ number: Double) -> Milliseconds? {
+        // 1e11 seconds are in the year 5138, and 1e11 milliseconds in 1973, so the ranges do not overlap.
+        switch number {
+        case 0..<1e11: Milliseconds(Int64(number * 1000))
+        case 1e11..<1e14: Milliseconds(Int64(number))
+        case 1e14..<1e17: Milliseconds(Int64(number / 1000))
+        case 1e17..<9e18: Milliseconds(Int64(number / 1_000_000))
+        default: nil
+        }
+    }
+}

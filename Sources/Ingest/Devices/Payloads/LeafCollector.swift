@@ -1,0 +1,244 @@
+package import Model
+
+/// The differences between the formats that are based on JSON.
+package struct LeafRules: Sendable {
+    /// The selected paths; empty selects all.
+    var paths: [NamedPath] = []
+    /// Paths with metadata for the other values: the device's time, its units. They give no readings.
+    var metadataPaths: [[UInt8]] = []
+    /// Paths that may be the device's time. They also give readings.
+    var times: [[UInt8]] = []
+    /// `true` reads `"ON"` and `"OFF"` as flags and not as text.
+    var readsOnOff = false
+
+    package init(
+        paths: [NamedPath] = [], metadataPaths: [[UInt8]] = [], times: [[UInt8]] = [], readsOnOff: Bool = false
+    ) {
+        self.paths = paths
+        self.metadataPaths = metadataPaths
+        self.times = times
+        self.readsOnOff = readsOnOff
+    }
+
+    package struct NamedPath: Sendable {
+        let bytes: [UInt8]
+        let setting: PathSetting
+
+        package init(_ setting: PathSetting) {
+            bytes = Array(setting.path.utf8)
+            self.setting = setting
+        }
+    }
+}
+
+/// Collects the selected values of one document.
+package struct LeafCollector: JSONVisitor {
+    /// A value without its final unit and time, as those may come later in the document.
+    package struct Found {
+        /// The path in the document. The format's documentation gives units by path, not by metric.
+        package let path: [UInt8]
+        let metric: String
+        /// The unit that the configuration gives for this path, or that follows the number in the text.
+        package let unit: String?
+        package let value: Value
+
+        package init(path: [UInt8], metric: String, unit: String?, value: Value) {
+            self.path = path
+            self.metric = metric
+            self.unit = unit
+            self.value = value
+        }
+    }
+
+    /// A value at one of the rules' `remarks` or `times`.
+    package struct Metadata {
+        package let path: [UInt8]
+        package let value: Value
+    }
+
+    private let rules: LeafRules
+    private var isSeen: [Bool]
+    package private(set) var found: [Found] = []
+    package private(set) var metadata: [Metadata] = []
+    package private(set) var times: [Metadata] = []
+    package private(set) var rejections: [Rejection] = []
+    /// `true` if a member had no value: sensors that are not ready send `null` or an empty text.
+    private var hasGaps = false
+
+    /// Configured paths that the document lacks.
+    var missing: [PathSetting] { rules.paths.indices.filter { !isSeen[$0] }.map { rules.paths[$0].setting } }
+
+    /// Reads the whole document. Throws if the document as a whole gives nothing. Faults of single members are in
+    /// `rejections`.
+    package static func collect(_ payload: [UInt8], rules: LeafRules) throws(Rejection) -> LeafCollector {
+        var collector = LeafCollector(rules)
+        try JSONScanner.scan(payload, elements: rules.paths.isEmpty ? .own : .indexes, into: &collector)
+        if collector.isSeen.contains(false) {
+            // A configured path may also use the names of array elements, as readings without configured paths do.
+            var named = LeafCollector(rules)
+            try JSONScanner.scan(payload, elements: .own, into: &named)
+            collector.add(named)
+        }
+        let isEmpty = collector.found.isEmpty && collector.rejections.isEmpty && rules.paths.isEmpty
+        if isEmpty, !collector.hasGaps { throw Rejection(.empty, "no value in the document") }
+        return collector
+    }
+
+    private init(_ rules: LeafRules) {
+        self.rules = rules
+        isSeen = Array(repeating: false, count: rules.paths.count)
+        found.reserveCapacity(8)
+    }
+
+    /// Adds the values of missing paths that another pass over the document found.
+    private mutating func add(_ other: LeafCollector) {
+        for (index, named) in rules.paths.enumerated() where !isSeen[index] && other.isSeen[index] {
+            isSeen[index] = true
+            found += other.found.filter { $0.path == named.bytes }
+        }
+    }
+
+    mutating func leaf(_ leaf: JSONLeaf, at path: [UInt8]) throws(Rejection) {
+        if rules.metadataPaths.contains(where: { $0 == path }) { return remark(leaf, at: path) }
+        if rules.times.contains(where: { $0 == path }), let value = plainValue(of: leaf) {
+            times.append(Metadata(path: path, value: value))
+        }
+        if rules.paths.isEmpty {
+            if path.count > Limits.metricNameBytes {
+                rejections.append(Rejection(.badName, "\(place(path)): a path over \(Limits.metricNameBytes) bytes"))
+            } else {
+                add(leaf, at: path)
+            }
+        } else {
+            for (index, named) in rules.paths.enumerated() where named.bytes == path {
+                isSeen[index] = true
+                add(leaf, at: path, as: named.setting)
+            }
+        }
+        if found.count + rejections.count > Limits.readingsPerMessage {
+            throw Rejection(.tooManyReadings, "more than \(Limits.readingsPerMessage) values in one message")
+        }
+    }
+
+    mutating func container(isArray: Bool, at path: [UInt8]) {
+        for (index, named) in rules.paths.enumerated() where named.bytes == path {
+            isSeen[index] = true
+            rejections.append(
+                Rejection(.wrongType, "\(place(path)): an \(isArray ? "array" : "object") is not a value"))
+        }
+    }
+
+    // MARK: Values
+
+    private mutating func add(_ leaf: JSONLeaf, at path: [UInt8], as setting: PathSetting? = nil) {
+        switch leaf {
+        case .null: return hasGaps = true
+        case .text(let text) where text.isEmpty: return hasGaps = true
+        default: break
+        }
+        do throws(Rejection) {
+            let read = try value(of: leaf, at: path, kind: setting?.kind)
+            let metric = setting?.metric ?? (path.isEmpty ? "value" : String(decoding: path, as: UTF8.self))
+            found.append(Found(path: path, metric: metric, unit: setting?.unit ?? read.unit, value: read.value))
+        } catch {
+            rejections.append(error)
+        }
+    }
+
+    private func value(
+        of leaf: JSONLeaf, at path: [UInt8], kind: ValueKind?
+    ) throws(Rejection) -> (value: Value, unit: String?) {
+        switch leaf {
+        case .number(let number):
+            if kind == .flag, number == 0 || number == 1 { return (.flag(number == 1), nil) }
+            if kind == nil || kind == .number { return (.number(number), nil) }
+            throw wrongType("\(number)", at: path, kind)
+        case .unrepresentable(let text):
+            throw Rejection(.notANumber, "\(place(path)): \(excerpt(text)) is beyond a double's range")
+        case .notFinite(let text): throw Rejection(.notANumber, "\(place(path)): \(excerpt(text)) is not a value")
+        case .longInteger(let text):
+            if kind == nil || kind == .text { return try value(of: text, at: path, kind: .text) }
+            throw Rejection(.notANumber, "\(place(path)): \(excerpt(text)) has more digits than a double can hold")
+        case .flag(let flag):
+            if kind == nil || kind == .flag { return (.flag(flag), nil) }
+            throw wrongType(flag ? "true" : "false", at: path, kind)
+        case .null: throw Rejection(.notANumber, "\(place(path)): null is not a value")
+        case .text(let text): return try value(of: text, at: path, kind: kind)
+        }
+    }
+
+    private func value(
+        of text: ArraySlice<UInt8>, at path: [UInt8], kind: ValueKind?
+    ) throws(Rejection) -> (value: Value, unit: String?) {
+        switch kind {
+        case .number:
+            do throws(Rejection) {
+                let read = try PlainValue.number(text)
+                return (.number(read.value), read.unit)
+            } catch {
+                throw wrongType(excerpt(text), at: path, kind)
+            }
+        case .flag:
+            guard let flag = PlainValue.flag(text) else { throw wrongType(excerpt(text), at: path, kind) }
+            return (.flag(flag), nil)
+        case .text, nil:
+            if text.count > Limits.textValueBytes {
+                let size = "text of \(text.count) bytes; the limit is \(Limits.textValueBytes)"
+                throw Rejection(.tooLarge, "\(place(path)): \(size)")
+            }
+            if kind == nil {
+                if rules.readsOnOff, text.count <= 3 {
+                    if text.elementsEqual("ON".utf8) { return (.flag(true), nil) }
+                    if text.elementsEqual("OFF".utf8) { return (.flag(false), nil) }
+                }
+                if text[text.startIndex] <= UInt8(ascii: "9"), !IdentifyingName.matches(path),
+                    case .number(let number, let unit) = TextNumber(text)
+                {
+                    return (.number(number), unit)
+                }
+            }
+            return (.text(String(decoding: text, as: UTF8.self)), nil)
+        }
+    }
+
+    private func wrongType(_ shown: String, at path: [UInt8], _ kind: ValueKind?) -> Rejection {
+        Rejection(.wrongType, "\(place(path)): \(shown) is not a \(kind?.rawValue ?? "value")")
+    }
+
+    // MARK: Remarks
+
+    private func plainValue(of leaf: JSONLeaf) -> Value? {
+        switch leaf {
+        case .number(let number): .number(number)
+        case .text(let text) where text.count <= Limits.textValueBytes: .text(String(decoding: text, as: UTF8.self))
+        default: nil
+        }
+    }
+
+    private mutating func remark(_ leaf: JSONLeaf, at path: [UInt8]) {
+        if case .null = leaf { return }
+        guard let value = plainValue(of: leaf) else {
+            return rejections.append(Rejection(.wrongType, "\(place(path)): neither a time nor a unit"))
+        }
+        metadata.append(Metadata(path: path, value: value))
+    }
+
+    /// Counts metadata that could not be parsed.
+    package mutating func reject(_ rejection: Rejection) { rejections.append(rejection) }
+}
+
+extension Decoded {
+    /// The measurements of a document: each value with the unit from the configuration, the payload or the format, and
+    /// with the device's time.
+    package init(
+        _ leaves: LeafCollector, time: Milliseconds?, units: [String: String],
+        unit: (LeafCollector.Found) -> String? = { _ in nil }
+    ) {
+        let measurements = leaves.found.map { leaf in
+            Measurement(
+                metric: leaf.metric, unit: (units.isEmpty ? nil : units[leaf.metric]) ?? leaf.unit ?? unit(leaf),
+                value: leaf.value, deviceTime: time)
+        }
+        self.init(measurements: measurements, rejections: leaves.rejections, missing: leaves.missing)
+    }
+}

@@ -1,0 +1,71 @@
+package import Model
+
+/// Parses payloads that are one value as plain text.
+package enum PlainValue {
+    /// Reads a finite number, with or without a unit, or a state such as `ON`.
+    package static func read(_ text: some Collection<UInt8>) throws(Rejection) -> (value: Value, unit: String?) {
+        if let flag = flag(text) { return (.flag(flag), nil) }
+        let measured = try number(text)
+        return (.number(measured.value), measured.unit)
+    }
+
+    /// Reads a finite number, with optional white space around it and an optional unit after it.
+    package static func number(_ text: some Collection<UInt8>) throws(Rejection) -> (value: Double, unit: String?) {
+        let bytes = trimmed(text)
+        var position = 0
+        switch JSONNumber.scan(bytes, at: &position, end: bytes.count, strict: false) {
+        case .value(let number) where position == bytes.count: return (number, nil)
+        case .unrepresentable where position == bytes.count:
+            throw Rejection(.notANumber, "\(excerpt(bytes)) is beyond a double's range")
+        case .inexact where position == bytes.count:
+            throw Rejection(.notANumber, "\(excerpt(bytes)) has more digits than a double can hold")
+        default: break
+        }
+        switch TextNumber(bytes) {
+        case .number(let number, let unit): return (number, unit)
+        case .ambiguous:
+            throw Rejection(
+                .notANumber,
+                "\(excerpt(bytes)) is ambiguous: the comma may separate decimals or thousands; send a decimal point")
+        case .none: throw Rejection(.notANumber, "\(excerpt(bytes)) is neither a finite number nor a state")
+        }
+    }
+
+    /// A plain text payload without the white space around it.
+    package static func content(of message: Message) throws(Rejection) -> [UInt8] {
+        try checkText(message.payload)
+        let text = trimmed(message.payload)
+        if text.isEmpty { throw Rejection(.empty, "payload of \(message.payload.count) bytes of white space") }
+        return text
+    }
+
+    /// Checks that a text is short enough for a reading.
+    package static func text(_ text: [UInt8]) throws(Rejection) -> Value {
+        guard text.count <= Limits.textValueBytes else {
+            throw Rejection(.tooLarge, "text of \(text.count) bytes; the limit is \(Limits.textValueBytes)")
+        }
+        return .text(String(decoding: text, as: UTF8.self))
+    }
+
+    /// `true` for `ON`, `true`, `open`, `yes`, `online`, `detected`, `active`; `false` for their opposites. Upper and
+    /// lower case are the same.
+    static func flag(_ text: some Collection<UInt8>) -> Bool? {
+        let bytes = trimmed(text)
+        // Fast path, as most payloads are numbers: all of the words begin with a letter.
+        guard (2...8).contains(bytes.count), bytes[0] >= 0x41 else { return nil }
+        switch String(decoding: bytes.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }, as: UTF8.self) {
+        case "on", "true", "open", "yes", "online", "detected", "active": return true
+        case "off", "false", "closed", "no", "offline", "clear", "inactive": return false
+        default: return nil
+        }
+    }
+
+    /// Removes white space around the text and a byte order mark.
+    package static func trimmed(_ text: some Collection<UInt8>) -> [UInt8] {
+        func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
+        let text = text.starts(with: [0xEF, 0xBB, 0xBF]) ? text.dropFirst(3) : text[...]
+        var bytes = Array(text.drop(while: isSpace))
+        while let last = bytes.last, isSpace(last) { bytes.removeLast() }
+        return bytes
+    }
+}

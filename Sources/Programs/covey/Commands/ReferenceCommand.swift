@@ -1,0 +1,34 @@
+import ArgumentParser
+import Console
+import GatewaySetup
+import Manual
+import Model
+import TOMLConfiguration
+
+struct ReferenceCommand: ParsableCommand {
+    enum Page: String, CaseIterable, ExpressibleByArgument {
+        case configuration, conditions, schema, man
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "reference", abstract: "Print the reference of the configuration or of the conditions.",
+        discussion:
+            "configuration and conditions are Markdown, schema is a JSON Schema for editors, and man is covey.toml(5).")
+
+    @Argument(help: "The page to print.")
+    var page: Page
+
+    func run() throws {
+        let (output, sections) = (Output(), GatewayConfiguration.declarations)
+        switch page {
+        case .configuration: try output.write(configurationPage(sections))
+        case .conditions: try output.write(conditionsPage())
+        case .schema: try output.write(configurationSchema(sections) + "\n".utf8)
+        case .man:
+            // Packages set the variable, so that equal sources give equal files.
+            let time = environment("SOURCE_DATE_EPOCH").flatMap { Int64($0) }.map { Milliseconds($0 &* 1000) } ?? .now
+            try output.write(manualPage(sections, version: programVersion, date: String(time.iso8601.prefix(10))))
+        }
+        try output.flush()
+    }
+}

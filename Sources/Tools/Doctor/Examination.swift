@@ -1,0 +1,33 @@
+import Commissioning
+package import ConnectorKit
+import GatewayPeers
+import Glibc
+import Settings
+import TOMLConfiguration
+
+/// Both limits together stay below the 15 s after which people press Ctrl-C.
+private let gatewayLimit = Duration.seconds(2)
+private let checkLimit = Duration.seconds(12)
+
+/// Checks the machine and everything that the configuration at `path` names. Changes nothing.
+package func examine(configuration path: String) async -> [Finding] {
+    switch GatewayConfiguration.load(path: path, inspect: { ClusterFiles.inspect($0) }) {
+    case .failure(let faults):
+        let isHidden = access(path, R_OK) != 0 && errno == EACCES
+        return faults.lines.map {
+            Finding("configuration", .problem, $0, remedy: isHidden ? "sudo covey doctor \(path)" : nil)
+        }
+    case .success(let configuration):
+        var findings = [Finding("configuration", .ok, "\(path) has no faults")]
+        findings += configuration.notes.map { Finding("configuration", .warning, $0.text(path: path)) }
+        let gateway = await RunningGateway.find(at: configuration.api.socket, within: gatewayLimit)
+        let account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
+        var checks = MachineChecks(configuration: configuration, account: account).all
+        checks += Check.devices(of: configuration, gateway)
+        checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
+        checks += Check.uploads(of: configuration, account)
+        checks += PeerCheck(configuration: configuration, gateway: gateway).all
+        findings += gateway.findings(configuration: path) + (await Check.runAll(checks, within: checkLimit))
+        return path == ServiceCommand.configuration ? findings + DriverDropIn.findings(configuration) : findings
+    }
+}

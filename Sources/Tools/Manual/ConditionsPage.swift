@@ -1,0 +1,34 @@
+import GatewayStatus
+import Model
+
+/// `Documentation/Reference/Conditions.md`.
+package func conditionsPage() -> String {
+    let rows = ConditionKind.all.map { "| `\($0.code)` | \($0.severity.rawValue) | \($0.meaning) | \($0.remedy) |" }
+    return """
+        # Conditions
+
+        <!-- Made by `covey reference conditions`. Change `ConditionKind`, not this file. -->
+
+        A *condition* is something that needs attention. `covey status`, `covey doctor`, the page, `conditions` of `/v1/status` and the
+        metric `covey_condition` show the same list. A condition ends by itself when its cause is gone.
+
+        | member | meaning |
+        |---|---|
+        | `code` | the kind, from the table below. Codes never change, so use them in scripts |
+        | `severity` | `failed`, `degraded` or `warning` |
+        | `subject` | the broker, device, upload or gateway that it concerns. `(others)` counts those beyond the first few |
+        | `text`, `remedy` | what has happened, and what to do. The wording may change |
+        | `since_t` | when this process first saw it, in Unix milliseconds, to within 10 s |
+
+        The worst severity is the gateway's `health`, and the texts of all but the warnings are its `reasons`. Warnings leave it `ok`, and
+        change no exit code. The first line of `covey status` counts them.
+
+        Refused, evicted, damaged and dropped readings are `degraded` until \(ConditionHistory.currentLoss.text) after the last loss, and then a warning until \(ConditionHistory.pastLoss.text)
+        after it. "Lately" means \(ConditionHistory.currentLoss.text), and \(ConditionHistory.pastLoss.text) for notifications. A restart ends these conditions; the counters keep the losses.
+
+        | code | severity | meaning | what to do |
+        |---|---|---|---|
+        \(rows.joined(separator: "\n"))
+
+        """
+}

@@ -1,0 +1,129 @@
+import Model
+package import Settings
+
+/// A JSON Schema (draft 7) of the configuration, for editors. It has the keys and their types. The checks that concern
+/// several keys are only in `covey check`.
+package func configurationSchema(_ sections: [SectionDeclaration]) -> [UInt8] {
+    var json = JSONWriter()
+    json.object { json in
+        json.text("$schema", "http://json-schema.org/draft-07/schema#")
+        json.text("title", "covey.toml")
+        json.text("type", "object")
+        json.key("additionalProperties")
+        json.flag(false)
+        json.key("properties")
+        json.object { json in
+            for section in sections {
+                json.key(section.name)
+                json.object { json in
+                    json.text("description", section.summary)
+                    guard section.limit != nil else { return json.table(section.table) }
+                    json.text("type", "array")
+                    json.key("items")
+                    json.object { $0.table(section.table) }
+                }
+            }
+        }
+    }
+    return json.bytes
+}
+
+extension JSONWriter {
+    fileprivate mutating func text(_ name: String, _ text: String) {
+        key(name)
+        string(text)
+    }
+
+    private mutating func texts(_ name: String, _ texts: [String]) {
+        key(name)
+        array { json in for text in texts { json.string(text) } }
+    }
+
+    fileprivate mutating func table(_ table: TableDeclaration) {
+        guard let first = table.variants.first else { return keys(table.keys) }
+        guard let selector = first.selector else {
+            key("anyOf")
+            return array { json in for variant in table.variants { json.object { $0.keys(table.keys + variant.keys) } }
+            }
+        }
+        keys(table.keys, isClosed: false)
+        key("allOf")
+        array { json in
+            for variant in table.variants {
+                json.object { json in
+                    json.key("if")
+                    json.object { json in
+                        json.texts("required", [selector])
+                        json.key("properties")
+                        json.object { json in
+                            json.key(selector)
+                            json.object { $0.text("const", variant.name) }
+                        }
+                    }
+                    json.key("then")
+                    json.object { $0.keys(table.keys + variant.keys) }
+                }
+            }
+        }
+    }
+
+    private mutating func keys(_ keys: [KeyDeclaration], isClosed: Bool = true) {
+        text("type", "object")
+        key("additionalProperties")
+        flag(!isClosed)
+        texts(
+            "required",
+            keys.filter { if case .required = $0.presence { $0.condition == nil } else { false } }.map(\.name))
+        key("properties")
+        object { json in
+            // A key may be declared for several cases.
+            var names: Set<String> = []
+            for key in keys where names.insert(key.name).inserted {
+                json.key(key.name)
+                json.object { json in
+                    json.text(
+                        "description",
+                        "\(ManualText.help(of: key)) Values: \(key.form.text). Default: \(ManualText.presence(of: key))."
+                    )
+                    guard !key.members.isEmpty else { return json.shape(key.form.shape) }
+                    json.text("type", "object")
+                    json.key("additionalProperties")
+                    json.object { $0.keys(key.members) }
+                }
+            }
+        }
+    }
+
+    private mutating func shape(_ shape: ValueForm.Shape) {
+        switch shape {
+        case .text: text("type", "string")
+        case .flag: text("type", "boolean")
+        case .integer(let range):
+            text("type", "integer")
+            limits(Double(range.lowerBound)...Double(range.upperBound))
+        case .number(let range):
+            text("type", "number")
+            if let range { limits(range) }
+        case .words(let words): texts("enum", words)
+        case .array(let element):
+            text("type", "array")
+            key("items")
+            object { $0.shape(element) }
+        case .table(let member):
+            text("type", "object")
+            key("additionalProperties")
+            object { $0.shape(member) }
+        case .anyOf(let shapes):
+            key("anyOf")
+            array { json in for shape in shapes { json.object { $0.shape(shape) } } }
+        case .anything: break
+        }
+    }
+
+    private mutating func limits(_ range: ClosedRange<Double>) {
+        key("minimum")
+        number(range.lowerBound)
+        key("maximum")
+        number(range.upperBound)
+    }
+}

@@ -1,0 +1,79 @@
+import Environment
+import Model
+import TOMLConfiguration
+import Testing
+
+@testable import GatewayStatus
+
+@Suite struct ConditionTests {
+    private func at(_ seconds: Int64) -> MonotonicInstant { MonotonicInstant(nanoseconds: seconds * 1_000_000_000) }
+
+    @Test func `codes are distinct`() { #expect(Set(ConditionKind.all.map(\.code)).count == ConditionKind.all.count) }
+
+    @Test func `losses of earlier processes are no growth, and a series of losses ends after its limit`() {
+        var history = ConditionHistory()
+        func amount(_ value: UInt64, _ seconds: Int64) -> UInt64? {
+            defer { _ = history.date([], now: at(seconds), wall: Milliseconds(0)) }
+            return history.growth(of: "refused", value: value, within: .seconds(100), now: at(seconds))?.amount
+        }
+        #expect([amount(7, 0), amount(9, 10), amount(10, 60), amount(10, 159)] == [nil, 2, 3, 3])
+        #expect([amount(10, 160), amount(11, 170), amount(4, 180)] == [nil, 1, nil])
+    }
+
+    @Test func `a condition keeps its beginning while it lasts, also if the clock is set`() {
+        var history = ConditionHistory()
+        func since(_ text: String?, _ seconds: Int64, wall: Int64) -> Int64? {
+            let conditions = text.map { [Condition(.sinkUnavailable, "cloud", $0)] } ?? []
+            return history.date(conditions, now: at(seconds), wall: Milliseconds(wall * 1000)).first?.since.map {
+                $0.rawValue / 1000
+            }
+        }
+        #expect([since("a", 5, wall: 105), since("b", 9, wall: 109), since("b", 15, wall: 9015)] == [105, 105, 9005])
+        #expect([since(nil, 20, wall: 9020), since("a", 30, wall: 9030)] == [nil, 9030])
+    }
+
+    private static let shed =
+        "[[broker]]\nname = 'b'\nurl = 'mqtt://b'\n[[device]]\nid = 'shed'\ndriver = 'mqtt'\ntopic = 't'\ndecoder = 'tasmota'\n"
+    private static let alarm = "[[alarm]]\nname = 'frost'\nbelow = 2\n"
+
+    @Test(
+        arguments: [
+            (alarm + "series = '*/temperature'", #"matches-nothing: did you mean "*/AM2301.Temperature"?"#),
+            (alarm + "series = 'shd/level'", #"matches-nothing: did you mean "shed/level"?"#),
+            (alarm + "series = 'Temperature'", #"matches-nothing: did you mean "*/AM2301.Temperature"?"#),
+            (alarm + "series = '*/*Temperature'", nil), (alarm + "series = 'shed'", nil),
+            (alarm + "series = 'shed/mode'", "input-unusable: " + ConditionKind.inputUnusable.remedy),
+            (
+                alarm
+                    + "series = 'shed'\ncommand = ['heatr', 'on']\n[[device]]\nid = 'heater'\ndriver = 'gpio'\nline = 1\nmode = 'output'",
+                #"matches-nothing: did you mean "heater"?"#
+            ),
+            (
+                "rules.Raw = { rename = 'level' }\n" + alarm + "series = 'shed/Raw'",
+                #"matches-nothing: a rule renames Raw: use "level""#
+            ),
+            ("rules.Levl = { scale = 2 }", #"matches-nothing: did you mean "level"?"#),
+            ("rules.'*.Temp*' = { scale = 2 }", nil),
+            ("units = { Temperature = 'K' }", #"matches-nothing: did you mean "AM2301.Temperature"?"#),
+            ("paths = ['level', 'AM2301.Temperatur']", #"matches-nothing: did you mean "AM2301.Temperature"?"#),
+            (
+                "[[derived]]\nname = 'd'\nfunction = 'sum'\nseries = ['shed/Level']",
+                #"matches-nothing: did you mean "shed/level"?"#
+            ),
+            (
+                "[[upload]]\nname = 'u'\nsink = 'file'\npath = 'f'\nexcept = 'Shed'",
+                #"matches-nothing: did you mean "shed"?"#
+            ),
+        ] as [(String, String?)])
+    func `names that match nothing are reported with the nearest one`(more: String, expected: String?) throws {
+        let configuration = try GatewayConfiguration.load(text: Self.shed + more, path: "/covey.toml", files: .none)
+            .get()
+        let stamp = Stamp(
+            boot: BootID(high: 1, low: 2), uptime: Microseconds(0), wallOffset: Microseconds(0), isTrusted: true)
+        let latest = [("AM2301.Temperature", Value.number(1)), ("level", .number(2)), ("mode", .text("eco"))].map {
+            Reading(series: Series(device: DeviceID("shed"), metric: $0), stamp: stamp, value: $1)
+        }
+        let found = References(configuration, latest: latest, elements: [DeviceID("shed"): "shed"]).conditions
+        #expect(found.map { "\($0.code): \($0.remedy)" } == expected.map { [$0] } ?? [])
+    }
+}

@@ -1,0 +1,87 @@
+import FoundationEssentials
+import Model
+import TestKit
+import Testing
+
+extension Site {
+    fileprivate func expectConditions(_ codes: Set<String>) async throws -> [Condition] {
+        var found: [Condition] = []
+        do {
+            try await until("the conditions are there", every: .milliseconds(50)) {
+                found = try await document("/v1/status")["conditions"]?.elements.compactMap(Condition.init) ?? []
+                return Set(found.map(\.code)) == codes
+            }
+        } catch is WaitTimeout {
+            throw WaitTimeout(description: "\(found) are not \(codes)")
+        }
+        return found
+    }
+}
+
+@Suite struct ConditionViewTests {
+    @Test func `status, doctor and metrics show the same warnings, and the gateway stays ok`() async throws {
+        let more =
+            device("found-{device}", "mqtt", "discover = 'home-assistant'")
+            + "[[alarm]]\nname = 'frost'\nseries = '*/Value'\nbelow = 2"
+        try await Site.run(more) { site in
+            let entity = "homeassistant/sensor/tank/level/config"
+            try await site.publish(
+                entity, #"{"state_topic":"tank","value_template":"{{ value | float * 2 }}"}"#, retain: true)
+            try await site.publish("load/meter", "5")
+            try await site.publish("load/scale", "heavy")
+            let conditions = try await site.expectConditions([
+                "matches-nothing", "entity-unreadable", "device-rejected", "values-rejected",
+            ])
+            let (ending, lines) = try await site.runCommand("status")
+            #expect(ending == .exited(0) && lines[0].hasPrefix("site  ok, 4 warnings: 1 reading stored"), "\(lines)")
+            let doctor = try background([Site.program, "doctor", site.configuration])
+            _ = await doctor.waitForExit()
+            let metrics = String(
+                decoding: try await controlDocument("/metrics", socket: site.directory + "/covey.sock"), as: UTF8.self)
+            let status = lines.joined(separator: " ").split(separator: " ").joined(separator: " ")
+            for condition in conditions {
+                #expect(status.contains(condition.text) && status.contains(condition.remedy))
+                #expect(doctor.log.contains { $0.contains(condition.text) && $0.contains(condition.remedy) })
+                #expect(metrics.contains("covey_condition{code=\"\(condition.code)\",severity=\"warning\""))
+            }
+            try await site.publish(entity, #"{"state_topic":"tank"}"#, retain: true)
+            try await site.publish("load/scale", "7")
+            _ = try await site.expectConditions(["matches-nothing", "values-rejected"])
+        }
+    }
+
+    @Test func `refused readings make the gateway degraded, and it never says that all are uploaded`() async throws {
+        try await Site.run("") { site in
+            site.receiver.mode = .poison(status: 400, device: "odd")
+            try await site.publish("load/odd", "1")
+            try await site.expectOneRefusal()
+            #expect(try await site.expectConditions(["readings-refused"]).first?.subject == "cloud")
+            let (ending, lines) = try await site.runCommand("status")
+            #expect(
+                ending == .exited(1) && lines[0].hasPrefix("site  degraded: 1 reading was refused by sink cloud"),
+                "\(lines)")
+            _ = await site.terminate()
+            try await site.start()
+            _ = try await site.expectConditions([])
+            #expect(try await site.runCommand("status").lines.prefix(2).joined().contains("1 refused or"))
+        }
+    }
+}
+
+@Suite struct ReferenceTests {
+    private func reference(_ page: String) async throws -> String {
+        try await output(of: [Site.program, "reference", page])
+    }
+
+    @Test(arguments: ["Configuration", "Conditions"]) func `the page in the manual is the one that the program makes`(
+        page: String
+    ) async throws {
+        let shipped = try String(contentsOfFile: checkout + "/Documentation/Reference/\(page).md", encoding: .utf8)
+        let isCurrent = try await reference(page.lowercased()).split(separator: "\n") == shipped.split(separator: "\n")
+        #expect(isCurrent, "run make reference")
+    }
+
+    @Test func `the schema accepts the sample with all keys, and refuses mistakes`() async throws {
+        try await output(of: ["/usr/bin/python3", checkout + "/Tests/Web/schema.py", Site.program])
+    }
+}
