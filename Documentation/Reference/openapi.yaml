@@ -281,6 +281,17 @@ components:
       properties:
         health: { enum: [ok, degraded, failed] }
         reasons: { type: array, items: { type: string } }
+    Condition:
+      description: Something that needs attention. Conditions.md lists the codes.
+      type: object
+      required: [code, severity, subject, text, remedy, since_t]
+      properties:
+        code: { type: string }
+        severity: { enum: [warning, degraded, failed] }
+        subject: { type: string }
+        text: { type: string }
+        remedy: { type: string }
+        since_t: { type: integer }
     Version:
       type: object
       required: [version]
@@ -313,13 +324,14 @@ components:
         count: { type: integer }
     Status:
       type: object
-      required: [gateway, node, version, health, reasons, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
+      required: [gateway, node, version, health, reasons, conditions, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
       properties:
         gateway: { type: string }
         node: { type: string }
         version: { type: string }
         health: { enum: [ok, degraded, failed] }
         reasons: { type: array, items: { type: string } }
+        conditions: { type: array, items: { $ref: '#/components/schemas/Condition' } }
         uptime_s: { type: integer }
         configuration: { type: object }
         ledger: { type: object }
