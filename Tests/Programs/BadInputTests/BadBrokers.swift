@@ -24,7 +24,7 @@ final class BadBrokers: Sendable {
         name = try MosquittoBroker()
         web = HTTPReceiver()
         refusing = try ScriptedBroker(subscribed: 0x87, then: [])
-        let topic: [UInt8] = Array("t/hostile".utf8) + [0xFF, 0xFE]
+        let topic: [UInt8] = Array("site/annex".utf8) + [0xFF, 0xFE]
         hostile = try ScriptedBroker(
             subscribed: 1, then: [0x32, UInt8(topic.count + 6), 0, UInt8(topic.count)] + topic + [0, 5, 0, 0x31])
         certificates = try await Certificates.make(in: expired.directory)
@@ -53,17 +53,17 @@ final class BadBrokers: Sendable {
         relay = Relay(to: behind.port)
         let urls = [
             ("absent", "mqtt://127.0.0.1:\(absent.port)", ""), ("closed", "mqtt://127.0.0.1:\(closed.port)", ""),
-            ("unknown", "mqtt://no-such-broker.invalid", ""),
+            ("office", "mqtt://mqtt.example.invalid", ""),
             (
                 "password", "mqtt://127.0.0.1:\(password.port)",
                 "username = \"covey\"\npassword_file = \"\(password.directory)/password\""
             ),
-            ("expired", "mqtts://127.0.0.1:\(expired.port)", "ca_file = \"\(certificates.authority)\""),
-            ("name", "mqtts://127.0.0.1:\(name.port)", "ca_file = \"\(certificates.authority)\""),
-            ("web", "mqtt://127.0.0.1:\(webPort)", ""), ("acl", "mqtt://127.0.0.1:\(refusing.port)", ""),
-            ("hostile", "mqtt://127.0.0.1:\(hostile.port)", ""),
-            ("restarts", "mqtt://127.0.0.1:\(restarts.port)", ""),
-            ("halfopen", "mqtt://127.0.0.1:\(relay.port)", "keep_alive = \"5 s\""),
+            ("plant", "mqtts://127.0.0.1:\(expired.port)", "ca_file = \"\(certificates.authority)\""),
+            ("depot", "mqtts://127.0.0.1:\(name.port)", "ca_file = \"\(certificates.authority)\""),
+            ("barn", "mqtt://127.0.0.1:\(webPort)", ""), ("campus", "mqtt://127.0.0.1:\(refusing.port)", ""),
+            ("annex", "mqtt://127.0.0.1:\(hostile.port)", ""),
+            ("shed", "mqtt://127.0.0.1:\(restarts.port)", ""),
+            ("field", "mqtt://127.0.0.1:\(relay.port)", "keep_alive = \"5 s\""),
         ]
         let more = urls.map { Self.configuration(name: $0.0, url: $0.1, more: $0.2) }.joined()
         bench = Bench(try await Site(more: more))
@@ -83,7 +83,7 @@ final class BadBrokers: Sendable {
         id      = "at-\(name)"
         driver  = "mqtt"
         broker  = "\(name)"
-        topic   = "t/\(name)"
+        topic   = "site/\(name)"
         decoder = "number"
 
         """
@@ -98,8 +98,8 @@ final class BadBrokers: Sendable {
     func port(of broker: String) -> Int? {
         switch broker {
         case "absent": absent.port
-        case "restarts": restarts.port
-        case "halfopen": steady.port
+        case "shed": restarts.port
+        case "field": steady.port
         default: nil
         }
     }

@@ -16,9 +16,9 @@ final class BadSinks: Sendable {
         var receivers: [Int: HTTPReceiver] = [:]
         var more = """
             [[device]]
-            id      = "poison"
+            id      = "boiler"
             driver  = "mqtt"
-            topic   = "poison"
+            topic   = "boiler"
             decoder = "number"
 
             """
@@ -102,7 +102,7 @@ struct BadSinksTrait: SuiteTrait, TestScoping {
         let sinks = try await BadSinks()
         try await sinks.bench.site.start()
         try await sinks.bench.flushHealthyDevice()
-        try await sinks.bench.publish([("poison", [0x37])])
+        try await sinks.bench.publish([("boiler", [0x37])])
         try await sinks.bench.flushHealthyDevice()
         try await Self.$sinks.withValue(sinks) { try await function() }
         try await sinks.bench.flushHealthyDevice()

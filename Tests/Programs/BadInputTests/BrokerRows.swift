@@ -34,8 +34,8 @@ extension BrokerRow {
             "closed", "nothing behind its port",
             says: "broker closed: nothing listens on the broker's port: check that it runs, and the port"),
         BrokerRow(
-            "unknown", "a name without address",
-            says: "broker unknown: the name no-such-broker.invalid cannot be resolved",
+            "office", "a name without address",
+            says: "broker office: the name mqtt.example.invalid cannot be resolved",
             do: "Check the name and the DNS."),
         BrokerRow(
             "password", "a wrong password",
@@ -43,36 +43,37 @@ extension BrokerRow {
                 "broker password: the broker does not accept user covey: check username, password_file and the broker's password list"
         ),
         BrokerRow(
-            "expired", "an expired certificate", says: "broker expired: the broker's certificate has expired: renew it",
+            "plant", "an expired certificate", says: "broker plant: the broker's certificate has expired: renew it",
             do: "Renew it. “Not valid yet” means that the gateway's clock is wrong."),
         BrokerRow(
-            "name", "a certificate for another name",
-            says: "broker name: the broker's certificate is for another name than the host",
+            "depot", "a certificate for another name",
+            says: "broker depot: the broker's certificate is for another name than the host",
             do: "Write the certificate's name into `url`."),
         BrokerRow(
-            "web", "a web server in its place",
-            says:
-                "broker web: the other side ended the connection without an answer: check that host and port belong to a broker",
-            do: "The port is usually 1883, or 8883 with TLS."),
+            "barn", "a web server in its place",
+            says: "broker barn: the other side ended the connection without an answer",
+            do: "Check that host and port belong to a broker. The port is usually 1883, or 8883 with TLS."),
         BrokerRow(
-            "acl", "a subscription that it refuses", says: "broker acl refuses t/acl: the broker says: Not authorized",
-            Counter("brokers.acl.refused", .says("t/acl")), Counter("reasons", .says("broker acl refuses t/acl")),
+            "campus", "a subscription that it refuses",
+            says: "broker campus refuses site/campus: the broker says: Not authorized",
+            Counter("brokers.campus.refused", .says("site/campus")),
+            Counter("reasons", .says("broker campus refuses site/campus")),
             do: "Allow it in the broker's access list. `brokers.NAME.refused` lists the topics."),
         BrokerRow(
-            "hostile", "a topic that is no UTF-8, sent again at every connection",
-            says: "broker hostile: the other side does not speak MQTT: check that host and port belong to a broker",
-            do: "Its topics are not UTF-8: find out what listens there."),
+            "annex", "a topic that is no UTF-8, sent again at every connection",
+            says: "broker annex: the other side does not speak MQTT: check that host and port belong to a broker",
+            do: "The server sent invalid MQTT, such as a topic that is not UTF-8. Check what listens on the port."),
         BrokerRow(
-            "restarts", "restarted in good order", says: "broker restarts: the broker",
-            do: "A restart. The broker kept the messages.",
+            "shed", "restarted in good order", says: "broker shed: the broker ",
+            do: "The broker closed the connection, as at a restart. Covey reconnects and resumes its session.",
             deed: { brokers in
                 await brokers.restarts.stop()
                 try await brokers.restarts.start()
             }, cure: { _ in }),
         BrokerRow(
-            "restarts", "killed, and restarted without its memory",
-            says: "broker restarts: it has forgotten our session and what it kept for us: see its persistence",
-            Counter("brokers.restarts.sessions_forgotten", .by(1)),
+            "shed", "killed, and restarted without its memory",
+            says: "broker shed: it has forgotten our session and what it kept for us: see its persistence",
+            Counter("brokers.shed.sessions_forgotten", .by(1)),
             do:
                 "Set `persistence true` in mosquitto. Messages of the outage are lost; `sessions_forgotten` counts such restarts.",
             deed: { brokers in
@@ -81,9 +82,9 @@ extension BrokerRow {
                 try await brokers.restarts.start()
             }, cure: { _ in }),
         BrokerRow(
-            "halfopen", "a connection on which nothing comes through any more",
+            "field", "a connection on which nothing comes through any more",
             says:
-                "broker halfopen: the broker did not answer within the keep-alive: it hangs, or the network has failed",
+                "broker field: the broker did not answer within the keep-alive: it hangs, or the network has failed",
             do: "Check the network. `keep_alive` sets how soon this is noticed.",
             cure: { $0.relay.release() }),
     ]

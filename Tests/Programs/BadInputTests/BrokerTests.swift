@@ -13,7 +13,7 @@ struct BadBrokersTrait: SuiteTrait, TestScoping {
         try await brokers.bench.flushHealthyDevice()
         let log = brokers.bench.site.gateway
         try await until("the subscriptions") {
-            ["halfopen", "restarts"].allSatisfy { name in
+            ["field", "shed"].allSatisfy { name in
                 log?.log.contains { $0.contains("broker \(name): subscribed") } ?? false
             }
         }
@@ -34,7 +34,7 @@ struct BrokerTests {
         let brokers = try #require(BadBrokersTrait.brokers)
         let bench = brokers.bench
         let row = BrokerRow.rows[index]
-        let before = row.repair == nil || row.broker != "restarts" ? StatusTree.null : try await bench.status()
+        let before = row.repair == nil || row.broker != "shed" ? StatusTree.null : try await bench.status()
         try await row.trigger(brokers)
         let message = try #require(row.page.message)
         try await until("the log says “\(message)”, not \(said(row, bench))") {
@@ -65,7 +65,7 @@ struct BrokerTests {
         // A broker that meets us anew keeps nothing from before our subscription.
         try await until("\(row.broker)'s device heard") {
             let publisher = CountingPublisher(port: port, clientID: "at-\(row.broker)")
-            try await publisher.publish(count: 1) { _ in ("t/\(row.broker)", Array("1".utf8)) }
+            try await publisher.publish(count: 1) { _ in ("site/\(row.broker)", Array("1".utf8)) }
             return try await brokers.bench.status()[path]?.integer ?? 0 > before
         }
     }

@@ -140,8 +140,8 @@ extension ConfigurationRow {
             #"5:6: two [[device]] have the id "x" (the first is on line 2)"#),
         ConfigurationRow(
             "a certificate that is not there",
-            "[[upload]]\nname = \"u\"\nsink = \"http\"\nurl = \"https://h/\"\nca_file = \"/nonexistent/ca.pem\"\n",
-            "5:11: `ca_file`: cannot read /nonexistent/ca.pem: No such file or directory",
+            "[[upload]]\nname = \"u\"\nsink = \"http\"\nurl = \"https://h/\"\nca_file = \"/etc/ssl/site-ca.pem\"\n",
+            "5:11: `ca_file`: cannot read /etc/ssl/site-ca.pem: No such file or directory",
             do: "Create it. `covey run` starts without it, and the upload waits for it."),
         ConfigurationRow(
             "HTTP on all addresses", "[api]\nlisten = \"0.0.0.0:8470\"\n",

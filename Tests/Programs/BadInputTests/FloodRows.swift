@@ -19,15 +19,15 @@ extension FloodRow {
     /// What the devices of the other rows need, as TOML.
     static let configuration = """
         [[device]]
-        id       = "quota-{device}"
+        id       = "meter-{device}"
         driver   = "mqtt"
-        topic    = "quota/{device}"
+        topic    = "meter/{device}"
         decoder  = "number"
         max_rate = "10/s"
         [[device]]
-        id      = "series-{device}"
+        id      = "inverter-{device}"
         driver  = "mqtt"
-        topic   = "series/{device}"
+        topic   = "inverter/{device}"
         decoder = "json"
 
         """
@@ -41,22 +41,21 @@ extension FloodRow {
             Counter("ledger.streams.noise.rejected.not-a-number", .by(1000)),
             publish: { try await $0.publish(Array(repeating: ("load/noise", Array("nan".utf8)), count: 1000)) }),
         FloodRow(
-            "a device over its max_rate", says: "device quota-fast: sends more than its max_rate",
-            Counter("ledger.streams.quota-fast.stored", .atLeast(100)),
-            Counter("ledger.streams.quota-fast.dropped.quota", .atLeast(300)),
+            "a device over its max_rate", says: "device meter-7: sends more than its max_rate",
+            Counter("ledger.streams.meter-7.stored", .atLeast(100)),
+            Counter("ledger.streams.meter-7.dropped.quota", .atLeast(300)),
             do: "Correct the sender, or raise `max_rate`. Excess readings are counted as `dropped.quota`.",
-            publish: { try await $0.publish(Array(repeating: ("quota/fast", good), count: 500)) }),
+            publish: { try await $0.publish(Array(repeating: ("meter/7", good), count: 500)) }),
         FloodRow(
-            "1,536 metrics of one device", says: "device series-many: rejected (too-many-series)",
-            Counter("ledger.streams.series-many.stored", .by(1024)),
-            Counter("ledger.streams.series-many.rejected.too-many-series", .by(512)),
-            do:
-                "A device has at most 1,024 series, a gateway 32,768. A changing text is part of the names: select values with `paths`.",
-            publish: { try await $0.publish((0..<3).map { ("series/many", metrics($0)) }) }),
+            "1,536 metrics of one device", says: "device inverter-2: rejected (too-many-series)",
+            Counter("ledger.streams.inverter-2.stored", .by(1024)),
+            Counter("ledger.streams.inverter-2.rejected.too-many-series", .by(512)),
+            do: "The limit is 1,024 series per device and 32,768 per gateway. If names vary, set `paths`.",
+            publish: { try await $0.publish((0..<3).map { ("inverter/2", metrics($0)) }) }),
         FloodRow(
             "a level that can be no name: empty, of 200 bytes", says: "rejected (bad-name): ",
             Counter("ledger.streams.(unrouted).rejected.bad-name", .by(2)),
-            do: "A level is empty or longer than 128 bytes: change the topic, or set an `id` without `{device}`.",
+            do: "A topic level is empty or over 128 bytes: change the topic, or set an `id` without `{device}`.",
             publish: { bench in
                 let long = "load/" + String(repeating: "x", count: 200)
                 try await bench.publish([("load/", good), (long, good)])

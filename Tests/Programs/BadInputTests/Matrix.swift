@@ -11,9 +11,12 @@ enum Matrix {
         var text = """
             # Bad input: messages and remedies
 
-            Bad input is logged, counted and skipped. Other devices, brokers and sinks continue, without loss or duplicates. A message is
-            logged once per source and minute, with the number of repetitions. `…` stands for variable text. Counters are members of
-            `covey status --json`. Messages that name their remedy are not listed.
+            Bad input is logged, counted and skipped. Other devices, brokers and sinks continue, without loss or
+            duplicates. A message is logged once per source and minute, with the number of repetitions. Counters are
+            members of `covey status --json`.
+
+            The tables show the part of each message to search for. Names and numbers are examples, and `…` stands for
+            variable text. Most messages that name their remedy are not listed.
 
             `COVEY_WRITE_PAGES=1 swift test --filter MatrixTests` writes this page from the tables in `Tests/Programs/BadInputTests`, which test each
             case with the real program, broker and receiver.
@@ -55,6 +58,7 @@ enum Matrix {
         case .sink:
             """
             `covey uploads` shows the last error. The log has it after five failures in a row. Pending readings wait.
+            The text after an HTTP status is the beginning of the receiver's answer.
             """
         }
     }

@@ -74,7 +74,7 @@ extension PayloadRow {
     static let numbers = [
         PayloadRow(
             .number, "empty", "", "empty", says: "empty payload",
-            do: "A device that clears a retained topic sends this. Else find out why there is no value."),
+            do: "A device that clears a retained topic sends this. Otherwise, check the device."),
         PayloadRow(
             .number, "white space", " \n", "empty", says: "payload of 2 bytes of white space"),
         PayloadRow(
@@ -91,7 +91,8 @@ extension PayloadRow {
             .number, "a JSON document", #"{"t":21.5}"#, "not-a-number", says: "is neither a finite number nor a state",
             do: #"The payload is JSON: set `decoder = "json"`."#),
         PayloadRow(
-            .number, "NUL bytes", [0x32, 0x31, 0, 0], "not-a-number", says: #""21\u{0}\u{0}" is neither"#,
+            .number, "NUL bytes", [0x32, 0x31, 0, 0], "not-a-number",
+            says: #""21\u{0}\u{0}" is neither a finite number nor a state"#,
             do: "The device sends its whole buffer: send the text only."),
         PayloadRow(
             .number, "not UTF-8", [0x32, 0xB0, 0x43], "invalid-utf8", says: "byte 1: not UTF-8"),
@@ -105,7 +106,7 @@ extension PayloadRow {
         [
             PayloadRow(
                 form, "empty", "", "empty", says: "empty payload",
-                do: "A device that clears a retained topic sends this. Else find out why there is no value."),
+                do: "A device that clears a retained topic sends this. Otherwise, check the device."),
             PayloadRow(
                 form, "`NaN` in a document", #"{"t":NaN}"#, "not-a-number", says: #"$.t: "NaN" is not a value"#,
                 do: "The sensor has no value: check its wiring."),
@@ -164,13 +165,14 @@ extension PayloadRow {
         PayloadRow(
             .tasmota, "plain text that is no state", "warm", "not-a-number",
             says: #""warm" is neither a finite number nor a state"#,
-            do: "This is no Tasmota device: check `topic` and `decoder`."),
+            do: "The payload is not from Tasmota: check `topic` and `decoder`."),
         PayloadRow(
             .tasmota, "a time that is a flag", #"{"Time":true,"t":1}"#, "wrong-type", says: "neither a time nor a unit",
-            stored: 1, do: "This is no Tasmota device: check `topic` and `decoder`."),
+            stored: 1, do: "The payload is not from Tasmota: check `topic` and `decoder`."),
         PayloadRow(
             .zigbee2mqtt, "a time that is a text", #"{"last_seen":"soon","t":1}"#, "wrong-type",
-            says: "$.last_seen: not a time", stored: 1, do: "Set its `last_seen` to `ISO_8601` or `epoch`."),
+            says: "$.last_seen: not a time", stored: 1,
+            do: "Set Zigbee2MQTT's `last_seen` to `ISO_8601` or `epoch`."),
     ]
 
     /// A document of `count` numbers.

@@ -62,7 +62,7 @@ struct StoredFile: Sendable {
         for copy in 0..<2 {
             let start = segment * Self.segmentBytes + copy * Geometry.unit
             var header = try read(at: start, count: Geometry.unit)
-            header[12] = 99
+            header[12] = 5
             let sum = CRC32C.checksum(header, 12..<Geometry.unit)
             for byte in 0..<4 { header[8 + byte] = UInt8(truncatingIfNeeded: sum >> (8 * UInt32(byte))) }
             try write(header, at: start)

@@ -43,11 +43,11 @@ extension RingRow {
     static let whole = [
         RingRow(
             "empty", says: "was there and held nothing: it begins as a new ring", keeps: .none,
-            do: "The file was empty or all zeros: find out why; suspect the card.",
+            do: "The ring file was empty or all zeros. Check the card.",
             spoil: { data, _ in try ring(data).truncate(to: 0) }),
         RingRow(
             "all zeros", says: "was there and held nothing: it begins as a new ring", keeps: .none,
-            do: "The file was empty or all zeros: find out why; suspect the card.",
+            do: "The ring file was empty or all zeros. Check the card.",
             spoil: { data, _ in
                 let file = ring(data)
                 for segment in 0..<file.size / StoredFile.segmentBytes {
@@ -67,8 +67,8 @@ extension RingRow {
                 }
             }),
         RingRow(
-            "cut off in the middle", says: "segments and was made with 12", keeps: .some,
-            do: "The file system was full or is damaged: check it.",
+            "cut off in the middle", says: "the ring has 9 segments and was made with 12", keeps: .some,
+            do: "The ring file was truncated. Check whether the file system is full or damaged.",
             spoil: { data, _ in try ring(data).truncate(to: 9 * StoredFile.segmentBytes + 5000) }),
         RingRow(
             "cut off near its beginning", says: "the ring has room for 3 segments, and needs at least 8: set aside as ",
@@ -86,7 +86,7 @@ extension RingRow {
             keeps: .none, asNobody: true, do: "`sudo covey run` created the file: `chown covey` it, and move it back.",
             spoil: { data, _ in chmod(data + "/ring", 0) }),
         RingRow(
-            "of a newer version", says: "the ring is in format 99, and this Covey reads up to 4", keeps: .none,
+            "of a newer version", says: "the ring is in format 5, and this Covey reads up to 4", keeps: .none,
             do: "Install the newer version again, and move the file back.",
             spoil: { data, _ in try ring(data).age(segment: try ring(data).usedSegments()[0]) }),
         RingRow(
@@ -117,7 +117,7 @@ extension RingRow {
             }),
         RingRow(
             "a bit of a block flipped", says: "is damaged", Counter("ring.damaged", .atLeast(1)), keeps: .some,
-            do: "Suspect the card. `ring.damaged` counts the lost readings.",
+            do: "A block of the ring is damaged. Check the card. `ring.damaged` counts the lost readings.",
             spoil: { data, _ in
                 let file = ring(data)
                 for segment in try file.usedSegments() {
@@ -125,15 +125,15 @@ extension RingRow {
                 }
             }),
         RingRow(
-            "a segment zeroed", says: "lost to damage", Counter("ring.damaged", .atLeast(1)), keeps: .some,
-            do: "Suspect the card. `ring.damaged` counts the lost readings.",
+            "a segment zeroed", says: "are lost to damage", Counter("ring.damaged", .atLeast(1)), keeps: .some,
+            do: "Check the card. `ring.damaged` counts the lost readings.",
             spoil: { data, _ in
                 let file = ring(data)
                 let blank = [UInt8](repeating: 0, count: StoredFile.segmentBytes)
                 try file.put(blank, segment: try file.usedSegments()[0])
             }),
         RingRow(
-            "two segments swapped", says: "holds what was written to segment", keeps: .all,
+            "two segments swapped", says: "holds what was written to segment ", keeps: .all,
             do: "Parts of the file were copied. Nothing is lost.",
             spoil: { data, _ in
                 let file = ring(data)
@@ -143,7 +143,7 @@ extension RingRow {
                 try file.put(first, segment: used[1])
             }),
         RingRow(
-            "a segment copied over a free one", says: "left out", keeps: .all,
+            "a segment copied over a free one", says: "is a copy of segment ", keeps: .all,
             do: "Parts of the file were copied. Nothing is lost.",
             spoil: { data, _ in
                 let file = ring(data)

@@ -42,20 +42,20 @@ struct SinkRow: Sendable {
 extension SinkRow {
     static let rows = [
         SinkRow(
-            "s500", "answers 500", .receiver(.status(500)), says: "500 Internal Server Error: as told",
-            do: "See the receiver's log."),
+            "s500", "answers 500", .receiver(.status(500)),
+            says: "500 Internal Server Error: request not processed", do: "See the receiver's log."),
         SinkRow(
             "s429", "answers 429 with Retry-After", .receiver(.tooMany(retryAfter: "2")), says: "429 Too Many Requests",
-            do: "Covey waits as told. `max_rate` avoids this."),
+            do: "Covey waits for the time in `Retry-After`. Set the upload's `max_rate` to avoid this."),
         SinkRow(
             "s401", "answers 401", .receiver(.status(401)), says: "check the token and the client certificate",
-            do: "Write the right token into `token_file`; it is read again."),
+            do: "The receiver answered 401. Correct `token_file`; Covey reads it again."),
         SinkRow(
-            "s400", "answers 400 to one reading", .receiver(.poison(status: 400, device: "poison")),
-            says: "400 Bad Request: I do not like poison", Counter("ledger.sinks.s400.refused", .by(1)),
-            Counter("uploads.s400.refused_readings", .says("I do not like poison")), isCurable: false,
+            "s400", "answers 400 to one reading", .receiver(.poison(status: 400, device: "boiler")),
+            says: "400 Bad Request: cannot store data of boiler", Counter("ledger.sinks.s400.refused", .by(1)),
+            Counter("uploads.s400.refused_readings", .says("cannot store data of boiler")), isCurable: false,
             do:
-                "Find out why. This reading is kept, counted as `refused`, and not sent again."
+                "The receiver refused one reading. It is kept, counted as `refused`, and not sent again."
         ),
         SinkRow(
             "s400all", "answers 400 to everything", .receiver(.status(400)),
@@ -63,26 +63,26 @@ extension SinkRow {
             Counter("uploads.s400all.last_error", .says("the sink refuses every reading of ")),
             do: "Correct the receiver. All readings stay pending."),
         SinkRow(
-            "s413", "answers 413 to one reading", .receiver(.poison(status: 413, device: "poison")),
-            says: "413 Payload Too Large: I do not like poison", Counter("ledger.sinks.s413.refused", .by(1)),
-            Counter("uploads.s413.refused_readings", .says("I do not like poison")), isCurable: false,
+            "s413", "answers 413 to one reading", .receiver(.poison(status: 413, device: "boiler")),
+            says: "413 Payload Too Large: cannot store data of boiler", Counter("ledger.sinks.s413.refused", .by(1)),
+            Counter("uploads.s413.refused_readings", .says("cannot store data of boiler")), isCurable: false,
             do: "Raise the receiver's limit: the batch was already halved down to one reading."),
         SinkRow(
             "hang", "never answers", .receiver(.hang), says: "no answer within 1 s",
-            do: "See the receiver. `timeout` sets the wait."),
+            do: "Check the receiver, or raise `timeout`."),
         SinkRow(
             "reset", "stores a batch and cuts the connection", .receiver(.resetAfterCommit), says: "connection",
-            do: "The connection broke after a batch. It is sent again; the key prevents duplicates."),
+            do: "The connection was reset or closed. Covey sends the batch again, with the same keys."),
         SinkRow(
-            "redirect", "redirects", .receiver(.redirect(to: "http://127.0.0.1:1/login")),
-            says: "302 Found: redirected to http://127.0.0.1:1/login; redirects are not followed",
+            "redirect", "redirects", .receiver(.redirect(to: "http://portal.invalid/login")),
+            says: "302 Found: redirected to http://portal.invalid/login; redirects are not followed",
             do: "Correct `url`, or log in to the network."),
         SinkRow(
             "portal", "a captive portal: 200 with a web page", .receiver(.captivePortal),
             says: "200 OK with a web page: a captive portal, or the url is not that of a receiver"),
         SinkRow(
             "echo", "answers for another batch", .receiver(.wrongEcho), says: "200 OK, but it echoes another batch",
-            do: "See the receiver, or the proxy before it."),
+            do: "Check the receiver, and any proxy in front of it."),
         SinkRow(
             "name", "a certificate for another name", .secure(certificate: "client"),
             says: "TLS: the sink's certificate is for another name", isCurable: false,
@@ -95,11 +95,11 @@ extension SinkRow {
             isCurable: false,
             do: "Check the port."),
         SinkRow(
-            "authority", "a ca_file that is not there", .authorityMissing,
-            says: "upload authority: cannot read ", do: "Create it; each attempt reads it."),
+            "archive", "a ca_file that is not there", .authorityMissing,
+            says: "upload archive: cannot read ", do: "Create the file; each attempt reads it."),
         SinkRow(
-            "unknown", "a name without address", .url("http://no-such-sink.invalid/"),
-            says: "Could not resolve host: no-such-sink.invalid (DNS)", isCurable: false,
+            "unknown", "a name without address", .url("http://ingest.example.invalid/"),
+            says: "Could not resolve host: ingest.example.invalid (DNS)", isCurable: false,
             do: "Check the name and the DNS."),
         SinkRow(
             "closed", "nothing behind its port", .closedPort, says: "connection refused", isCurable: false,

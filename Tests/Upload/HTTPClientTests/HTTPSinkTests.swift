@@ -92,7 +92,7 @@ import Testing
                 Issue.record("not refused")
                 return
             }
-            #expect(reason.contains("\(status)") && reason.contains("I do not like poison"))
+            #expect(reason.contains("\(status)") && reason.contains("cannot store data of poison"))
             #expect(await sink.send(batch(8)) == .accepted)
             #expect(receiver.snapshot().readings == 8)
         }

@@ -72,7 +72,7 @@ final class ReceiverHandler: ChannelInboundHandler {
         let json: HTTPHeaders = ["Content-Type": "application/json"]
         switch mode {
         case .poison(let status, let device) where batch.readings.contains { $0.device == device }:
-            return Answer(status: HTTPResponseStatus(statusCode: status), body: "I do not like \(device)")
+            return Answer(status: HTTPResponseStatus(statusCode: status), body: "cannot store data of \(device)")
         case .accept, .poison:
             store.store(batch.received, headers: headers)
             return Answer(status: .ok, headers: json, body: batch.echo(base: batch.base))
@@ -80,7 +80,7 @@ final class ReceiverHandler: ChannelInboundHandler {
             store.store(batch.received, headers: headers)
             return Answer(status: .noContent)
         case .status(let status):
-            return Answer(status: HTTPResponseStatus(statusCode: status), body: "as told")
+            return Answer(status: HTTPResponseStatus(statusCode: status), body: "request not processed")
         case .tooMany(let retryAfter):
             let headers: HTTPHeaders = ["Retry-After": retryAfter, "Date": "Sun, 06 Nov 1994 08:49:37 GMT"]
             return Answer(status: .tooManyRequests, headers: headers)
