@@ -44,11 +44,12 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: reference test-program board-tree check-example lint-scripts
+.PHONY: reference test-only test-program board-tree check-example lint-scripts
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
 	@echo "make test     all tests, the real broker and the real GPIO chip among them"
+	@echo "make test-only ONLY=SinksTests  some targets or suites of the tests, without the linters and the boards"
 	@echo "make board    the package on booted boards: power cuts, sandbox, clock, full disk, cluster (root)"
 	@echo "make release  the installed program, static Swift, stripped"
 	@echo "make arm64    the same for Debian 13 and Raspberry Pi OS 13 on arm64, and its tests under emulation"
@@ -127,6 +128,12 @@ test: setup-test
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
 	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
 	printf '%s\n' power-cut outputs | xargs -n 1 -P $(JOBS) $(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs
+
+# Tests with GPIO or with Python counterparts need `make lab` first.
+test-only: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
+test-only: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
+test-only: test-program
+	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs $(ONLY)
 
 # Debian 13 with systemd in user-mode Linux. The power is cut CUTS times. With EARLIER, the package of an earlier version, a board with
 # Debian 12 is upgraded from it to PACKAGE and back.

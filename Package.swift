@@ -162,7 +162,7 @@ addFolder(
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
         tests(
             "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
-        tests("DevicesTests", ["Decoders", "Devices", "Environment", "Model"]),
+        tests("DevicesTests", ["Decoders", "Devices", "Drivers", "Environment", "Model"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
         tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
@@ -247,7 +247,12 @@ addFolder(
                 "ConnectorKit", "Decoders", "Devices", "Drivers", "GPIOLines", "HTTPClient", "MQTTLink", "Model",
                 "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks",
             ], small),
-        tests("TOMLConfigurationTests", ["Environment", "Model", "Settings", "TOMLConfiguration"]),
+        tests(
+            "TOMLConfigurationTests",
+            [
+                "ConnectorKit", "Devices", "Drivers", "Environment", "GPIOLines", "Model", "Posix", "Settings", "Sinks",
+                "TOMLConfiguration",
+            ]),
     ])
 
 addFolder(
@@ -268,9 +273,9 @@ addFolder(
             "GatewayStatus",
             [
                 "ClusterLink", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS",
-                "MQTTLink", "Membership", "Model", "Posix", "PrometheusMetrics", "Replication", "RingLog", "Rules",
-                "Settings", "SharedFeeds", "SharedState", "Supervision", "SupervisionCore", "TOMLConfiguration",
-                "Uploads", logging, metrics,
+                "MQTTLink", "Membership", "Model", "Outputs", "Posix", "PrometheusMetrics", "Replication", "RingLog",
+                "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision", "SupervisionCore",
+                "TOMLConfiguration", "Uploads", logging, metrics,
             ], small),
         module(
             "GatewayControl",
@@ -346,10 +351,11 @@ addFolder(
         tests(
             "GatewayTests",
             [
-                "BrokerIngest", "ClusterLink", "Devices", "Environment", "Gateway", "GatewayAPI", "GatewayCore",
-                "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "GatewayTasks",
-                "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "SharedFeeds",
-                "Simulator", "Supervision", "SupervisionCore", "TOMLConfiguration", "TestKit", "covey", logging,
+                "BrokerIngest", "ClusterLink", "Decoders", "Devices", "Environment", "Gateway", "GatewayAPI",
+                "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup", "GatewayStatus",
+                "GatewayTasks", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog",
+                "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TOMLConfiguration",
+                "TestKit", "covey", logging,
             ]),
     ])
 
@@ -377,7 +383,12 @@ addFolder(
                 "GPIOLines", "GatewayPeers", "GatewaySetup", "MQTTLink", "Model", "Posix", "Settings",
                 "TOMLConfiguration",
             ] + nio, small),
-        tests("CommissioningTests", ["Commissioning", "Devices", "Environment", "Model", "TOMLConfiguration"]),
+        tests(
+            "CommissioningTests",
+            [
+                "Commissioning", "ConnectorKit", "Decoders", "Devices", "Environment", "GPIOLines", "Model", "Posix",
+                "Settings", "TOMLConfiguration",
+            ]),
     ])
 
 addFolder(
@@ -435,8 +446,8 @@ package.targets += [
         "store-benchmark",
         [
             "BenchmarkKit", "CSQLite", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog",
-            "Sinks",
-            "TestKit",
+
+            "TestKit", "Uploads",
         ], path: "Benchmarks/Store"),
     program(
         "footprint-benchmark",
@@ -445,6 +456,7 @@ package.targets += [
     program("membership-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Membership"),
     program("covey-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
     program(
-        "integration-benchmark", ["BenchmarkKit", "Devices", "Model", "TestKit"], path: "Benchmarks/Integrations"),
+        "integration-benchmark", ["BenchmarkKit", "Decoders", "Devices", "Model", "TestKit"],
+        path: "Benchmarks/Integrations"),
     program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 ]

@@ -1,4 +1,5 @@
 import BenchmarkKit
+import Decoders
 import Devices
 import Model
 import TestKit
@@ -56,7 +57,7 @@ func decoding() throws {
         let time = Spread(times).median
         reference = reference ?? time
         report.add(
-            "`\(kind.rawValue)`", "\(message.payload.count)", "\(values)", time.text(1),
+            "`\(kind.name)`", "\(message.payload.count)", "\(values)", time.text(1),
             (time / (reference ?? time)).text(1))
     }
     try report.publish()

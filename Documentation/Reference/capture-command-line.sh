@@ -102,7 +102,7 @@ shot() { # GATEWAY ROWS COMMAND [SECONDS]: what the terminal shows
 
 for name in normal empty failing; do
     printf '### A gateway that is %s\n' "$name"
-    shot $name 50 'covey status'
+    shot $name 75 'covey status'
     # The others are run for their width alone.
     for command in 'covey devices' 'covey uploads' 'covey latest' 'covey query --since "1 min" --limit 6'; do
         if [ $name = normal ]; then shot $name 24 "$command"; else shot $name 24 "$command" >/dev/null; fi

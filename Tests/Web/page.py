@@ -82,6 +82,8 @@ use("Token", "wrong")
 see("This token is wrong")
 use("Token", Keys.BACKSPACE * 5, CONTROL)
 see("3 of 3")
+see('series "tank/level" matches no stored series')
+south.send("tank", level=50)
 see("All is well")
 photograph("healthy", ALL)
 

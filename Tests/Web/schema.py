@@ -8,9 +8,9 @@ import pathlib
 import re
 import subprocess
 import sys
+import tomllib
 
 import jsonschema
-import tomllib
 
 schema = json.loads(subprocess.check_output([sys.argv[1], "reference", "schema"]))
 jsonschema.Draft7Validator.check_schema(schema)

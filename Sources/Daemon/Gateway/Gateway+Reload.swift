@@ -3,6 +3,7 @@ import Decoders
 import Devices
 import Drivers
 import Environment
+import GatewayAPI
 import GatewayCore
 import GatewayLog
 import GatewayPeers
@@ -35,6 +36,9 @@ extension Gateway {
             let known = Set(parts.live.current.notes.map(\.message))
             var report = await apply(parts.live.reload(new, at: parts.clock.stamp.wall))
             await renewKeys(&report)
+            if parts.live.snapshot.started.api.fileDigests != apiFilesAtStart {
+                parts.live.postpone("[api]: its tokens or certificates")
+            }
             for note in new.notes where !known.contains(note.message) { logger.warning("\(note.message)") }
             logLines(report.done) { logger.notice("reload: \($0)") }
             logLines(report.failures) { logger.error("reload: \($0)") }

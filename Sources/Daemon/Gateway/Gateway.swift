@@ -38,6 +38,8 @@ package final class Gateway: Sendable {
     let threshold: LogThreshold
     /// Admits one change of the running parts at a time.
     let changes = AsyncLock()
+    /// See ``APIConfiguration/fileDigests``.
+    let apiFilesAtStart: [UInt64?]
     private let lock: InstanceLock
     private let transport: HTTPTransport
 
@@ -56,6 +58,7 @@ package final class Gateway: Sendable {
         self.threshold = threshold
         self.lock = lock
         self.transport = transport
+        apiFilesAtStart = configuration.api.fileDigests
     }
 
     /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor gives up.

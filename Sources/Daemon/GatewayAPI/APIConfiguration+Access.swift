@@ -9,6 +9,13 @@ extension APIConfiguration {
     /// Attempts are not limited, so a token must be too long to guess.
     private static let shortestToken = 16
 
+    /// Changes with the content of the tokens and certificates, which are read only at the start.
+    package var fileDigests: [UInt64?] {
+        [readTokenFile, controlTokenFile, certFile, keyFile].map { path in
+            path.flatMap { try? File.read($0, limit: 1 << 20) }?.stableHash
+        }
+    }
+
     /// Reads the files.
     package func access() throws -> Access {
         func text(_ path: String) throws -> String { SavedText.decode(try File.read(path, limit: 1 << 20)) ?? "" }

@@ -18,6 +18,8 @@ package final class LiveConfiguration: Sendable {
         state.withLock { $0.reload(new, at: moment) }
     }
 
+    package func postpone(_ change: String) { state.withLock { $0.postpone(change) } }
+
     /// The new configuration cannot be used. The present one stays in force.
     package func refuse(_ faults: [String]) { state.withLock { $0.refuse(faults) } }
 }

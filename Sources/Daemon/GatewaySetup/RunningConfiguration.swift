@@ -33,6 +33,9 @@ package struct RunningConfiguration: Sendable {
         return steps
     }
 
+    /// Records a further change that needs a restart, until the next reload.
+    package mutating func postpone(_ change: String) { waiting.append(change) }
+
     /// Records the faults of an invalid file. The configuration in effect does not change.
     package mutating func refuse(_ faults: [String]) { self.faults = faults }
 }

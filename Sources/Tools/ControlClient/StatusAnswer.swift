@@ -12,7 +12,7 @@ extension JSONValue {
         var warnings = (self["alarms"]?.elements ?? []).map { "alarm \($0.text("name")), on \($0.text("gateway"))" }
         warnings += (self["brokers"]?.elements ?? []).flatMap { $0["shared"]?["warnings"]?.elements ?? [] }.map(\.plain)
         if let lost = self["ring"]?["lost"]?.integer, lost > 0 {
-            warnings.append("\(lost) readings of the ring cannot be read any more")
+            warnings.append("\(lost) reading\(lost == 1 ? "" : "s") of the ring cannot be read any more")
         }
         return reasons.compactMap { make(text("health") == "failed" ? .failed : .degraded, $0) }
             + warnings.compactMap { make(.warning, $0) }

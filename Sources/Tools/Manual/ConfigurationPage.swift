@@ -8,7 +8,7 @@ package func configurationPage(_ sections: [SectionDeclaration]) -> String {
     ]
     parts += ManualText.introduction
     parts.append(
-        "[covey.toml](../../Config/covey.toml) has an example of each key. For completion and checks in an editor, save the output of "
+        "[covey.toml](../../Config/covey.toml) has examples. For completion and checks in an editor, save the output of "
             + "`covey reference schema`, and name it in the first line of the configuration: `#:schema ./covey.schema.json`. "
             + "The package has it as `/usr/share/covey/covey.schema.json`.")
     parts.append(sections.map { "[`\($0.header)`](#\($0.name))" }.joined(separator: " · "))

@@ -97,6 +97,9 @@ extension JSONWriter {
     private mutating func shape(_ shape: ValueForm.Shape) {
         switch shape {
         case .text: text("type", "string")
+        case .quantity:
+            text("type", "string")
+            text("pattern", "[0-9].*[A-Za-zµ]")
         case .flag: text("type", "boolean")
         case .integer(let range):
             text("type", "integer")

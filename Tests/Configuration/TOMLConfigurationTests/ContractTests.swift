@@ -1,4 +1,9 @@
+import ConnectorKit
+import Devices
+import Drivers
+import GPIOLines
 import Model
+import Posix
 import Testing
 
 @testable import Settings
@@ -146,7 +151,7 @@ private let contract = """
         #expect(broker.publish)
         #expect(configuration.devices[0].commitWindow == .seconds(5))
         #expect(configuration.devices[0].policy.priority == Priority(5))
-        guard case .mqtt(let source) = configuration.devices[0].source else { throw Unexpected() }
+        let source = try #require(configuration.devices[0].mqtt)
         #expect(source.broker == "far")
         #expect(configuration.uploads[0].target.place == "out of broker far")
     }

@@ -1,4 +1,5 @@
 import Settings
+import TOMLConfiguration
 import Testing
 
 @Suite("A key is declared by the call that reads it")
@@ -32,6 +33,28 @@ struct DeclarationTests {
     @Test func `the description has the keys that apply, with their defaults`() {
         #expect(outcome("") == "[pump]\ntimed = false\n")
         #expect(outcome("[pump]\ntimed = true") == "[pump]\ntimed = true\nrun_time = \"5 s\"\n")
+    }
+
+    @Test(arguments: [
+        ("[[device]]\nid = '{device}'\ndriver = 'mqtt'\ndecoder = 'tasmota'", #"topic = "tele/{device}/SENSOR""#),
+        (
+            "[[device]]\nid = 'pump'\ndriver = 'mqtt'\ndecoder = 'tasmota'\ntopic = 'tele/pump/SENSOR'\ncommands = 'tasmota'",
+            #"command_topic = "cmnd/pump/POWER""#
+        ),
+        ("[[device]]\nid = 'a'\ndriver = 'exec'\ncommand = ['a']\ninterval = '1 min'", #"timeout = "30 s""#),
+        ("[storage]\nring_size = '100.5 MB'", #"ring_size = "92 MiB""#), ("", #"url = "mqtt://b:1883""#),
+    ])
+    func `the description has the values that follow from other keys`(text: String, line: String) throws {
+        let bytes = Array(("[[broker]]\nname = 'b'\nurl = 'mqtt://b'\n" + text).utf8)
+        let description = try GatewayConfiguration.describe(SettingsFile(bytes: bytes, path: "/p"))
+        #expect(description.split(separator: "\n").contains { $0 == line }, "\(description)")
+    }
+
+    @Test(arguments: ["tcp://u:secret@h", "u:secret@h"])
+    func `a fault does not repeat the password in a URL`(url: String) {
+        #expect(
+            faults("[[broker]]\nname = 'b'\nurl = '\(url)'")
+                == ["3:7: `url` must not contain a user or password (use `username` and `password_file`)"])
     }
 
     @Test func `messages about other keys follow from the declaration`() {

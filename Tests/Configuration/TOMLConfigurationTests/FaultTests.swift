@@ -1,3 +1,5 @@
+import ConnectorKit
+import Sinks
 import Testing
 
 @testable import Settings
@@ -159,7 +161,7 @@ struct FaultCase: Sendable, CustomTestStringConvertible {
         ),
         FaultCase(
             "a key of another sink", "[[upload]]\nname = \"u\"\nsink = \"file\"\npath = \"/f\"\ngzip = true\n",
-            #"5:1: `gzip` has no meaning in [[upload]] "u" (it belongs to sink = "http")"#),
+            #"5:1: `gzip` has no meaning in [[upload]] "u" (it belongs to sink = "http" or "influx")"#),
         FaultCase(
             "an invalid URL of an upload", "[[upload]]\nname = \"u\"\nsink = \"http\"\nurl = \"ftp://h/\"\n",
             #"4:7: `url` must be http://HOST[:PORT]/PATH or https://HOST[:PORT]/PATH, not "ftp://h/""#),

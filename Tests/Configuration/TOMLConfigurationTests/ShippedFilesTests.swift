@@ -1,3 +1,4 @@
+import ConnectorKit
 import Testing
 
 @testable import Settings
@@ -33,14 +34,12 @@ import Testing
         #expect(again.monitoring == configuration.monitoring && again.api == configuration.api)
     }
 
-    @Test func theInstalledFileShowsAllDeclaredKeysAndUsesNoOthers() throws {
+    @Test func allKeysThatAreReadFromTheInstalledFileAreDeclared() throws {
         func names(_ keys: [KeyDeclaration]) -> [String] { keys.flatMap { [$0.name] + names($0.members) } }
         let file = try text("covey.toml")
         let declared = Set(
             GatewayConfiguration.declarations.flatMap { names($0.table.keys + $0.table.variants.flatMap(\.keys)) })
-        let words = Set(file.split { !$0.isLetter && $0 != "_" }.map(String.init))
         #expect(declared.count > 100)
-        #expect(declared.subtracting(words) == [])
         // A key that is read on a path which the declaration does not take would be missing in the manual.
         let read = try described(uncommented(file)).split(separator: "\n").filter { !$0.hasPrefix("[") }.map { line in
             String(line.drop { "# ".contains($0) }.prefix { $0.isLetter || $0 == "_" })

@@ -1,4 +1,5 @@
 import Devices
+import Drivers
 import Environment
 import Model
 import Synchronization
@@ -21,7 +22,11 @@ private final class LeapingClock: Clock {
     }
 
     var now: MonotonicInstant { state.withLock { $0.now } }
-    var stamp: Stamp { DevicesTests.stamp(now.nanoseconds / 1_000_000) }
+    var stamp: Stamp {
+        Stamp(
+            boot: BootID(high: 1, low: 2), uptime: Microseconds(now.nanoseconds / 1000),
+            wallOffset: Microseconds(1_763_700_000_000_000), isTrusted: true)
+    }
 
     func sleep(until deadline: MonotonicInstant) async throws {
         try state.withLock { state in

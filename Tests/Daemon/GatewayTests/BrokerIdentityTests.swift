@@ -2,6 +2,7 @@ import BrokerIngest
 import Devices
 import GatewaySetup
 import Model
+import Settings
 import SharedFeeds
 import Testing
 

@@ -1,5 +1,6 @@
 import Environment
 import Model
+import Settings
 import TOMLConfiguration
 import Testing
 
@@ -34,6 +35,7 @@ import Testing
 
     private static let shed =
         "[[broker]]\nname = 'b'\nurl = 'mqtt://b'\n[[device]]\nid = 'shed'\ndriver = 'mqtt'\ntopic = 't'\ndecoder = 'tasmota'\n"
+    private static let heater = "[[device]]\nid = 'heater'\ndriver = 'gpio'\nline = 1\nmode = 'output'"
     private static let alarm = "[[alarm]]\nname = 'frost'\nbelow = 2\n"
 
     @Test(
@@ -41,11 +43,17 @@ import Testing
             (alarm + "series = '*/temperature'", #"matches-nothing: did you mean "*/AM2301.Temperature"?"#),
             (alarm + "series = 'shd/level'", #"matches-nothing: did you mean "shed/level"?"#),
             (alarm + "series = 'Temperature'", #"matches-nothing: did you mean "*/AM2301.Temperature"?"#),
+            (alarm + "series = 'shed2/level'", "matches-nothing: " + ConditionKind.matchesNothing.remedy),
+            (
+                alarm + "series = 'shed'\ncommand = ['heater', 'onn']\n" + heater,
+                "matches-nothing: correct the command of the [[alarm]]"
+            ),
+            (alarm + "series = 'shed'\ncommand = ['heater', 'pulse', '5s']\n" + heater, nil),
+            ("[[upload]]\nname = 'u'\nsink = 'file'\npath = 'f'\nonly = 'heater/command'\n" + heater, nil),
             (alarm + "series = '*/*Temperature'", nil), (alarm + "series = 'shed'", nil),
             (alarm + "series = 'shed/mode'", "input-unusable: " + ConditionKind.inputUnusable.remedy),
             (
-                alarm
-                    + "series = 'shed'\ncommand = ['heatr', 'on']\n[[device]]\nid = 'heater'\ndriver = 'gpio'\nline = 1\nmode = 'output'",
+                alarm + "series = 'shed'\ncommand = ['heatr', 'on']\n" + heater,
                 #"matches-nothing: did you mean "heater"?"#
             ),
             (
@@ -73,7 +81,8 @@ import Testing
         let latest = [("AM2301.Temperature", Value.number(1)), ("level", .number(2)), ("mode", .text("eco"))].map {
             Reading(series: Series(device: DeviceID("shed"), metric: $0), stamp: stamp, value: $1)
         }
-        let found = References(configuration, latest: latest, elements: [DeviceID("shed"): "shed"]).conditions
+        let found = References(configuration, latest: latest, elements: [DeviceID("shed"): "shed"])
+            .conditions
         #expect(found.map { "\($0.code): \($0.remedy)" } == expected.map { [$0] } ?? [])
     }
 }

@@ -1,3 +1,4 @@
+import Decoders
 import Devices
 import Environment
 import Glibc

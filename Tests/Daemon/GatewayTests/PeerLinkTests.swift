@@ -1,6 +1,7 @@
 import ClusterLink
 import GatewayPeers
 import Model
+import Settings
 import Testing
 
 @testable import Gateway

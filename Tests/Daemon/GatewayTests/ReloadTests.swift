@@ -1,6 +1,7 @@
 import FoundationEssentials
 import GatewaySetup
 import Glibc
+import Settings
 import TestKit
 import Testing
 

@@ -4,6 +4,7 @@ import GatewayTasks
 import KeyValue
 import Logging
 import Model
+import Settings
 import Synchronization
 import TestKit
 import Testing

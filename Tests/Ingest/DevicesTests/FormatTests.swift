@@ -1,3 +1,4 @@
+@testable import Drivers
 import Devices
 import Environment
 import Model

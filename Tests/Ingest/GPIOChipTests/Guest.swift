@@ -46,7 +46,7 @@ enum Guest {
     /// `Tests/Lab` of this repository.
     private static let lab = {
         let path = #filePath
-        return path.split(separator: "/").dropLast(4).reduce("") { $0 + "/" + $1 } + "/Lab"
+        return path.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 } + "/Lab"
     }()
 
     private static func temporaryFolder() -> String {

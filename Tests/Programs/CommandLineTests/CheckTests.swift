@@ -16,7 +16,7 @@ import Testing
         let again = try await check(shown.output, ["--show"])
         #expect(again.code == 0, "\(again)")
         #expect(again.output == shown.output)
-        #expect(shown.output.contains("acks = 1  # gateways"))
+        #expect(shown.output.contains("acks = 1\n"))
     }
 
     @Test func `every fault is a line with its position, on standard output`() async throws {

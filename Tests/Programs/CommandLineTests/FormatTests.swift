@@ -135,9 +135,9 @@ import Testing
         let outcome = try await ask(FakeDaemon(statusText: Samples.status("degraded")), ["status"])
         #expect(
             outcome.output == """
-                greenhouse-a  degraded: broker local is retrying: connection refused by
-                    127.0.0.1:1883 and a long story about why that may have happened
-                  damaged: 1 reading of the ring cannot be read any more
+                greenhouse-a  degraded (1 warning): broker local is retrying: connection refused
+                    by 127.0.0.1:1883 and a long story about why that may have happened
+                  warning: 1 reading of the ring cannot be read any more
                 up 3.2 h, covey 0.1.0, node 9f86d081884c7d659a2feaa0c55ad015
 
                 Readings

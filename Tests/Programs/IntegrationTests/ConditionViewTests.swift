@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import Model
 import TestKit
 import Testing
@@ -33,7 +34,7 @@ extension Site {
                 "matches-nothing", "entity-unreadable", "device-rejected", "values-rejected",
             ])
             let (ending, lines) = try await site.runCommand("status")
-            #expect(ending == .exited(0) && lines[0].hasPrefix("site  ok, 4 warnings: 1 reading stored"), "\(lines)")
+            #expect(ending == .exited(0) && lines[0].hasPrefix("site  ok (4 warnings): 1 reading stored"), "\(lines)")
             let doctor = try background([Site.program, "doctor", site.configuration])
             _ = await doctor.waitForExit()
             let metrics = String(
@@ -47,6 +48,28 @@ extension Site {
             try await site.publish(entity, #"{"state_topic":"tank"}"#, retain: true)
             try await site.publish("load/scale", "7")
             _ = try await site.expectConditions(["matches-nothing", "values-rejected"])
+        }
+    }
+
+    @Test func `a sensor that sends only null is reported until it has a value`() async throws {
+        try await Site.run(device("probe", "mqtt", "topic = 'probe'\ndecoder = 'json'")) { site in
+            for _ in 0..<3 { try await site.publish("probe", #"{"t":null}"#) }
+            #expect(try await site.expectConditions(["device-empty"]).first?.subject == "probe")
+            try await site.publish("probe", #"{"t":4}"#)
+            _ = try await site.expectConditions([])
+        }
+    }
+
+    @Test func `a new token of the API waits for a restart`() async throws {
+        try await Site.run("") { site in
+            try site.write("the-first-long-token\n", to: "token")
+            try site.edit { $0.replacing("[api]\n", with: "[api]\nread_token_file = 'token'\n") }
+            try await site.restart()
+            for (token, codes) in [("the-second-long-token", ["restart-needed"]), ("the-first-long-token", [])] {
+                try site.write(token + "\n", to: "token")
+                site.gateway?.send(SIGHUP)
+                _ = try await site.expectConditions(Set(codes))
+            }
         }
     }
 

@@ -1,5 +1,7 @@
 import Commissioning
+import ConnectorKit
 import Model
+import Posix
 import TOMLConfiguration
 import Testing
 

@@ -1,7 +1,10 @@
 import Commissioning
+import Decoders
 import Devices
 import Environment
+import GPIOLines
 import Model
+import Settings
 import TOMLConfiguration
 import Testing
 

@@ -1,4 +1,5 @@
 import Commissioning
+import Decoders
 import Devices
 import Testing
 

@@ -71,9 +71,9 @@ extension Collection {
 }
 
 extension [Condition] {
-    /// What follows the health in the first line of a status: `, 2 warnings`. Empty without warnings.
+    /// What follows the health in the first line of a status: ` (2 warnings)`. Empty without warnings.
     package var warningCount: String {
         let count = count { $0.severity == .warning }
-        return count == 0 ? "" : ", \(count) warning\(count == 1 ? "" : "s")"
+        return count == 0 ? "" : " (\(count) warning\(count == 1 ? "" : "s"))"
     }
 }

@@ -38,7 +38,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "give both gateways the same url in [[broker]]")
     package static let deviceUnreadable = ConditionKind(
         "device-unreadable", .degraded,
-        "The last three messages of a device gave no reading, or its driver finds nothing.",
+        "The last three messages of a device were rejected, or its driver finds nothing.",
         remedy: "check the sensor, and its [[device]] in the configuration")
     package static let sinkUnavailable = ConditionKind(
         "sink-unavailable", .degraded, "A receiver does not accept batches.",
@@ -46,7 +46,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let readingsRefused = ConditionKind(
         "readings-refused", .degraded, "A receiver has refused readings, and they were given up.",
         remedy:
-            "remove the cause at the receiver, or leave the series out with except; covey uploads --json lists the readings"
+            "remove the cause at the receiver, or leave such series out with except in [[upload]]"
     )
     package static let readingsEvicted = ConditionKind(
         "readings-evicted", .degraded, "Readings were overwritten before a sink had them.",
@@ -126,6 +126,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let deviceRejected = ConditionKind(
         "device-rejected", .warning, "All messages of a device so far were rejected.",
         remedy: "compare decoder and paths of its [[device]] with what the sensor sends")
+    package static let deviceEmpty = ConditionKind(
+        "device-empty", .warning, "A device has sent three or more messages, and none had a value.",
+        remedy: "check the sensor for null values, and the keys that its [[device]] or its announcement names")
     package static let valuesRejected = ConditionKind(
         "values-rejected", .warning, "Some messages or values were rejected lately.",
         remedy: "covey devices shows the last error of each device")
@@ -134,11 +137,11 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "make the device send less, or raise its max_rate")
     package static let entityUnreadable = ConditionKind(
         "entity-unreadable", .warning, "An announced entity cannot be read.",
-        remedy: "read its topic with a [[device]] of its own")
+        remedy: "correct the announcement, or give the entity a [[device]] of its own")
     package static let matchesNothing = ConditionKind(
         "matches-nothing", .warning,
         "An alarm, derived input, rule, path, unit, filter or command names something that the gateway has not seen.",
-        remedy: "compare it with covey latest, and correct the configuration")
+        remedy: "compare the name with covey latest; if it is right, this ends with its first reading")
     package static let inputUnusable = ConditionKind(
         "input-unusable", .warning, "An alarm with a limit, or a derived series, gets texts in place of numbers.",
         remedy: "turn the texts into numbers with map in the rules of the device")
@@ -155,7 +158,8 @@ package struct ConditionKind: Hashable, Sendable {
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
-        alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected, valuesRejected,
+        alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected, deviceEmpty,
+        valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, inputUnusable, notificationsLost, rulesOverrun,
     ]
 }

@@ -2,6 +2,8 @@
 package struct ValueForm: Sendable {
     package indirect enum Shape: Sendable {
         case text
+        /// A text with a number and a unit.
+        case quantity
         case flag
         case integer(ClosedRange<Int64>)
         case number(ClosedRange<Double>?)

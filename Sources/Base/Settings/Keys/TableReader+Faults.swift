@@ -62,25 +62,28 @@ extension TableReader {
         return reader.declaration
     }
 
+    /// Says where a key applies that was not read; `nil` if nothing declares it.
+    private func use(of key: String, in declared: TableDeclaration) -> String? {
+        let own = declared.keys + declared.variants.filter { $0.name == variant }.flatMap(\.keys)
+        if let condition = own.first(where: { $0.name == key })?.condition { return "it applies \(condition)" }
+        let owners = declared.variants.filter { $0.keys.contains { $0.name == key } }
+        guard let first = owners.first else { return nil }
+        guard let selector = first.selector else {
+            let names = owners.map(\.name).joined(separator: " or ")
+            return "it belongs to \(names), but the other keys mean \(variant ?? "none of them")"
+        }
+        return "it belongs to \(selector) = " + owners.map { "\"\($0.name)\"" }.joined(separator: " or ")
+    }
+
     private func report(_ entry: TOMLTable.Entry, _ declared: TableDeclaration) {
         let key = entry.key
-        // The table's own variant comes first.
-        let variants = declared.variants.filter { $0.name == variant } + declared.variants
-        let owners = [("", declared.keys)] + variants.map { ($0.title, $0.keys) }
-        let owner = owners.lazy.compactMap { title, keys in
-            keys.first { $0.name == key }.map {
-                [title, $0.condition ?? ""].filter { !$0.isEmpty }.joined(separator: " ")
-            }
-        }.first
-        if let owner, hints[key] == nil {
+        if hints[key] == nil, let use = use(of: key, in: declared) {
             // Without a valid variant, nobody can tell which keys apply.
-            guard variant != nil || variants.isEmpty else { return }
-            let isOwn = variants.isEmpty || declared.keys.contains { $0.name == key }
-            return fault(
-                key, "has no meaning in \(title)", suggestion: isOwn ? "it applies \(owner)" : "it belongs to \(owner)")
+            guard variant != nil || declared.variants.isEmpty else { return }
+            return fault(key, "has no meaning in \(title)", suggestion: use)
         }
         let isPlain = key.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } && key.utf8.count <= 64
-        let all = known + owners.flatMap { $0.1.map(\.name) }
+        let all = known + (declared.keys + declared.variants.flatMap(\.keys)).map(\.name)
         findings.fault(
             at: entry.keyPosition, "unknown key `\(isPlain ? key : quoted(key))` in \(title)",
             suggestion: hints[key]

@@ -79,6 +79,14 @@ package final class TableReader {
         return value
     }
 
+    /// Gives `covey check --show` the value in effect of a key that was read, if that follows from other keys.
+    package func show(_ key: String, _ toml: @autoclosure () -> String?) {
+        guard purpose == .describing, let text = toml(),
+            let line = lines.lastIndex(where: { $0.hasPrefix("\(key) = ") || $0.hasPrefix("# \(key): ") })
+        else { return }
+        lines[line] = "\(key) = \(text)"
+    }
+
     /// Reads keys that apply only in some cases. Returns `nil` if they do not apply.
     ///
     /// - Parameter description: The case in words, such as `with mode = "output"`.

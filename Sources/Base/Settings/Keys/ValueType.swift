@@ -105,8 +105,10 @@ extension ValueType<Duration> {
     package static func duration(_ range: ClosedRange<Duration>, zero: String? = nil) -> ValueType {
         func form() -> ValueForm {
             let text = "\(TOMLText.exact(range.lowerBound)) to \(TOMLText.exact(range.upperBound))"
-            let shape: ValueForm.Shape = range.contains(.zero) ? .anyOf([.text, .integer(0...0)]) : .text
-            return ValueForm(text + (zero.map { ", or `\"\($0)\"`" } ?? ""), shape)
+            var shapes: [ValueForm.Shape] = [.quantity]
+            if range.contains(.zero) { shapes.append(.integer(0...0)) }
+            if let zero { shapes.append(.words([zero])) }
+            return ValueForm(text + (zero.map { ", or `\"\($0)\"`" } ?? ""), .anyOf(shapes))
         }
         return ValueType(form(), write: { TOMLText.quoted($0 == .zero ? zero ?? "0 s" : TOMLText.exact($0)) }) {
             try Read.duration($0, in: range, words: zero.map { [($0, .zero)] } ?? [])
@@ -117,20 +119,25 @@ extension ValueType<Duration> {
 extension ValueType<ByteCount> {
     package static func size(_ range: ClosedRange<ByteCount>) -> ValueType {
         ValueType(
-            ValueForm("\(range.lowerBound) to \(range.upperBound)"), write: { TOMLText.quoted(TOMLText.exact($0)) }
+            ValueForm("\(TOMLText.exact(range.lowerBound)) to \(TOMLText.exact(range.upperBound))", .quantity),
+            write: { TOMLText.quoted(TOMLText.exact($0)) }
         ) { try Read.size($0, in: range) }
     }
 }
 
 extension ValueType<Rate> {
     package static var rate: ValueType {
-        ValueType(ValueForm("rate, such as `\"10/s\"`, `\"600/min\"`", .anyOf([.text, .number(nil)])), read: Read.rate)
+        ValueType(
+            ValueForm("rate, such as `\"10/s\"`, `\"600/min\"`", .anyOf([.quantity, .number(nil)])), read: Read.rate)
     }
 }
 
 extension ValueType<HostPort> {
-    package static var hostPort: ValueType {
-        ValueType(ValueForm("`HOST:PORT`"), write: { TOMLText.quoted($0.description) }, read: Read.hostPort)
+    /// - Parameter example: For the message about a wrong value.
+    package static func hostPort(example: String) -> ValueType {
+        ValueType(ValueForm("`HOST:PORT`"), write: { TOMLText.quoted($0.description) }) {
+            try Read.hostPort($0, example: example)
+        }
     }
 }
 

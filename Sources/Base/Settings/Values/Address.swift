@@ -52,9 +52,19 @@ package enum Address {
         return (String(scheme), String(authority), String(rest[authority.endIndex...]))
     }
 
+    /// The text of a URL. This check comes first, as the other messages quote the text.
+    private static func withoutLogin(_ item: TOMLItem, suggestion: String) throws -> String {
+        let text = try Read.text(item)
+        let authority = parts(text)?.authority ?? String(text.prefix { $0 != "/" })
+        if authority.contains("@") {
+            throw InvalidValue("must not contain a user or password", suggestion: suggestion)
+        }
+        return text
+    }
+
     /// A broker's address, and `true` for a URL with TLS.
     package static func broker(_ item: TOMLItem) throws -> (address: HostPort, isTLS: Bool) {
-        let text = try Read.text(item)
+        let text = try withoutLogin(item, suggestion: "use `username` and `password_file`")
         let allowed = "must be mqtt://HOST[:PORT] or mqtts://HOST[:PORT]"
         guard let (scheme, authority, path) = parts(text) else {
             let meant = split(text) == nil ? nil : "did you mean \"mqtt://\(text)\"?"
@@ -65,9 +75,7 @@ package enum Address {
             let meant = schemes[scheme].map { "did you mean \"\($0 ? "mqtts" : "mqtt")://\(authority)\"?" }
             throw InvalidValue("\(allowed), not \(quoted(text))", suggestion: meant)
         }
-        if authority.contains("@") {
-            throw InvalidValue("must not contain a user or password", suggestion: "use `username` and `password_file`")
-        }
+
         guard path.isEmpty || path == "/" else {
             throw InvalidValue("\(allowed), without \(quoted(path))", suggestion: "topics are set in [[device]]")
         }
@@ -80,14 +88,11 @@ package enum Address {
 
     /// The URL of an HTTP proxy: a host and a port.
     package static func proxy(_ item: TOMLItem) throws -> String {
-        let text = try Read.text(item)
+        let text = try withoutLogin(item, suggestion: "use `proxy_username` and `proxy_password_file`")
         guard let (scheme, authority, path) = parts(text), scheme == "http", path.isEmpty || path == "/" else {
             throw InvalidValue("must be http://HOST:PORT, not \(quoted(text))")
         }
-        if authority.contains("@") {
-            throw InvalidValue(
-                "must not contain a user or password", suggestion: "use `proxy_username` and `proxy_password_file`")
-        }
+
         guard hostPort(authority) != nil else {
             throw InvalidValue(
                 "must be http://HOST:PORT, not \(quoted(text))", suggestion: "the port is often 3128 or 8080")
@@ -97,14 +102,12 @@ package enum Address {
 
     /// An `http` or `https` URL, and `true` for the latter.
     package static func http(_ item: TOMLItem) throws -> (url: String, isTLS: Bool) {
-        let text = try Read.text(item)
+        let text = try withoutLogin(item, suggestion: "use `token_file` or `headers`")
         let allowed = "must be http://HOST[:PORT]/PATH or https://HOST[:PORT]/PATH"
         guard let (scheme, authority, path) = parts(text), scheme == "http" || scheme == "https" else {
             throw InvalidValue("\(allowed), not \(quoted(text))")
         }
-        if authority.contains("@") {
-            throw InvalidValue("must not contain a user or password", suggestion: "use `token_file` or `headers`")
-        }
+
         guard split(authority) != nil, path.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw InvalidValue("\(allowed), not \(quoted(text))")
         }

@@ -105,7 +105,7 @@ package enum Read {
     }
 
     static func size(_ item: TOMLItem, in range: ClosedRange<ByteCount>) throws -> ByteCount {
-        let allowed = "a size from \"\(range.lowerBound)\" to \"\(range.upperBound)\""
+        let allowed = "a size from \"\(TOMLText.exact(range.lowerBound))\" to \"\(TOMLText.exact(range.upperBound))\""
         switch item.value {
         case .string(let text):
             guard let size = ByteCount(text: text) else {
@@ -162,10 +162,10 @@ package enum Read {
         return Rate(perSecond: perSecond)
     }
 
-    package static func hostPort(_ item: TOMLItem) throws -> HostPort {
+    package static func hostPort(_ item: TOMLItem, example: String) throws -> HostPort {
         let text = try text(item)
         guard let address = Address.hostPort(text) else {
-            throw InvalidValue("must be HOST:PORT, not \(quoted(text))", suggestion: "for example \"127.0.0.1:8470\"")
+            throw InvalidValue("must be HOST:PORT, not \(quoted(text))", suggestion: "for example \"\(example)\"")
         }
         return address
     }

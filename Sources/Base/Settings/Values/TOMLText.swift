@@ -1,9 +1,9 @@
-import Model
+package import Model
 
 /// Writes values as TOML, each on one line.
 package enum TOMLText {
     /// Uses the largest unit that gives a whole number.
-    static func exact(_ duration: Duration) -> String {
+    package static func exact(_ duration: Duration) -> String {
         let units: [(name: String, nanoseconds: Int64)] = [
             ("d", 86_400_000_000_000), ("h", 3_600_000_000_000), ("min", 60_000_000_000), ("s", 1_000_000_000),
             ("ms", 1_000_000),
@@ -17,11 +17,13 @@ package enum TOMLText {
     }
 
     /// Uses the largest unit that gives a whole number.
-    static func exact(_ size: ByteCount) -> String {
-        let units: [(name: String, shift: Int64)] = [("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10), ("B", 0)]
-        let unit =
-            units.first { size.rawValue != 0 && size.rawValue & ((1 << $0.shift) - 1) == 0 } ?? (name: "B", shift: 0)
-        return "\(size.rawValue >> unit.shift) \(unit.name)"
+    package static func exact(_ size: ByteCount) -> String {
+        let units: [(name: String, bytes: Int64)] = [
+            ("TiB", 1 << 40), ("TB", 1_000_000_000_000), ("GiB", 1 << 30), ("GB", 1_000_000_000), ("MiB", 1 << 20),
+            ("KiB", 1 << 10),
+        ]
+        let unit = units.first { size.rawValue != 0 && size.rawValue % $0.bytes == 0 } ?? (name: "B", bytes: 1)
+        return "\(size.rawValue / unit.bytes) \(unit.name)"
     }
 
     package static func quoted(_ text: String) -> String {

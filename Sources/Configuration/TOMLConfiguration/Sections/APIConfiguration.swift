@@ -25,7 +25,7 @@ extension APIConfiguration {
             "socket", socketPath, default: "/run/covey/covey.sock",
             "The socket for `covey status` and the other commands.")
         listen = table.optional(
-            "listen", .hostPort,
+            "listen", .hostPort(example: "127.0.0.1:8470"),
             "Serves the web page, `/v1/…`, `/metrics` and `/healthz`. Other addresses than the loopback need a token and TLS."
         )
         readTokenFile = table.optional(

@@ -42,6 +42,7 @@ extension BrokerConfiguration {
         let url = table.required(
             "url", ValueType(ValueForm("`mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`"), read: Address.broker),
             example: #""mqtt://127.0.0.1:1883""#, "The default port is 1883, or 8883 with TLS.")
+        table.show("url", url.map { TOMLText.quoted("\($0.isTLS ? "mqtts" : "mqtt")://\($0.address)") })
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         alpn = table.when(url?.isTLS ?? true, "with mqtts://") {
             table.optional(
@@ -83,7 +84,7 @@ extension BrokerConfiguration {
             "shared", .flag, default: true, "Gateways of one cluster share the messages of this broker.")
         control = table.optional(
             "control", .flag, unset: "on, if the gateway publishes here and has shared state or commands",
-            "Accepts commands and changes of shared state from all who may publish at this broker.")
+            "Accepts commands and changes of shared state from all who may publish at this broker. Needs `publish`.")
         table.suggest([
             "password": "write the password to a file, and its path to password_file",
             "host": "write url = \"mqtt://HOST:PORT\"", "port": "write url = \"mqtt://HOST:PORT\"",

@@ -33,10 +33,11 @@ extension ClusterConfiguration {
 
     init(_ table: TableReader, inspect: FileInspection) {
         listen = table.value(
-            "listen", .hostPort, default: HostPort(host: "0.0.0.0", port: 8472),
+            "listen", .hostPort(example: "0.0.0.0:8472"), default: HostPort(host: "0.0.0.0", port: 8472),
             "The address for UDP and TCP; `[::]:8472` includes IPv6.")
         advertise = table.optional(
-            "advertise", .hostPort, unset: "that of listen, or the one that leads to the peers",
+            "advertise", .hostPort(example: "10.0.0.1:8472"),
+            unset: "that of listen, or the one that leads to the peers",
             "The address at which the others reach this gateway.")
         seeds = table.value(
             "seeds", Self.seedList, default: [], "Addresses or names of other gateways. The gateway's own does no harm."
@@ -84,7 +85,7 @@ extension ClusterConfiguration {
                     "must be an array of HOST:PORT, not \(item.description)", suggestion: "[\"10.0.0.2:8472\"]")
             }
             guard items.count <= seedLimit else { throw InvalidValue("may contain at most \(seedLimit) addresses") }
-            return try items.map(Read.hostPort)
+            return try items.map { try Read.hostPort($0, example: "10.0.0.2:8472") }
         }
     }
 

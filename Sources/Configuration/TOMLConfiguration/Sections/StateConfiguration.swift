@@ -28,7 +28,8 @@ extension StateConfiguration {
     init?(_ table: TableReader, gateway: String) {
         let name = table.required(
             "name", .name, example: #""setpoints""#,
-            "The bucket `commands` decides which gateway sends a command to a device that several reach.")
+            "The name of the bucket. One named `commands` decides which gateway sends a command to a device that several reach."
+        )
         let model = table.value("model", .choice, default: Consistency.eventual, "The consistency of the bucket.")
         store = table.value("store", .choice, default: .disk, "Where this gateway keeps the values.")
         // As many as a bucket may have later.

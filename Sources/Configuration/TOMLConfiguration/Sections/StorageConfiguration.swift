@@ -40,8 +40,11 @@ extension StorageConfiguration {
         // With fewer than eight segments there is no space to merge and to evict whole ones.
         let size = table.value(
             "ring_size", .size(.mebibytes(32) ... .mebibytes(1 << 20)), default: .mebibytes(1024),
-            "The size of the ring, which the first start allocates. `covey check` shows how long an outage it covers.")
-        ringSize = ByteCount(size.rawValue / Self.segmentBytes * Self.segmentBytes)
+            "The size of the ring, in steps of 4 MiB, which the first start allocates. `covey check` shows how long an outage it covers."
+        )
+        let wholeSegments = ByteCount(size.rawValue / Self.segmentBytes * Self.segmentBytes)
+        table.show("ring_size", TOMLText.quoted(TOMLText.exact(wholeSegments)))
+        ringSize = wholeSegments
         commitWindow = table.value(
             "commit_window", Self.window, default: .seconds(1),
             "The longest time until a reading is synced. A power cut may cost this much if the source does not repeat it. Longer windows spare the card."

@@ -11,8 +11,10 @@ extension ValueType<DecoderKind> {
 extension TableReader {
     /// For a driver without topics.
     package func payloadFormat() -> PayloadFormat {
+        let usable = DecoderKind.all.filter { $0.topicUse == .none }.map { "`\"\($0.name)\"`" }
         let decoder = value(
-            "decoder", .decoder, default: .json, "The format of the messages. Those that need a topic are not allowed.")
+            "decoder", ValueType.decoder.checked(usable.joined(separator: ", ")) { _ in }, default: .json,
+            "The format of the messages.")
         if decoder.topicUse != .none { fault("decoder", "\"\(decoder.name)\" needs the topics of driver = \"mqtt\"") }
         var format = PayloadFormat(decoder, decoding: decoding(decoder))
         if let paths = devicePath() {

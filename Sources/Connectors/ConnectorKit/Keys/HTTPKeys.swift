@@ -34,7 +34,7 @@ extension HTTPSinkConfiguration {
         if mayConfirm {
             confirmation = table.optional(
                 "confirm", .text, unset: "status 2xx is enough",
-                "A text that the answer must contain, for receivers that always answer 200. `echo` means `log`, `base` and `count` of the batch."
+                "A text that the answer must contain, for receivers that always answer 200. For an upload, `echo` means `log`, `base` and `count` of the batch."
             ).map { $0 == "echo" ? .echo : .text($0) }
         }
         timeout = table.timeout()

@@ -28,11 +28,13 @@ struct ExecSettings: DriverConnector {
         format = table.payloadFormat()
         interval = table.optional(
             "interval", .duration(Bounds.interval), unset: "it keeps running", "For a program that prints and exits.")
-        timeout =
+        let timeout =
             table.optional(
                 "timeout", .duration(Bounds.interval), unset: "30 s with an interval, otherwise no limit",
                 "The limit for one run, or for the silence of a program that keeps running.")
             ?? interval.map { _ in .seconds(30) }
+        table.show("timeout", timeout.map { TOMLText.quoted(TOMLText.exact($0)) })
+        self.timeout = timeout
         devices = table.optional("devices", .list(of: .deviceFile), "What the sandbox must let the program open.") ?? []
         if table.isPattern, format.naming == .level {
             table.fault("id", "contains {device}, but nothing names the device", suggestion: "set `device_path`")

@@ -17,7 +17,8 @@ struct PostSettings: DriverConnector {
 
     init?(_ table: TableReader) {
         let listen = table.required(
-            "listen", .hostPort, example: #""0.0.0.0:8471""#, "The service may use ports from 1024 on.")
+            "listen", .hostPort(example: "0.0.0.0:8471"), example: #""0.0.0.0:8471""#,
+            "The service may use ports from 1024 on.")
         tokenFile = table.optional(
             "token_file", .secretFile, unset: "everyone may send",
             "Senders give it in `Authorization: Bearer …`, or in `?token=…`.")

@@ -23,6 +23,7 @@ extension MQTTOutput {
                 "command_topic", .topic, unset: "it follows from topic, except with template",
                 "Tasmota's second relay has `cmnd/NAME/POWER2`.")
             ?? dialect.flatMap { MQTTOutput.topic(for: $0, readings: readings ?? "+") }
+        table.show("command_topic", topic.map(TOMLText.quoted))
         var output = MQTTOutput(dialect ?? .template, topic: topic ?? "")
         let stateTopic = table.optional(
             "state_topic", .topic, unset: "it follows from command_topic, except with template",

@@ -53,7 +53,7 @@ package struct MQTTSource: DriverConnector {
     private mutating func readTopics(_ table: TableReader) -> Bool {
         let given = table.optional(
             "topic", Self.filters, unset: "those of the decoder, if id contains {device}",
-            "`+` matches one level and `#` the rest. `{device}` and `{metric}` match one level, and name the device and the metric."
+            "`+` matches one level and `#` the rest. `{device}` and `{metric}` match one level, and name the device and the metric. `covey check --show` prints the default."
         )
         let kind = table.required(
             "decoder", ValueType.decoder.correcting(["homeassistant": "use discover = \"home-assistant\""]),
@@ -68,6 +68,8 @@ package struct MQTTSource: DriverConnector {
             let usual = table.isPattern ? kind?.defaultTopics(decoding) ?? [] : []
             if usual.allSatisfy({ (try? TopicFilter($0)) != nil }) { topics = usual }
             if topics.isEmpty { table.reportMissing("topic", example: "topic = \"tele/soil-3/SENSOR\"") }
+            let written = topics.map(TOMLText.quoted)
+            table.show("topic", written.count == 1 ? written[0] : TOMLText.array(written))
         }
         commands = MQTTOutput(table, readings: topics.first)
         if let given { checkNaming(given, table) }

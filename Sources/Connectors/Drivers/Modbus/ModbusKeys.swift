@@ -18,7 +18,10 @@ extension ModbusSettings: DriverConnector {
     package init?(_ table: TableReader) {
         let isTCP = table.has("host")
         let tcp = table.optional(
-            "host", Self.server, unset: "RTU", "The server for Modbus TCP. The default port is 502.")
+            "host", Self.server, "The server for Modbus TCP. The default port is 502. RTU has `serial` in its place.")
+        if case .tcp(let host, let port) = tcp {
+            table.show("host", TOMLText.quoted(HostPort(host: host, port: port).description))
+        }
         if isTCP { table.reject("serial", "baud", "parity", "stop_bits", because: "has no meaning with `host`") }
         let serial = table.when(!isTCP, "without host") { Self.serialBus(table) }
         unitID = table.value(

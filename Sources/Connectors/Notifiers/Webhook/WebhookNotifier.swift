@@ -13,6 +13,7 @@ struct WebhookNotifier: NotifierConnector {
     static func isMeant(by table: TableReader) -> Bool { true }
 
     init?(_ table: TableReader) {
+        table.suggest(["to": "e-mail needs a `url` that begins with smtp:// or smtps://"])
         guard let settings = HTTPSinkConfiguration(table, example: "https://chat.example/hooks/site") else {
             return nil
         }

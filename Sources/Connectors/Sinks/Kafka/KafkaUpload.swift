@@ -15,7 +15,7 @@ struct KafkaUpload: SinkConnector {
     let timeout: Duration
 
     init?(_ table: TableReader) {
-        let server = ValueType.text("`HOST:PORT`") { try Read.hostPort($0).description }
+        let server = ValueType.text("`HOST:PORT`") { try Read.hostPort($0, example: "10.0.0.5:9092").description }
         let servers = table.required(
             "servers", .list(of: server), example: #"["10.0.0.5:9092"]"#, "The bootstrap servers.")
         topic = table.value("topic", .text, default: "readings", "The topic of the records.")

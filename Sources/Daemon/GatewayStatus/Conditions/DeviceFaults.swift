@@ -7,16 +7,24 @@ package struct DeviceFaults: Sendable {
     package var unreadable: [(device: DeviceID, fault: Rejection)] = []
     /// Devices that have sent too few messages for ``unreadable``, all of them rejected.
     package var rejected: [(device: DeviceID, fault: Rejection)] = []
+    /// Devices whose messages have never had a value, such as sensors that send only `null`.
+    package var empty: [DeviceID] = []
     package var stale: [DeviceID] = []
     package var lastRejections: [DeviceID: Rejection] = [:]
     /// Announcements that give no device or not all of its values, by their topics.
     package var announcements: [(topic: String, fault: Rejection)] = []
 
+    /// Some devices send a state or two before their first value.
+    private static let emptyLimit = 3
+
     package init() {}
 
     package mutating func add(_ device: DeviceID, _ health: DeviceHealth) {
         if health.isStale { stale.append(device) }
-        guard let fault = health.lastRejection else { return }
+        guard let fault = health.lastRejection else {
+            if !health.hasDecoded, health.emptyMessages >= Self.emptyLimit { empty.append(device) }
+            return
+        }
         lastRejections[device] = fault
         if health.isUnreadable {
             unreadable.append((device, fault))
@@ -29,13 +37,17 @@ package struct DeviceFaults: Sendable {
     var reported: Set<DeviceID> { Set((unreadable + rejected).map(\.device)) }
 
     var conditions: [Condition] {
-        unreadable.conditions(.deviceUnreadable, others: { "nor those of \($0) other devices" }) { device, fault in
+        unreadable.conditions(.deviceUnreadable, others: { "no message of \($0) more devices can be read" }) {
+            device, fault in
             Condition(.deviceUnreadable, device.rawValue, "no message of device \(device) can be read: \(fault.detail)")
         }
             + rejected.conditions(.deviceRejected, others: { "all messages of \($0) more devices were rejected" }) {
                 device, fault in
                 Condition(
                     .deviceRejected, device.rawValue, "all messages of device \(device) were rejected: \(fault.detail)")
+            }
+            + empty.conditions(.deviceEmpty, others: { "the messages of \($0) more devices have had no value" }) {
+                Condition(.deviceEmpty, $0.rawValue, "the messages of device \($0) have had no value so far")
             }
             + stale.conditions(.deviceStale, others: { "no recent readings from \($0) more devices" }) { device in
                 Condition(.deviceStale, device.rawValue, "no recent readings from \(device)")

@@ -15,7 +15,10 @@ enum NearestName {
         }
         var (device, metric) = (String(pattern[..<slash]), String(pattern[slash...].dropFirst()))
         if !devices.contains(where: Glob(device).matches) {
-            guard let other = name(device, among: devices) else { return nil }
+            // A name with another number is another sensor.
+            guard let other = name(device, among: devices),
+                other.filter({ !$0.isNumber }) != device.filter({ !$0.isNumber })
+            else { return nil }
             device = other
         }
         let glob = Glob(device)

@@ -2,6 +2,7 @@
 import Devices
 import Drivers
 package import Model
+import Outputs
 import Rules
 package import TOMLConfiguration
 
@@ -33,7 +34,7 @@ package struct References {
     }
 
     package var conditions: [Condition] {
-        let unmatched = alarms + derivedInputs + filters + deviceKeys + commands
+        let unmatched = alarms + derivedInputs + filters + deviceKeys + commands + verbs
         return unmatched.conditions(.matchesNothing, limit: Self.limit, others: { "\($0) more names match nothing" }) {
             Condition(.matchesNothing, $0.subject, $0.text, remedy: $0.remedy())
         } + unusableInputs
@@ -43,7 +44,9 @@ package struct References {
         guard !series.contains(where: { isExact ? $0.description == pattern.pattern : pattern.matches($0) }) else {
             return nil
         }
-        return Unmatched(subject: subject, text: "\(subject): \(key) \"\(pattern.pattern)\" matches no series so far") {
+        return Unmatched(
+            subject: subject, text: "\(subject): \(key) \"\(pattern.pattern)\" matches no stored series so far"
+        ) {
             renaming(of: pattern.pattern) ?? Self.question(NearestName.series(pattern.pattern, among: series))
         }
     }
@@ -75,11 +78,17 @@ package struct References {
     }
 
     private var filters: [Unmatched] {
-        configuration.uploads.flatMap { upload in
+        // These series have no reading before the first command.
+        let commanded = configuration.devices.filter(\.acceptsCommands).map {
+            Series(device: DeviceID($0.id), metric: "command")
+        }
+        return configuration.uploads.flatMap { upload in
             [("only", upload.filter.only), ("except", upload.filter.except)].flatMap { key, patterns in
                 // The device of the alarms has no series until the first one begins.
-                patterns.filter { !$0.pattern.hasPrefix(DeviceID.alarms.rawValue) }
-                    .compactMap { unmatched($0, of: "upload \(upload.name)", key: key) }
+                patterns.filter {
+                    !$0.pattern.hasPrefix(DeviceID.alarms.rawValue) && !commanded.contains(where: $0.matches)
+                }
+                .compactMap { unmatched($0, of: "upload \(upload.name)", key: key) }
             }
         }
     }
@@ -126,6 +135,37 @@ package struct References {
                         ?? "give its [[device]] the key commands or mode = \"output\", unless another gateway has it"
                 }
             }
+        }
+    }
+
+    private var verbs: [Unmatched] {
+        configuration.monitoring.alarms.flatMap { alarm in
+            [alarm.command, alarm.clearCommand].compactMap { words in
+                refusal(of: words).map { refusal in
+                    Unmatched(
+                        subject: "alarm \(alarm.name)",
+                        text: "alarm \(alarm.name): device \(words[0]) would refuse its command: \(refusal)"
+                    ) { "correct the command of the [[alarm]]" }
+                }
+            }
+        }
+    }
+
+    /// - Parameter words: The device, the verb, and possibly an argument.
+    private func refusal(of words: [String]) -> Refusal? {
+        guard words.count >= 2,
+            let device = configuration.devices.first(where: { $0.acceptsCommands && $0.id == words[0] })
+        else { return nil }
+        let argument = words.dropFirst(2).first
+        do throws(Refusal) {
+            if let output = device.mqtt?.commands {
+                _ = try output.message(verb: words[1], argument: argument)
+            } else {
+                _ = try OutputAction(verb: words[1], argument: argument)
+            }
+            return nil
+        } catch {
+            return error
         }
     }
 

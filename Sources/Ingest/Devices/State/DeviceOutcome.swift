@@ -105,6 +105,8 @@ package struct DeviceHealth: Sendable {
     package let isUnreadable: Bool
     /// `true` if the device has given a value since the gateway started.
     package let hasDecoded: Bool
+    /// Number of messages that gave neither a value nor a rejection.
+    package let emptyMessages: Int
     /// `true` if it has been silent for longer than its expected interval.
     package let isStale: Bool
 }

@@ -19,6 +19,8 @@ package struct DeviceState: Sendable {
     private var lastRejection: (rejection: Rejection, at: MonotonicInstant)?
     /// Number of messages in a row that gave only rejections.
     private var unreadInRow = 0
+    /// Number of messages that gave neither a value nor a rejection.
+    private var emptyMessages = 0
     /// `true` once a message has given a value.
     private var hasDecoded = false
     /// Uptime assigned to the last queued message that had no time of its own.
@@ -114,7 +116,10 @@ package struct DeviceState: Sendable {
         for rejection in decoded.rejections { reject(rejection, &outcome, now) }
         if !decoded.measurements.isEmpty { unreadInRow = 0 } else if !decoded.rejections.isEmpty { unreadInRow += 1 }
         if !decoded.missing.isEmpty { note(missing: decoded, &outcome, now) }
-        guard !decoded.measurements.isEmpty else { return }
+        guard !decoded.measurements.isEmpty else {
+            if decoded.rejections.isEmpty { emptyMessages += 1 }
+            return
+        }
         hasDecoded = true
         outcome.counts.received += decoded.measurements.count
         if decoded.measurements.count > Limits.readingsPerMessage {
@@ -368,7 +373,7 @@ package struct DeviceState: Sendable {
     package var health: DeviceHealth {
         DeviceHealth(
             lastRejection: lastRejection?.rejection, isUnreadable: unreadable != nil,
-            hasDecoded: hasDecoded || lastReadingAt != nil,
+            hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
             isStale: staleSince != nil)
     }
 

@@ -54,7 +54,10 @@ struct StatusText {
         lines += text.dropFirst().map { "    " + $0 }
         if let first = reasons.first { remedy(of: first) }
         list(reasons.dropFirst(), as: "also")
-        list(warnings[...], as: "warning")
+        // Many alarms must not hide the other warnings.
+        let isAlarm = { (condition: Condition) in condition.code == ConditionKind.alarmActive.code }
+        list(alarms: warnings.filter(isAlarm))
+        list(warnings.filter { !isAlarm($0) }[...], as: "warning")
     }
 
     private mutating func list(_ conditions: ArraySlice<Condition>, as word: String) {
@@ -64,6 +67,11 @@ struct StatusText {
         }
         let hidden = conditions.count - Self.reasonsShown
         if hidden > 0 { remark(word, "\(hidden) more; covey doctor lists all") }
+    }
+
+    private mutating func list(alarms: [Condition]) {
+        for alarm in alarms.prefix(Self.reasonsShown) { remark("alarm", String(alarm.text.trimmingPrefix("alarm "))) }
+        if alarms.count > Self.reasonsShown { remark("alarm", "more are active: covey latest '(alarms)' lists all") }
     }
 
     private mutating func remedy(of condition: Condition) {
@@ -87,11 +95,11 @@ struct StatusText {
         let pending = uploads.reduce(0) { $0 &+ (total($1["pending"]) ?? 0) }
         let text = "\(stored) reading\(stored == 1 ? "" : "s") stored"
         if uploads.isEmpty { return text }
-        var lost = 0
+        var lost: Int64 = 0
         for upload in uploads {
-            for cause in ["evicted", "refused", "damaged"] { lost &+= Int(total(upload[cause]) ?? 0) }
+            for cause in ["evicted", "refused", "damaged"] { lost &+= total(upload[cause]) ?? 0 }
             // Readings from before the upload was configured were never meant for it.
-            lost &-= Int(total(upload["evicted"]?["before-sink"]) ?? 0)
+            lost &-= total(upload["evicted"]?["before-sink"]) ?? 0
         }
         let parts =
             (pending == 0 ? [] : ["\(pending) on the way to the sinks"])
