@@ -284,7 +284,7 @@ components:
     Condition:
       description: Something that needs attention. Conditions.md lists the codes.
       type: object
-      required: [code, severity, subject, text, remedy, since_t]
+      required: [code, severity, subject, text, remedy, since_t, peer]
       properties:
         code: { type: string }
         severity: { enum: [warning, degraded, failed] }
@@ -292,6 +292,7 @@ components:
         text: { type: string }
         remedy: { type: string }
         since_t: { type: integer }
+        peer: { type: [string, 'null'], description: The other gateway that has reported it. }
     Version:
       type: object
       required: [version]

@@ -1,5 +1,6 @@
 import Environment
 import GatewayCore
+import GatewayRuntime
 import GatewayStatus
 import GatewayTasks
 import Model
@@ -7,8 +8,8 @@ package import Posix
 import Supervision
 import Uploads
 
-/// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Writes the status
-/// line of `systemctl status` if it has changed.
+/// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Tells them to the
+/// other gateways, and writes the status line of `systemctl status` if it has changed.
 package struct StatusLine: Sendable {
     package let backend: GatewayBackend
     package let manager: ServiceManager
@@ -28,6 +29,7 @@ package struct StatusLine: Sendable {
             let began = clock.now
             try await clock.sleep(for: Self.interval)
             let document = await backend.document()
+            if document.cluster != nil { await backend.parts.gateway.handle(.conditions(document.publishedConditions)) }
             let total = document.core.ledger.total.received
             let rate = Double(total &- received) / began.duration(to: clock.now).inSeconds
             received = total

@@ -147,6 +147,7 @@ package struct GatewayCore: Sendable {
         case .keysStored(let version, let failure): stepKeys(.kept(version: version, failure: failure), now: now)
         case .served(let broker, let pages): serve(broker, pages, now: now)
         case .configurations(let copies): publishConfigurations(copies, now: now)
+        case .conditions(let conditions): publishConditions(conditions, now: now)
         case .brokerMessage(let payload, let node): send(.brokers, payload, to: node)
         case .queryMessage(let payload, let node): send(.queries, payload, to: node)
         case .queried(let counts): cluster?.questions.counts.asked.add(counts)

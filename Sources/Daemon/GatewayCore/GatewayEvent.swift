@@ -81,6 +81,8 @@ package enum GatewayEvent: Sendable {
     case served(broker: UInt64, pages: [[UInt8]])
     /// Publish these configurations, and no others.
     case configurations([ConfigurationCopy])
+    /// Publish these conditions of this gateway, and no others. The most severe come first.
+    case conditions([Condition])
     /// Send to that member, about such a broker. At most a frame.
     case brokerMessage([UInt8], to: NodeID)
     /// Send to that member, for a query that runs here: ``ClusterQueryDirective/send(_:to:)``.

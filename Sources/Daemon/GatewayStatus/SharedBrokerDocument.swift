@@ -1,6 +1,5 @@
 package import GatewayCore
-import Membership
-package import Model
+import Model
 package import SharedFeeds
 
 /// The member `shared` of ``BrokerDocument``: how a gateway shares the broker with others of its cluster.
@@ -88,12 +87,5 @@ package struct SharedBrokerDocument: Sendable {
             ]
             for (name, count) in members { json.member(name, count) }
         }
-    }
-}
-
-extension GatewayCore {
-    /// The name of a gateway of the cluster, or its node id if it has none.
-    package func name(of node: NodeID) -> String {
-        cluster?.membership.member(node).map(\.identity.name).flatMap { $0.isEmpty ? nil : $0 } ?? node.description
     }
 }

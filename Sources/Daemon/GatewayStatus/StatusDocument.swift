@@ -37,7 +37,7 @@ package final class StatusDocument: Sendable {
     let recovery: [String]
     let configuration: RunningConfiguration
     package let now: MonotonicInstant
-    /// The most severe come first. Only `init` sets them.
+    /// The most severe come first, and those of other gateways last. Only `init` sets them.
     package nonisolated(unsafe) private(set) var conditions: [Condition] = []
 
     package init(
@@ -63,14 +63,18 @@ package final class StatusDocument: Sendable {
         self.configuration = configuration
         self.now = now
         let present = presentConditions + references
-        conditions = monitor.history.withLock { history in
+        let own = monitor.history.withLock { history in
             let losses = history.losses(
                 of: core, monitoring: monitoring, lastRejections: devices.lastRejections, reported: devices.reported,
                 now: now)
             let all = history.date(present + losses, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
         }
+        conditions = own + PeerConditions.shown(core.conditionsOfPeers, beside: own)
     }
+
+    /// The conditions that this gateway tells the others.
+    package var publishedConditions: [Condition] { PeerConditions.published(conditions) }
 
     /// The state of this gateway, and a sentence for each reason why it is not `ok`.
     package var verdict: (health: Health, reasons: [String]) {

@@ -19,9 +19,14 @@ package func conditionsPage() -> String {
         | `subject` | the broker, device, upload or gateway that it concerns. `(others)` counts those beyond the first few |
         | `text`, `remedy` | what has happened, and what to do. The wording may change |
         | `since_t` | when this process first saw it, in Unix milliseconds, to within 10 s |
+        | `peer` | the other gateway that has reported it, or `null` |
 
         The worst severity is the gateway's `health`, and the texts of all but the warnings are its `reasons`. Warnings leave it `ok`, and
         change no exit code. The first line of `covey status` counts them.
+
+        In a cluster the list also has the conditions of the other living gateways, up to 16 of each and some 10 s late. Here they
+        are warnings, whose text says whether that gateway is degraded or has failed. A warning that several gateways have is
+        listed once. Gateways of versions without conditions report none.
 
         Refused, evicted, damaged and dropped readings are `degraded` until \(ConditionHistory.currentLoss.text) after the last loss, and then a warning until \(ConditionHistory.pastLoss.text)
         after it. "Lately" means \(ConditionHistory.currentLoss.text), and \(ConditionHistory.pastLoss.text) for notifications. A restart ends these conditions; the counters keep the losses.

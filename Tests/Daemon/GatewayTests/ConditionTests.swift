@@ -33,6 +33,31 @@ import Testing
         #expect([since(nil, 20, wall: 9020), since("a", 30, wall: 9030)] == [nil, 9030])
     }
 
+    @Test func `conditions of other gateways are warnings that say how severe they are there`() {
+        func reported(_ kind: ConditionKind, by peer: String?) -> Condition {
+            var condition = Condition(kind, "", kind.code)
+            condition.peer = peer
+            return condition
+        }
+        let own = [
+            reported(.sinkUnavailable, by: nil), reported(.matchesNothing, by: nil), reported(.peerMissing, by: nil),
+        ]
+        let shown = PeerConditions.shown(
+            [
+                reported(.sinkUnavailable, by: "a"), reported(.sinkUnavailable, by: "a"),
+                reported(.matchesNothing, by: "a"),
+                reported(.deviceStale, by: "a"), reported(.diskHung, by: "b"), reported(.deviceStale, by: "b"),
+            ], beside: own)
+        #expect(
+            shown.map(\.text) == [
+                "gateway b has failed: disk-hung", "gateway a is degraded: sink-unavailable", "gateway a: device-stale",
+            ])
+        #expect(shown.allSatisfy { $0.severity == .warning })
+        #expect(PeerConditions.published(own + shown) == Array(own.prefix(2)))
+        let many = PeerConditions.shown((0..<40).map { reported(.diskHung, by: "g\($0)") }, beside: [])
+        #expect(many.count == 33 && many.last?.text == "other gateways have 8 more conditions")
+    }
+
     private static let shed =
         "[[broker]]\nname = 'b'\nurl = 'mqtt://b'\n[[device]]\nid = 'shed'\ndriver = 'mqtt'\ntopic = 't'\ndecoder = 'tasmota'\n"
     private static let heater = "[[device]]\nid = 'heater'\ndriver = 'gpio'\nline = 1\nmode = 'output'"

@@ -199,7 +199,7 @@ final class SharedMember: Sendable {
 
     func status() async throws -> Status { try JSONDecoder().decode(Status.self, from: try await statusDocument()) }
 
-    private func statusDocument() async throws -> Data {
+    func statusDocument() async throws -> Data {
         try await controlDocument("/v1/status", socket: "\(directory)/\(name).sock")
     }
 }

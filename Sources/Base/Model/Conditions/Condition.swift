@@ -22,6 +22,8 @@ package struct Condition: Hashable, Sendable {
     package let remedy: String
     /// When it began; `nil` until that is known.
     package var since: Milliseconds?
+    /// The name of the other gateway that has reported it; `nil` for a condition of this one.
+    package var peer: String?
 
     package init(
         _ kind: ConditionKind, _ subject: String = "", _ text: String, remedy: String? = nil, since: Milliseconds? = nil
@@ -34,6 +36,17 @@ package struct Condition: Hashable, Sendable {
         self.since = since
     }
 
+    /// A condition whose kind may be of a later version.
+    package init(code: String, severity: Severity, subject: String, text: String, remedy: String, since: Milliseconds?)
+    {
+        self.code = code
+        self.severity = severity
+        self.subject = subject
+        self.text = text
+        self.remedy = remedy
+        self.since = since
+    }
+
     /// Reads what ``write(to:)`` has written. A severity of a later version counts as a warning.
     package init?(_ json: JSONValue) {
         guard let code = json["code"]?.string, let text = json["text"]?.string else { return nil }
@@ -43,6 +56,7 @@ package struct Condition: Hashable, Sendable {
         subject = json.text("subject")
         remedy = json.text("remedy")
         since = json["since_t"]?.integer.map { Milliseconds($0) }
+        peer = json["peer"]?.string
     }
 
     package func write(to json: inout JSONWriter) {
@@ -56,6 +70,8 @@ package struct Condition: Hashable, Sendable {
             }
             json.key("since_t")
             if let since { json.integer(since.rawValue) } else { json.null() }
+            json.key("peer")
+            if let peer { json.string(peer) } else { json.null() }
         }
     }
 }

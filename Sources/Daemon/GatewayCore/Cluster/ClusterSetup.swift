@@ -87,9 +87,11 @@ package enum ClusterSpace {
     package static let keys = KeySpaceName(9)
     /// Key: node and page. Value: a page of the ``ConfigurationCopy`` of that gateway.
     package static let configurations = KeySpaceName(10)
+    /// Key: a place in the list. Value: a condition of that gateway, see ``PublishedConditions``.
+    package static let conditions = KeySpaceName(11)
 
     static let declarations = [
-        holdings, uploads, sinks, anchors, health, devices, latest, brokers, keys, configurations,
+        holdings, uploads, sinks, anchors, health, devices, latest, brokers, keys, configurations, conditions,
     ].map { SpaceDeclaration($0, Eventual.own) }
 }
 

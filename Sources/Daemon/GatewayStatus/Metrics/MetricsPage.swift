@@ -89,11 +89,13 @@ package struct MetricsPage: Sendable {
                 [("severity", severity.rawValue)])
         }
         // Several conditions may have the same labels.
-        let groups = Dictionary(grouping: status.conditions) { [$0.code, $0.severity.rawValue, $0.subject] }
+        let groups = Dictionary(grouping: status.conditions) {
+            [$0.code, $0.severity.rawValue, $0.subject, $0.peer ?? ""]
+        }
         for (labels, group) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             text.gauge(
                 "covey_condition", "Conditions with this code and subject.", group.count,
-                [("code", labels[0]), ("severity", labels[1]), ("subject", labels[2])])
+                [("code", labels[0]), ("severity", labels[1]), ("subject", labels[2]), ("peer", labels[3])])
         }
     }
 

@@ -1,0 +1,49 @@
+import FoundationEssentials
+import Model
+import TestKit
+import Testing
+
+@Suite("The status of any gateway speaks for the site")
+struct SiteConditionTests {
+    private struct Document: Decodable {
+        struct Entry: Decodable {
+            let code: String
+            let peer: String?
+        }
+
+        let health: String
+        let conditions: [Entry]
+    }
+
+    /// Waits until the gateway has exactly these conditions, each as `CODE` or `CODE@PEER`. Returns its health.
+    @discardableResult
+    private func waitForConditions(_ expected: [String], at member: SharedMember) async throws -> String {
+        var (found, health) = ([String](), "")
+        do {
+            try await until("the conditions are there", every: .milliseconds(200)) {
+                let document = try JSONDecoder().decode(Document.self, from: try await member.statusDocument())
+                found = document.conditions.map { [$0.code, $0.peer].compactMap(\.self).joined(separator: "@") }
+                health = document.health
+                return found == expected
+            }
+        } catch is WaitTimeout {
+            throw WaitTimeout(description: "\(member.name) has \(found), not \(expected)")
+        }
+        return health
+    }
+
+    @Test func `a fault of one gateway is a warning on the other, until it ends`() async throws {
+        let site = try await SharedSite(2)
+        try await site.start()
+        let (first, second) = (site.members[0], site.members[1])
+        let spare =
+            "[[broker]]\nname = 'far'\nurl = 'mqtt://127.0.0.1:\(try MosquittoBroker.freePort())'\npublish = false\n"
+        let device = "[[device]]\nid = 'well'\ndriver = 'mqtt'\nbroker = 'far'\ntopic = 'well'\ndecoder = 'number'\n"
+        try await second.reload { $0 + spare + device }
+        #expect(try await waitForConditions(["broker-unavailable@\(second.name)"], at: first) == "ok")
+        #expect(try await waitForConditions(["broker-unavailable"], at: second) == "degraded")
+        try await second.reload { $0.replacing(spare + device, with: "") }
+        try await waitForConditions([], at: first)
+        await site.end()
+    }
+}
