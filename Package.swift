@@ -272,10 +272,10 @@ addFolder(
         module(
             "GatewayStatus",
             [
-                "ClusterLink", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MDNS",
-                "MQTTLink", "Membership", "Model", "Outputs", "Posix", "PrometheusMetrics", "Replication", "RingLog",
-                "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision", "SupervisionCore",
-                "TOMLConfiguration", "Uploads", logging, metrics,
+                "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup",
+                "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix", "PrometheusMetrics",
+                "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
+                "SupervisionCore", "TOMLConfiguration", "Uploads", logging, metrics,
             ], small),
         module(
             "GatewayControl",

@@ -11,6 +11,9 @@ package protocol DriverConnector: Connector {
     var input: DeviceInput { get }
     /// What the device cannot share with others, or only on the same terms.
     var claims: [ResourceClaim] { get }
+    /// The values that the driver polls on the network, in words that are equal on all gateways. Empty for those that only
+    /// this board reaches.
+    var polledValues: [String] { get }
 
     /// Its check in `covey doctor`, which must change nothing. The default has no findings.
     func probe(_ probe: DriverProbe) async -> [Finding]
@@ -20,6 +23,7 @@ extension DriverConnector {
     package static var namesDevices: Bool { false }
     package static var otherNames: [String] { [] }
     package var claims: [ResourceClaim] { [] }
+    package var polledValues: [String] { [] }
 
     package func probe(_ probe: DriverProbe) async -> [Finding] { [] }
 }

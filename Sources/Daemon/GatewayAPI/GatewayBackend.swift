@@ -186,9 +186,14 @@ package struct GatewayBackend: ControlBackend {
         devices.unreadable += parts.directory.failures
         devices.announcements = parts.discoveryLinks.faults
         let (configuration, uptime) = (parts.live.snapshot, parts.startedAt.duration(to: parts.clock.now))
-        let references = parts.conditions.references(of: configuration, core, uptime: uptime, now: parts.clock.now) {
+        func elements() -> [DeviceID: String] {
             Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.entry.pattern) })
         }
+        let now = parts.clock.now
+        let references =
+            parts.conditions.references(of: configuration, core, uptime: uptime, now: now, elements: elements)
+            + parts.conditions.differences.conditions(
+                of: configuration, core, sharing: shared, now: now, elements: elements)
         let monitoring = await parts.rules.document
         return StatusDocument(
             gateway: parts.name, node: parts.node, version: programVersion,

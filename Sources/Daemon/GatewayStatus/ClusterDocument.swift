@@ -141,7 +141,8 @@ package final class ClusterDocument: Sendable {
             add(
                 .copiesMissing,
                 "\(lacking) readings are on fewer than \(cluster.replicator.targetCopies) disks, as only "
-                    + "\(cluster.membership.presentMembers) gateways are alive")
+                    + (cluster.membership.presentMembers == 1
+                        ? "1 gateway is" : "\(cluster.membership.presentMembers) gateways are") + " alive")
         }
         for member in members where member.state == .alive && cluster.health(of: member.node)?.isDurable == false {
             let name = core.name(of: member.node)

@@ -37,7 +37,7 @@ package final class StatusDocument: Sendable {
     let recovery: [String]
     let configuration: RunningConfiguration
     package let now: MonotonicInstant
-    /// The most severe come first, and those of other gateways last. Only `init` sets them.
+    /// The most severe come first. Only `init` sets them.
     package nonisolated(unsafe) private(set) var conditions: [Condition] = []
 
     package init(
@@ -70,7 +70,7 @@ package final class StatusDocument: Sendable {
             let all = history.date(present + losses, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
         }
-        conditions = own + PeerConditions.shown(core.conditionsOfPeers, beside: own)
+        conditions = PeerConditions.merge(core.conditionsOfPeers, into: own)
     }
 
     /// The conditions that this gateway tells the others.

@@ -50,7 +50,8 @@ extension SharedFeed {
         // Single rescues are normal after a new subscription.
         let isLasting = rescues.map { $0.lowerBound.duration(to: $0.upperBound) >= .seconds(60) } ?? false
         return SharedFeedStatus(
-            stage: stage, readingPeers: readingPeers, waiting: memory.count, counts: counts,
+            stage: stage, presentPeers: peers.map(\.node).filter(isPresent), readingPeers: readingPeers,
+            waiting: memory.count, counts: counts,
             legacyPeers: peers.filter { $0.entry.routes == nil && readsSameRoutes($0) }.map(\.node),
             isRescuing: isLasting && steppedAt.map(isRescuing) ?? false)
     }

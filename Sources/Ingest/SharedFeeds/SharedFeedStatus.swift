@@ -15,6 +15,8 @@ package struct SharedFeedStatus: Hashable, Sendable {
     }
 
     package let stage: Stage
+    /// Other gateways that read the same broker.
+    package let presentPeers: [NodeID]
     /// Other gateways that read at least one of the same routes.
     package let readingPeers: [NodeID]
     /// Messages in memory.

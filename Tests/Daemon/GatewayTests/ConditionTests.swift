@@ -40,21 +40,22 @@ import Testing
             return condition
         }
         let own = [
-            reported(.sinkUnavailable, by: nil), reported(.matchesNothing, by: nil), reported(.peerMissing, by: nil),
+            reported(.sinkUnavailable, by: nil), reported(.peerMissing, by: nil), reported(.matchesNothing, by: nil),
         ]
-        let shown = PeerConditions.shown(
+        let shown = PeerConditions.merge(
             [
                 reported(.sinkUnavailable, by: "a"), reported(.sinkUnavailable, by: "a"),
                 reported(.matchesNothing, by: "a"),
                 reported(.deviceStale, by: "a"), reported(.diskHung, by: "b"), reported(.deviceStale, by: "b"),
-            ], beside: own)
+            ], into: own)
         #expect(
             shown.map(\.text) == [
-                "gateway b has failed: disk-hung", "gateway a is degraded: sink-unavailable", "gateway a: device-stale",
+                "sink-unavailable", "peer-missing", "gateway b has failed: disk-hung",
+                "gateway a is degraded: sink-unavailable", "matches-nothing", "gateway a: device-stale",
             ])
-        #expect(shown.allSatisfy { $0.severity == .warning })
-        #expect(PeerConditions.published(own + shown) == Array(own.prefix(2)))
-        let many = PeerConditions.shown((0..<40).map { reported(.diskHung, by: "g\($0)") }, beside: [])
+        #expect(shown.allSatisfy { $0.peer == nil || $0.severity == .warning })
+        #expect(PeerConditions.published(shown) == [own[0], own[2]])
+        let many = PeerConditions.merge((0..<40).map { reported(.diskHung, by: "g\($0)") }, into: [])
         #expect(many.count == 33 && many.last?.text == "other gateways have 8 more conditions")
     }
 

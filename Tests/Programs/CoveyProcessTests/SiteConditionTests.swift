@@ -46,4 +46,32 @@ struct SiteConditionTests {
         try await waitForConditions([], at: first)
         await site.end()
     }
+
+    @Test func `a rule that only one gateway has is named once on each, until both have it`() async throws {
+        let site = try await SharedSite(2)
+        try await site.start()
+        try await site.publish(SharedSite.topics, rate: 200)
+        func addRule(_ text: String) -> String {
+            text.replacing("[[upload]]", with: "rules.value = { scale = 2 }\n[[upload]]")
+        }
+        try await site.members[0].reload(addRule)
+        for member in site.members { try await waitForConditions(["configuration-differs"], at: member) }
+        try await site.members[1].reload(addRule)
+        for member in site.members { try await waitForConditions([], at: member) }
+        await site.end()
+    }
+
+    @Test func `another id for a topic is named, and so is a file that is too large for a copy`() async throws {
+        let site = try await SharedSite(2)
+        try await site.start()
+        let (first, second) = (site.members[0], site.members[1])
+        let (old, new) = (#"= "{device}""#, #"= "t-{device}""#)
+        try await second.reload { $0.replacing(old, with: new) }
+        try await waitForConditions(["configuration-differs"], at: first)
+        try await second.reload { $0.replacing(new, with: old) }
+        try await waitForConditions([], at: first)
+        try await second.reload { $0 + "# " + String(repeating: "x", count: 50_000) + "\n" }
+        try await waitForConditions(["configuration-differs"], at: first)
+        await site.end()
+    }
 }

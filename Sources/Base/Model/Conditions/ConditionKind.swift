@@ -142,6 +142,14 @@ package struct ConditionKind: Hashable, Sendable {
         "matches-nothing", .warning,
         "An alarm, derived input, rule, path, unit, filter or command names something that the gateway has not seen.",
         remedy: "compare the name with covey latest; if it is right, this ends with its first reading")
+    package static let configurationDiffers = ConditionKind(
+        "configuration-differs", .warning,
+        "Gateways differ in an alarm, derived series or device, so results depend on which of them stores a reading; or they cannot be compared.",
+        remedy: "make it the same on both gateways")
+    package static let polledTwice = ConditionKind(
+        "polled-twice", .warning,
+        "Several gateways poll one value of a device, so its readings, alarms and totals exist several times.",
+        remedy: "keep the [[device]] on one gateway")
     package static let inputUnusable = ConditionKind(
         "input-unusable", .warning, "An alarm with a limit, or a derived series, gets texts in place of numbers.",
         remedy: "turn the texts into numbers with map in the rules of the device")
@@ -160,6 +168,7 @@ package struct ConditionKind: Hashable, Sendable {
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected, deviceEmpty,
         valuesRejected,
-        rateExceeded, entityUnreadable, matchesNothing, inputUnusable, notificationsLost, rulesOverrun,
+        rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable,
+        notificationsLost, rulesOverrun,
     ]
 }

@@ -91,6 +91,13 @@ extension ModbusSettings: DriverConnector {
         return [ResourceClaim(conflict: conflict, terms: "\(baud) \(parity) \(stopBits)")]
     }
 
+    package var polledValues: [String] {
+        guard case .tcp(let host, let port) = bus else { return [] }
+        let server = HostPort(host: host.lowercased(), port: port)
+        return server.isLoopback
+            ? [] : registers.map { "\($0.table.rawValue) register \($0.address) of unit \(unitID) at \(server)" }
+    }
+
     package var sandbox: SandboxNeeds {
         if case .serial(let path, _, _, _) = bus { SandboxNeeds(devices: [path]) } else { SandboxNeeds() }
     }

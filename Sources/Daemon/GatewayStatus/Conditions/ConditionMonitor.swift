@@ -16,6 +16,7 @@ package final class ConditionMonitor: Sendable {
     /// Also the time for which a gateway without any series is not expected to have one.
     private static let referenceInterval = Duration.seconds(60)
 
+    package let differences = DifferenceMonitor()
     let history = Mutex(ConditionHistory())
     private let checked = Mutex<CheckedReferences?>(nil)
 

@@ -9,13 +9,16 @@ enum PeerConditions {
         [ConditionKind.alarmActive, .peerMissing, .peerNotDurable, .copiesMissing, .nameAmbiguous, .messagesDoubled]
             .map(\.code))
 
+    /// Their texts and remedies name the gateways.
+    private static let naming = Set([ConditionKind.configurationDiffers, .polledTwice].map(\.code))
+
     static func published(_ conditions: [Condition]) -> [Condition] {
         conditions.filter { $0.peer == nil && !unpublished.contains($0.code) }
     }
 
-    /// Those of other gateways as warnings, since the health describes this gateway alone. The most severe come first.
-    /// Gateways with one configuration have the same warnings, which are shown once.
-    static func shown(_ reported: [Condition], beside own: [Condition]) -> [Condition] {
+    /// Adds those of other gateways as warnings, since the health describes this gateway alone. A fault of another gateway
+    /// comes before the warnings of this one. Gateways with one configuration have the same warnings, which are shown once.
+    static func merge(_ reported: [Condition], into own: [Condition]) -> [Condition] {
         var known = Set(own.map { [$0.code, $0.text] })
         let sorted = Condition.Severity.allCases.reversed().flatMap { severity in
             reported.filter { $0.severity == severity }
@@ -34,10 +37,15 @@ enum PeerConditions {
             rest.peer = "(others)"
             shown.append(rest)
         }
-        return shown
+        let faults = min(limit, news.count { $0.severity > .warning })
+        var all = own.filter { $0.severity > .warning }
+        all += shown.prefix(faults)
+        all += own.filter { $0.severity == .warning }
+        return all + shown.dropFirst(faults)
     }
 
     private static func asWarning(_ condition: Condition) -> Condition {
+        if naming.contains(condition.code), condition.severity == .warning { return condition }
         let peer = condition.peer ?? ""
         let state =
             switch condition.severity {
