@@ -69,3 +69,14 @@ package enum PlainValue {
         return bytes
     }
 }
+
+// Other modules cannot specialize the generic functions, which costs a tenth of the gateway's time for each message.
+extension PlainValue {
+    package static func read(_ text: [UInt8]) throws(Rejection) -> (value: Value, unit: String?) { try read(text[...]) }
+
+    package static func number(_ text: [UInt8]) throws(Rejection) -> (value: Double, unit: String?) {
+        try number(text[...])
+    }
+
+    package static func trimmed(_ text: [UInt8]) -> [UInt8] { trimmed(text[...]) }
+}
