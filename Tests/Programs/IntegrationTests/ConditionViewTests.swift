@@ -43,7 +43,7 @@ extension Site {
             for condition in conditions {
                 #expect(status.contains(condition.text) && status.contains(condition.remedy))
                 #expect(doctor.log.contains { $0.contains(condition.text) && $0.contains(condition.remedy) })
-                #expect(metrics.contains("covey_condition{code=\"\(condition.code)\",severity=\"warning\""))
+                #expect(metrics.contains(#"covey_condition{code="\#(condition.code)",peer="",severity="warning""#))
             }
             try await site.publish(entity, #"{"state_topic":"tank"}"#, retain: true)
             try await site.publish("load/scale", "7")
