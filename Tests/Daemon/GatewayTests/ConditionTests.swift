@@ -111,4 +111,26 @@ import Testing
             .conditions
         #expect(found.map { "\($0.code): \($0.remedy)" } == expected.map { [$0] } ?? [])
     }
+
+    @Test func `a rule matches the stored series of a device that has not sent since the start`() throws {
+        let text = """
+            [[broker]]
+            name = 'b'
+            url = 'mqtt://b'
+            [[device]]
+            id = '{device}'
+            driver = 'mqtt'
+            decoder = 'tasmota'
+            rules.power = { scale = 2 }
+            """
+        let configuration = try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get()
+        let stamp = Stamp(
+            boot: BootID(high: 1, low: 2), uptime: Microseconds(0), wallOffset: Microseconds(0), isTrusted: true)
+        let latest = [("cellar", "level"), ("meter", "power")].map {
+            Reading(series: Series(device: DeviceID($0), metric: $1), stamp: stamp, value: .number(1))
+        }
+        let elements = [DeviceID("cellar"): "{device}"]
+        #expect(References(configuration, latest: latest, elements: elements).conditions.isEmpty)
+        #expect(References(configuration, latest: [latest[0]], elements: elements).conditions.count == 1)
+    }
 }

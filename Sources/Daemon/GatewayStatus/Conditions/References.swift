@@ -1,6 +1,7 @@
 // Pure.
 import Devices
 import Drivers
+import GatewaySetup
 package import Model
 import Outputs
 import Rules
@@ -98,7 +99,9 @@ package struct References {
         let byElement = Dictionary(grouping: series) { elements[$0.device] }
         return configuration.devices.flatMap { device -> [Unmatched] in
             guard let own = byElement[device.id] else { return [] }
-            let metrics = NearestName.metrics(of: own)
+            // After a restart, a stored device has no element until it sends again.
+            let unassigned = device.isPattern ? byElement[nil] ?? [] : []
+            let metrics = NearestName.metrics(of: own + unassigned)
             func check(_ key: String, _ name: String, isMatched: Bool) -> Unmatched? {
                 if isMatched { return nil }
                 return Unmatched(
