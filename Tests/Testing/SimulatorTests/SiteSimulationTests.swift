@@ -7,8 +7,17 @@ import Testing
         #expect(SiteSimulation.run(seed: seed).violation == nil)
     }
 
-    /// All boards lose their power within a second after the heater went on.
-    @Test(arguments: [950_000_059, 950_000_127] as [UInt64])
+    @Test(
+        arguments: [
+            // All boards lose their power within a second after the heater went on.
+            950_000_059, 950_000_127,
+            // One part of a partition tells of a fault that the other has just ended.
+            982_000_183,
+            // A gateway starts without its peers, and repeats an alarm that has ended meanwhile.
+            982_000_432,
+            // The parts of a partition switch the heater in opposite ways, and the wrong one is the last.
+            983_000_212, 983_000_265,
+        ] as [UInt64])
     func `seeds that once failed keep all properties`(seed: UInt64) {
         #expect(SiteSimulation.run(seed: seed).violation == nil)
     }

@@ -42,10 +42,10 @@ extension RuleLedger.Content {
             bytes.append(optional: alarm.demand) { $0.append(demand: $1) }
             bytes.append(list: alarm.clearCommand) { $0.append(text: $1) }
         case .notification(let notification):
-            bytes.append(1)
+            bytes.append(notification.faults.isEmpty ? 1 : 13)
             bytes.append(notification: notification)
         case .sent(let notification):
-            bytes.append(2)
+            bytes.append(notification.faults.isEmpty ? 2 : 14)
             bytes.append(notification: notification)
         case .mark(let mark):
             bytes.append(3)
@@ -90,6 +90,10 @@ extension RuleLedger.Content {
             bytes.append(optionalText: state.reason)
             bytes.append(optional: state.reported) { $0.append(flag: $1) }
             bytes.append(optionalText: state.obstacle)
+        case .switched(let demand, let isRelease):
+            bytes.append(15)
+            bytes.append(demand: demand)
+            bytes.append(flag: isRelease)
         }
     }
 
@@ -126,6 +130,9 @@ extension RuleLedger.Content {
                 RelayState(
                     device: reader.words(), wanted: reader.optional { try $0.flag() }, reason: reader.optionalWords(),
                     reported: reader.optional { try $0.flag() }, obstacle: reader.optionalWords()))
+        case 13: self = try .notification(reader.notification(hasFaults: true))
+        case 14: self = try .sent(reader.notification(hasFaults: true))
+        case 15: self = try .switched(reader.demand(), isRelease: reader.flag())
         default: throw FormatError.invalid("entry")
         }
     }
@@ -160,6 +167,7 @@ extension [UInt8] {
         append(text: notification.notifierName)
         append(optional: notification.alarm) { $0.append(key: $1) }
         append(members: notification.members)
+        if !notification.faults.isEmpty { append(list: notification.faults) { $0.append(fault: $1) } }
     }
 
     fileprivate mutating func append(fault: Fault) {
@@ -206,9 +214,10 @@ extension ByteReader {
         return place == 0 ? try words() : commonWords[place - 1]
     }
 
-    fileprivate mutating func notification() throws -> SiteNotification {
+    fileprivate mutating func notification(hasFaults: Bool = false) throws -> SiteNotification {
         try SiteNotification(
-            notifier: duty(), notifierName: words(), alarm: optional { try $0.alarmKey() }, members: members())
+            notifier: duty(), notifierName: words(), alarm: optional { try $0.alarmKey() }, members: members(),
+            faults: hasFaults ? list(limit: 1 << 16, "faults") { try $0.fault() } : [])
     }
 
     fileprivate mutating func fault() throws -> Fault {

@@ -62,10 +62,16 @@ package struct SiteNotification: Hashable, Sendable {
     /// `nil` for history and for faults.
     let alarm: AlarmKey?
     package let members: [String: String]
+    /// Those that have begun or ended.
+    var faults: [Fault] = []
 
     var saysActive: Bool { members["state"] == "active" }
 
-    func concernsSame(as other: SiteNotification) -> Bool { notifier == other.notifier && alarm == other.alarm }
+    /// `true` if both go to one notifier, and have an alarm or a fault in common.
+    func concernsSame(as other: SiteNotification) -> Bool {
+        notifier == other.notifier
+            && (alarm != nil && alarm == other.alarm || faults.contains { other.faults.contains(where: $0.isSame) })
+    }
 }
 
 /// A condition that people are told of.

@@ -18,6 +18,7 @@ struct LedgerIndex: Sendable {
     private(set) var releases: [Item<Demand>] = []
     private(set) var overrides: [Item<(demand: Demand, length: Duration)>] = []
     private(set) var confirmations: [Item<RuleLedger.EntryID>] = []
+    private(set) var switchings: [Item<(demand: Demand, isRelease: Bool)>] = []
     private(set) var phases: [Item<ControlPhase>] = []
     private(set) var relays: [Item<RelayState>] = []
     private var alarmPlaces: [AlarmKey: Int] = [:]
@@ -49,6 +50,7 @@ struct LedgerIndex: Sendable {
         case .release(let demand): releases.append((entry, demand))
         case .override(let demand, let length): overrides.append((entry, (demand, length)))
         case .confirmed(let id): confirmations.append((entry, id))
+        case .switched(let demand, let isRelease): switchings.append((entry, (demand, isRelease)))
         case .phase(let phase): phases.append((entry, phase))
         case .relay(let state): relays.append((entry, state))
         }

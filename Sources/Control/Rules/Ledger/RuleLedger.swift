@@ -27,7 +27,8 @@ package struct RuleLedger: Hashable, Sendable {
         case event(AlarmEvent)
         /// No gateway has delivered it yet.
         case notification(SiteNotification)
-        /// It is the last that a gateway of a site has begun to deliver about its alarm. After a partition there may be several.
+        /// It is the last that a gateway has begun to deliver about one fault, or one alarm of a site. After a partition there may be
+        /// several.
         case sent(SiteNotification)
         case fault(Fault)
         /// The notifier has been told of the fault.
@@ -37,6 +38,8 @@ package struct RuleLedger: Hashable, Sendable {
         case override(Demand, length: Duration)
         /// The relay has confirmed the demand of that entry.
         case confirmed(EntryID)
+        /// The state that a gateway has last sent to a shared relay. After a partition there may be several.
+        case switched(Demand, isRelease: Bool)
         case phase(ControlPhase)
         case relay(RelayState)
     }

@@ -50,6 +50,7 @@ struct RelayDrive: Sendable {
         let reason: String
         var maintains = false
         var isOverride = false
+        var isRelease = false
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
     }
@@ -120,6 +121,9 @@ struct RelayDrive: Sendable {
         case .commanded: break
         }
     }
+
+    /// Another gateway may have switched the relay, so the next goal is sent again.
+    mutating func doubt() { reached = nil }
 
     /// - Parameter goal: `nil` if nobody wants a state, or another gateway switches the relay.
     mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {

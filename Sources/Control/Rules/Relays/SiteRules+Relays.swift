@@ -10,6 +10,8 @@ struct RelayBoard: Sendable {
     var unserved: [RuleLedger.EntryID: (since: Duration, triedAt: Duration)] = [:]
     var conditions: [Condition] = []
     var presentPeers: [String] = []
+    /// For each shared relay, the peers that were present when this gateway last recorded its switching.
+    var witnesses: [String: [String]] = [:]
     /// `true` if a control has got a reading in this step.
     var hasInput = false
 }
@@ -73,6 +75,7 @@ extension SiteRules {
         guard report == .commanded else { return }
         // A person's command supersedes what is only repeated.
         let relay = relays.drives[place].relay
+        remove(switchings(of: relay).map(\.entry))
         confirm((index.claims + index.releases).filter { applies($0.content, to: relay, step) }.map(\.entry.id), step)
     }
 
@@ -99,7 +102,7 @@ extension SiteRules {
         return hasIt ? gateway : nil
     }
 
-    private func offerers(of device: String, _ step: Step) -> [String] {
+    func offerers(of device: String, _ step: Step) -> [String] {
         step.duties.offerers(of: Duty.relay(device).id)
     }
 
@@ -156,18 +159,24 @@ extension SiteRules {
             entry.author == name ? !rules.relays.contains { $0.device == state.device } : isDead(entry.author, step)
         }
         remove(stale.map(\.entry))
+        removeSwitchingsOfFormerRelays(step)
     }
 
     private mutating func steer(_ place: Int, _ step: inout Step) {
         let relay = relays.drives[place].relay
         let isSwitcher = switches(relay, step)
+        if isSwitcher { reconcileSwitchings(place, step) }
         let goal = isSwitcher ? goal(of: relay, step) : nil
         for action in relays.drives[place].pursue(goal, run: run, now: step.now) {
             switch action {
-            case .send(let isOn): step.directives.append(.switchRelay(relay.device, isOn: isOn))
+            case .send(let isOn):
+                recordSwitching(of: relay, to: goal, isConfirmed: false, step)
+                step.directives.append(.switchRelay(relay.device, isOn: isOn))
             case .audit(let text, let source):
                 step.directives.append(.audit(device: relay.device, text, source: source))
-            case .confirm(let ids): confirm(ids, step)
+            case .confirm(let ids):
+                recordSwitching(of: relay, to: goal, isConfirmed: true, step)
+                confirm(ids, step)
             }
         }
         let drive = relays.drives[place]
@@ -204,7 +213,9 @@ extension SiteRules {
         let releases = index.releases.filter { applies($0.content, to: relay, step) }
         guard let first = wishes.first else {
             return releases.last.map {
-                RelayDrive.Goal(isOn: $0.content.isOn, reason: $0.content.source, unconfirmed: releases.map(\.entry.id))
+                RelayDrive.Goal(
+                    isOn: $0.content.isOn, reason: $0.content.source, isRelease: true,
+                    unconfirmed: releases.map(\.entry.id))
             }
         }
         // Otherwise they would wait for the end of the control.
@@ -227,7 +238,7 @@ extension SiteRules {
                 \.entry.id))
     }
 
-    private mutating func unconfirm(_ claims: [LedgerIndex.Item<Demand>]) {
+    mutating func unconfirm(_ claims: [LedgerIndex.Item<Demand>]) {
         let ids = Set(claims.map(\.entry.id))
         remove(index.confirmations.filter { ids.contains($0.content) }.map(\.entry))
     }

@@ -94,7 +94,7 @@ extension SiteRules {
         faults.reduce(into: []) { list, fault in if !list.contains(where: fault.isSame) { list.append(fault) } }
     }
 
-    private mutating func send(_ all: [Fault], isActive: Bool, to notifier: SiteRuleSet.Notifier, _ step: Step) {
+    mutating func send(_ all: [Fault], isActive: Bool, to notifier: SiteRuleSet.Notifier, _ step: Step) {
         let faults = Self.distinct(all)
         guard !faults.isEmpty else { return }
         let listed = faults.prefix(Self.listedFaults)
@@ -106,6 +106,6 @@ extension SiteRules {
             "text": (isActive ? "FAULT: " : "fault ended: ") + listed.map(\.text).joined(separator: "; ") + more,
         ]
         if index.events.last?.content.text != members["text"] { record(members, step) }
-        notify([notifier.duty], members, about: nil, step)
+        notify([notifier.duty], members, about: nil, faults: faults, step)
     }
 }

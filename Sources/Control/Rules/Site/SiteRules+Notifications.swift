@@ -1,16 +1,12 @@
 package import Duties
 import Model
 
-// Both parts of a partition deliver the notifications that waited when it began, each at its own pace. So the last one that a
-// person has got may be out of date after the merge. In a site the ledger therefore has the last one of each part, and the holder
-// of the notifier corrects it.
+// The notifications that wait for their delivery.
 extension SiteRules {
     /// For each notifier. Of older ones, only the last word about each alarm stays.
     private static let notificationLimit = 256
     /// Of those that wait for any notifier, and of those that were sent, so that the ledger fits a message.
-    private static let totalLimit = 1024
-    /// A sent `cleared` is kept for a partition of this length.
-    private static let memory = Duration.seconds(86_400)
+    static let totalLimit = 1024
 
     /// The notification to deliver next; `nil` if there is none, or while a peer may know that it was delivered.
     package func nextNotification(for notifier: DutyID) -> (id: RuleLedger.EntryID, content: SiteNotification)? {
@@ -24,7 +20,7 @@ extension SiteRules {
             || index.toldFaults.contains { $0.content.notifier == notifier }
     }
 
-    private func isTold(_ notifier: DutyID, of alarm: ActiveAlarm) -> Bool {
+    func isTold(_ notifier: DutyID, of alarm: ActiveAlarm) -> Bool {
         guard index.mark(.withheld, of: alarm.key) == nil else { return false }
         if alarm.notifiers.contains(notifier) { return true }
         let rule = rules.alarms.first { $0.duty == alarm.key.duty }?.rule
@@ -33,7 +29,9 @@ extension SiteRules {
     }
 
     /// Adds the members that name the sender, and an id that stays the same in all attempts.
-    mutating func notify(_ notifiers: [DutyID], _ content: [String: String], about alarm: AlarmKey?, _ step: Step) {
+    mutating func notify(
+        _ notifiers: [DutyID], _ content: [String: String], about alarm: AlarmKey?, faults: [Fault] = [], _ step: Step
+    ) {
         var members = content
         members["gateway"] = name
         members["site"] = rules.siteName
@@ -43,24 +41,11 @@ extension SiteRules {
         for duty in notifiers {
             let name = rules.notifiers.first { $0.duty == duty }?.name ?? ""
             add(
-                .notification(SiteNotification(notifier: duty, notifierName: name, alarm: alarm, members: members)),
+                .notification(
+                    SiteNotification(notifier: duty, notifierName: name, alarm: alarm, members: members, faults: faults)
+                ),
                 step)
         }
-    }
-
-    mutating func recordSending(_ id: RuleLedger.EntryID, _ step: Step) {
-        guard let notification = index.pending.first(where: { $0.entry.id == id })?.content,
-            let alarm = notification.alarm,
-            alarm.owner == nil
-        else { return }
-        let earlier = index.sent.filter { $0.content.concernsSame(as: notification) }
-        let sent = SiteNotification(
-            notifier: notification.notifier, notifierName: notification.notifierName, alarm: alarm,
-            members: notification.members.filter { ["alarm", "state", "severity", "id"].contains($0.key) })
-        // A further attempt changes nothing.
-        guard earlier.map(\.content) != [sent] else { return }
-        remove((earlier + index.sent.dropLast(Self.totalLimit)).map(\.entry))
-        add(.sent(sent), step)
     }
 
     mutating func reviewNotifications(_ step: Step) {
@@ -92,20 +77,6 @@ extension SiteRules {
             remove([entry])
         }
         for notification in moved.reversed() { add(.notification(notification), step) }
-        for item in index.sent {
-            let (entry, sent) = item
-            guard let key = sent.alarm else { continue }
-            let isActive = index.alarm(key).map { isTold(sent.notifier, of: $0) } ?? false
-            if isGone(item) || !isActive && !sent.saysActive && age(of: entry, step) > Self.memory { remove([entry]) }
-            guard sent.saysActive != isActive, step.duties.holds(sent.notifier),
-                !index.pending.contains(where: { $0.content.concernsSame(as: sent) })
-            else { continue }
-            var rule = AlarmRule(name: sent.members["alarm"] ?? "", series: "")
-            rule.severity = AlarmRule.Severity(rawValue: sent.members["severity"] ?? "") ?? .warning
-            let change = AlarmChange(
-                rule: rule, series: key.subject, isActive: isActive, cause: .restart,
-                detail: "(its present state, after gateways were separated)")
-            notify([sent.notifier], change.members(now: step.now, wall: step.wall), about: key, step)
-        }
+        remove(index.sent.filter(isGone).map(\.entry))
     }
 }

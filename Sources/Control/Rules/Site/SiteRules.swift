@@ -112,6 +112,8 @@ package struct SiteRules: Sendable {
     var mayInherit: Bool
     /// When each of this gateway's faults was last among its conditions.
     var faultsSeen: [RuleLedger.EntryID: Duration] = [:]
+    /// For each notifier, the notification that this gateway is delivering.
+    var attempts: [DutyID: Attempt] = [:]
     var relays = RelayBoard()
     var totals: [DutyID: EnergyTotal] = [:]
     /// Duties that this gateway had earlier in this run.
@@ -173,7 +175,7 @@ package struct SiteRules: Sendable {
         case .message(let bytes, let peer):
             do { try receive(bytes, from: peer, &step) } catch { ignoredMessages += 1 }
         case .sending(let id): recordSending(id, step)
-        case .finished(let id): removed.insert(id)
+        case .finished(let id): recordFinished(id, step)
         case .tick:
             derive(&step)
             guard isInformed(step.duties) else { return }
@@ -182,6 +184,7 @@ package struct SiteRules: Sendable {
             tendAlarms(step)
             tellFaults(step)
             reviewNotifications(step)
+            correctLastWords(step)
         }
     }
 
