@@ -472,7 +472,8 @@ addFolder(
                 "RingLog", "Simulator", "TestKit", "Windows", "covey",
             ]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
-        tests("IntegrationTests", ["Devices", "Drivers", "Model", "Sinks", "TestKit", "Uploads", "covey"]),
+        tests(
+            "IntegrationTests", ["Devices", "Drivers", "HTTPClient", "Model", "Sinks", "TestKit", "Uploads", "covey"]),
         tests("FieldCaseTests", ["TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),

@@ -6,6 +6,8 @@ package protocol HTTPFormat: Sendable {
     var headers: KeyValuePairs<String, String> { get }
     /// The word before a token in the header `Authorization`.
     var tokenScheme: String { get }
+    /// `true` if the receiver may be VictoriaMetrics.
+    var suitsVictoriaMetrics: Bool { get }
 
     /// The readings for which the format has a place.
     func select(from batch: NativeBatch) -> NativeBatch
@@ -25,6 +27,7 @@ package protocol HTTPFormat: Sendable {
 
 extension HTTPFormat {
     package var tokenScheme: String { "Bearer" }
+    package var suitsVictoriaMetrics: Bool { false }
 
     package func explain(status: Int, text: String, _ batch: NativeBatch) -> ReceiverAnswer? { nil }
     package func select(from batch: NativeBatch) -> NativeBatch { batch }

@@ -14,6 +14,8 @@ package final class HTTPSink: Sink {
     private let keys = Mutex(IdempotencyKeys())
     private let finder = RefusalFinder()
     private let meter: TrafficMeter?
+    /// What VictoriaMetrics has last said of its retention, and when it was asked.
+    private let learned = Mutex<(retention: Retention?, askedAt: ContinuousClock.Instant)?>(nil)
 
     /// Limit for the second connection that finds the reason for a refused certificate.
     private static let diagnosisTimeout = Duration.seconds(5)
@@ -52,7 +54,10 @@ package final class HTTPSink: Sink {
             if let limit = configuration.maxRequest, request.body.count > limit.rawValue {
                 return .outcome(.tooLarge(reason: "\(request.body.count) bytes are more than max_request allows"))
             }
-            return answer(try await execute(request), to: batch)
+            let response = try await execute(request)
+            let answer = answer(response, to: batch)
+            guard case .outcome(.accepted) = answer else { return answer }
+            return .outcome(SendOutcome(refusing: await dropped(from: batch, after: response), of: batch.count))
         } catch {
             let reason = await reason(of: error)
             guard case .curl(let details) = error, details.isConnected else {
@@ -60,6 +65,35 @@ package final class HTTPSink: Sink {
             }
             return .lost(reason: reason)
         }
+    }
+
+    /// The readings that the receiver has accepted without storing them.
+    private func dropped(from batch: NativeBatch, after response: HTTPResponse) async -> [Verdict.Entry] {
+        guard configuration.retention != nil || format.suitsVictoriaMetrics && VictoriaMetrics.hasSent(response)
+        else { return [] }
+        let now = response.headers["Date"].flatMap { Milliseconds(httpDate: $0) } ?? wallNow()
+        if let past = configuration.retention { return Retention(past: past).dropped(from: batch, at: now) }
+        guard !VictoriaMetrics.leastRetention.dropped(from: batch, at: now).isEmpty else { return [] }
+        let known = learned.withLock(\.self)
+        if let known {
+            let dropped = known.retention?.dropped(from: batch, at: now) ?? []
+            // A refusal needs a recent answer, as `resend` follows a change of the retention.
+            if .now - known.askedAt < .seconds(dropped.isEmpty ? 600 : 2) { return dropped }
+        }
+        let retention = await askForRetention() ?? known?.retention
+        learned.withLock { $0 = (retention, .now) }
+        return retention?.dropped(from: batch, at: now) ?? []
+    }
+
+    private func askForRetention() async -> Retention? {
+        guard let url = VictoriaMetrics.metricsURL(beside: template.url) else { return nil }
+        var request = template
+        (request.url, request.method, request.answerBytes) = (url, "GET", 1 << 20)
+        (request.meter, request.isMetered) = (meter, configuration.isMetered)
+        for (name, _) in format.headers { request.headers[name] = nil }
+        if let token = token.withLock(\.self) { request.headers["Authorization"] = token }
+        guard let response = try? await transport.execute(request), response.status == 200 else { return nil }
+        return VictoriaMetrics.retention(inMetrics: String(decoding: response.body, as: UTF8.self))
     }
 
     private func execute(_ request: HTTPRequest) async throws(HTTPFailure) -> HTTPResponse {

@@ -46,6 +46,8 @@ package struct HTTPSinkConfiguration: Hashable, Sendable {
     package var confirmation: HTTPConfirmation?
     /// Limit for the body of an upload, as it is sent.
     package var maxRequest: ByteCount?
+    /// For a receiver that accepts and drops older readings.
+    package var retention: Duration?
     /// `true` if each byte costs money.
     package var isMetered = false
 

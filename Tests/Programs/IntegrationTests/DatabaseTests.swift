@@ -1,5 +1,6 @@
 import Sinks
 import Glibc
+import HTTPClient
 import Model
 import Uploads
 import TestKit
@@ -170,6 +171,43 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             #expect(try await server.query("tank_a_b").contains("[1]"))
             #expect(try await server.query("tank_mode").isEmpty, "a text would be stored as 0")
         }
+    }
+
+    @Test(arguments: [false, true])
+    func `what VictoriaMetrics drops for its time counts as refused`(isRemoteWrite: Bool) async throws {
+        let server = try await DatabaseServer(.victoriaMetrics)
+        let transport = HTTPTransport()
+        func refusals(retention: Duration?) async throws -> [String] {
+            var settings = HTTPSinkConfiguration(
+                url: isRemoteWrite ? "http://\(server.address)/api/v1/write" : server.url)
+            settings.retention = retention
+            let format: any HTTPFormat = isRemoteWrite ? RemoteWriteFormat(now: wallNow) : InfluxFormat()
+            var readings = batch([])
+            readings.items = [-32, -30, 0, 3].enumerated().map { place, days in
+                NativeBatch.Item(
+                    offset: Offset(UInt64(place)), series: Series(device: DeviceID("a"), metric: "b"),
+                    time: Milliseconds(wallNow().rawValue + days * 86_400_000), value: .number(Double(days)),
+                    quality: .good)
+            }
+            let outcome = try await HTTPSink(settings, format: format, transport: transport).send(readings)
+            guard case .partial(let verdict) = outcome else { return ["\(outcome)"] }
+            return verdict.refused.map { "\($0.offset.rawValue): \($0.reason)" }
+        }
+        #expect(
+            try await refusals(retention: nil) == [
+                "0: older than the receiver's retention of 31 d", "3: over 2 d ahead of the receiver's clock",
+            ])
+        try await until("exactly the others are stored", every: .milliseconds(200)) {
+            let rows = try await server.query(isRemoteWrite ? "sensor_b" : "a_b")
+            return rows.contains(#""values":[-30,0]"#) || rows.contains("[-30]") && rows.contains("[0]")
+        }
+        #expect(try await refusals(retention: .seconds(7 * 86_400)).map(\.first) == ["0", "1"])
+    }
+
+    @Test(arguments: [("1", 744), ("0.5", 372), ("2M", 1488), ("36h", 36), ("1w3D", 240), ("100y", 876_000)])
+    func `the retention of VictoriaMetrics is read in all its units`(value: String, hours: Int) {
+        let metrics = "vm_rows 1\nflag{name=\"retentionPeriod\", value=\"\(value)\", is_set=\"true\"} 1\n"
+        #expect(VictoriaMetrics.retention(inMetrics: metrics)?.past == .seconds(hours * 3600))
     }
 }
 

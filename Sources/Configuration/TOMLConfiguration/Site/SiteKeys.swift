@@ -38,7 +38,7 @@ package enum SiteKeys {
         "upload": http + [
             "name", "sink", "only", "except", "required", "linger", "max_rate", "chunks_in_flight", "broker", "topic",
             "require_subscriber", "table", "servers", "properties", "discovery_prefix", "group", "primary_host",
-            "metered", "format", "max_request", "dialect", "classes", "client_id",
+            "metered", "format", "max_request", "dialect", "retention", "classes", "client_id",
         ],
         "state": ["name", "model", "store", "voters"],
         "notify": http + [

@@ -121,6 +121,16 @@ extension HTTPSinkConfiguration {
     }
 }
 
+extension TableReader {
+    /// For an upload to a database that may drop old readings without saying so.
+    package func retention() -> Duration? {
+        optional(
+            "retention", .duration(.seconds(3600)...Duration.seconds(3650 * 86_400)),
+            unset: "VictoriaMetrics is asked for it",
+            "For a receiver that accepts and drops older readings. They then count as refused.")
+    }
+}
+
 extension SinkContext {
     /// A sink that posts each batch in this format.
     package func httpSink(_ settings: HTTPSinkConfiguration, format: any HTTPFormat) throws -> HTTPSink {

@@ -18,6 +18,7 @@ package final class InfluxFormat: HTTPFormat {
 
     package var headers: KeyValuePairs<String, String> { ["Content-Type": "text/plain; charset=utf-8"] }
     package var tokenScheme: String { "Token" }
+    package var suitsVictoriaMetrics: Bool { true }
 
     private var knownDialect: LineProtocol.Dialect { dialect.withLock { $0 } ?? .influxdb }
 

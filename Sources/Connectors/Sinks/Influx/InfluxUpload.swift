@@ -22,7 +22,9 @@ struct InfluxUpload: SinkConnector {
         dialect = table.optional(
             "dialect", .choice, unset: "as the server's headers show",
             "For a server behind a proxy that removes its headers.")
-        guard let settings else { return nil }
+        let retention = table.retention()
+        guard var settings else { return nil }
+        settings.retention = retention
         self.settings = settings
         let precision = settings.url.split(whereSeparator: "?&".contains).first { $0.hasPrefix("precision=") }
         if let precision, !precision.hasPrefix("precision=n") {

@@ -15,10 +15,11 @@ struct PrometheusUpload: SinkConnector {
     let settings: HTTPSinkConfiguration
 
     init?(_ table: TableReader) {
-        guard
-            let settings = HTTPSinkConfiguration(
-                upload: table, example: Self.exampleURL, mayCompress: false, mayConfirm: false)
-        else { return nil }
+        let settings = HTTPSinkConfiguration(
+            upload: table, example: Self.exampleURL, mayCompress: false, mayConfirm: false)
+        let retention = table.retention()
+        guard var settings else { return nil }
+        settings.retention = retention
         self.settings = settings
     }
 

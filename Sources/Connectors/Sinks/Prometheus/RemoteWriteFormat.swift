@@ -26,6 +26,8 @@ package struct RemoteWriteFormat: HTTPFormat {
         ]
     }
 
+    package var suitsVictoriaMetrics: Bool { true }
+
     package func body(of batch: NativeBatch) -> [UInt8] { RemoteWrite.encode(batch) }
 
     package func select(from batch: NativeBatch) -> NativeBatch { batch.filter { $0.value.asNumber != nil } }

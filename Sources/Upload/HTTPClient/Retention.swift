@@ -1,0 +1,26 @@
+import Model
+import Uploads
+
+/// The times for which a receiver stores readings, if it accepts and drops all others. Pure.
+package struct Retention: Hashable, Sendable {
+    package let past: Duration
+    /// `nil` if there is no known limit.
+    package let future: Duration?
+
+    package init(past: Duration, future: Duration? = nil) {
+        self.past = past
+        self.future = future
+    }
+
+    /// The readings that the receiver has dropped at `now`, by its own clock.
+    func dropped(from batch: NativeBatch, at now: Milliseconds) -> [Verdict.Entry] {
+        batch.items.compactMap { item in
+            let age = Duration.milliseconds(now.rawValue) - .milliseconds(item.time.rawValue)
+            if age > past {
+                return Verdict.Entry(item, reason: "older than the receiver's retention of \(past.text)", isLate: true)
+            }
+            guard let future, .zero - age > future else { return nil }
+            return Verdict.Entry(item, reason: "over \(future.text) ahead of the receiver's clock")
+        }
+    }
+}
