@@ -209,11 +209,12 @@ package struct GatewayBackend: ControlBackend {
             Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.entry.pattern) })
         }
         let now = parts.clock.now
+        let monitoring = await parts.rules.document
         let references =
-            parts.conditions.references(of: configuration, core, uptime: uptime, now: now, elements: elements)
+            parts.conditions.references(
+                of: configuration, core, heard: monitoring.heardSeries, uptime: uptime, now: now, elements: elements)
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
-        let monitoring = await parts.rules.document
         return StatusDocument(
             gateway: parts.name, node: parts.node, version: programVersion,
             uptime: uptime, core: core, commitAge: age, tree: tree,

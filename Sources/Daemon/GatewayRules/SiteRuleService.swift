@@ -101,7 +101,8 @@ actor SiteRuleService {
             lostNotifications: machine.lostNotifications,
             siteAlarms: isSite
                 ? machine.activeAlarms.map { AlarmDocument(name: $0.metric, gateway: $0.gateway, since: $0.since) }
-                : nil)
+                : nil,
+            heardSeries: machine.heardSeries)
     }
 
     func hasTrouble(for notifier: DutyID) -> Bool { machine.hasTrouble(for: notifier) }

@@ -27,15 +27,18 @@ package struct MonitoringDocument: Sendable {
     package var lostNotifications: UInt64
     /// The active alarms of the site; `nil` without one.
     let siteAlarms: [AlarmDocument]?
+    /// The series of which rules have got readings, from any gateway.
+    package let heardSeries: Set<Series>
 
     package init(
         conditions: [Condition] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0,
-        siteAlarms: [AlarmDocument]? = nil
+        siteAlarms: [AlarmDocument]? = nil, heardSeries: Set<Series> = []
     ) {
         self.conditions = conditions
         self.skippedReadings = skippedReadings
         self.lostNotifications = lostNotifications
         self.siteAlarms = siteAlarms
+        self.heardSeries = heardSeries
     }
 }
 

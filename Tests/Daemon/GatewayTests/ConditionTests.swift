@@ -112,6 +112,15 @@ import Testing
         #expect(found.map { "\($0.code): \($0.remedy)" } == expected.map { [$0] } ?? [])
     }
 
+    @Test func `an alarm matches a series that only another gateway of the site has stored`() throws {
+        let text = "[[alarm]]\nname = 'low'\nseries = 'tank/level'\nbelow = 20"
+        let configuration = try GatewayConfiguration.load(text: Self.shed + text, path: "/covey.toml", files: .none)
+            .get()
+        let level = Series(device: DeviceID("tank"), metric: "level")
+        #expect(References(configuration, latest: [], elements: [:]).conditions.count == 1)
+        #expect(References(configuration, latest: [], heard: [level], elements: [:]).conditions.isEmpty)
+    }
+
     @Test func `a rule matches the stored series of a device that has not sent since the start`() throws {
         let text = """
             [[broker]]

@@ -80,7 +80,7 @@ struct Controller: Sendable {
     let rule: ControlRule
     let id: DutyID
     private let since: Duration
-    private var inputs: [SiteReading]
+    private(set) var inputs: [SiteReading]
 
     init(_ rule: ControlRule, after old: Controller?, now: Duration) {
         self.rule = rule

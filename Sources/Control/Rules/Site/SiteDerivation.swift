@@ -34,6 +34,8 @@ struct SiteDerivation: Sendable {
         machine = DerivationMachine([rule], now: now)
     }
 
+    var sources: [SiteSeries] { origins.map(\.source) }
+
     /// An input that several boards have.
     var ambiguousInput: String? {
         origins.first { one in

@@ -193,6 +193,14 @@ package struct SiteRules: Sendable {
     /// `true` once this gateway has learned what its peers know.
     package func isInformed(_ duties: DutyMachine) -> Bool { !duties.isLearning && !exchange.isWaiting }
 
+    /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
+    package var heardSeries: Set<Series> {
+        let sources =
+            watches.flatMap(\.evidence).filter(\.hasReading).map(\.source) + derivations.flatMap(\.sources)
+            + relays.controllers.flatMap(\.inputs).map(\.source)
+        return Set(sources.map(\.series))
+    }
+
     /// Derived series with an input that several boards have.
     package var ambiguousInputs: [(name: String, input: String)] {
         derivations.compactMap { derivation in derivation.ambiguousInput.map { (derivation.rule.name, $0) } }

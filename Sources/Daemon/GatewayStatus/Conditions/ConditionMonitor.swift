@@ -24,21 +24,24 @@ package final class ConditionMonitor: Sendable {
 
     /// The conditions of ``References``. They are found anew when series or configuration have changed, and once a minute.
     package func references(
-        of configuration: RunningConfiguration, _ core: GatewayCore, uptime: Duration, now: MonotonicInstant,
+        of configuration: RunningConfiguration, _ core: GatewayCore, heard: Set<Series>, uptime: Duration,
+        now: MonotonicInstant,
         elements: () -> [DeviceID: String]
     ) -> [Condition] {
         let latest = (core.latest.all + core.copiedLatest.all).map(\.reading)
         guard !latest.isEmpty || uptime >= Self.referenceInterval else { return [] }
-        if let known = checked.withLock(\.self), known.seriesCount == latest.count,
+        if let known = checked.withLock(\.self), known.seriesCount == latest.count + heard.count,
             known.configuredAt == configuration.since,
             known.checkedAt.duration(to: now) < Self.referenceInterval
         {
             return known.conditions
         }
-        let conditions = References(configuration.current, latest: latest, elements: elements()).conditions
+        let conditions = References(configuration.current, latest: latest, heard: heard, elements: elements())
+            .conditions
         checked.withLock {
             $0 = CheckedReferences(
-                seriesCount: latest.count, configuredAt: configuration.since, checkedAt: now, conditions: conditions)
+                seriesCount: latest.count + heard.count, configuredAt: configuration.since, checkedAt: now,
+                conditions: conditions)
         }
         return conditions
     }

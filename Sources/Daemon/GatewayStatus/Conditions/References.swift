@@ -13,6 +13,7 @@ package import TOMLConfiguration
 package struct References {
     private let configuration: GatewayConfiguration
     private let series: [Series]
+    private let heard: Set<Series>
     /// Series whose latest value is a text.
     private let texts: Set<Series>
     /// The id of the element that has made each device.
@@ -21,13 +22,18 @@ package struct References {
     /// Finding the nearest name costs time, so further ones are only counted.
     private static let limit = 16
 
-    /// - Parameter latest: The latest reading of each series, also of other gateways.
-    package init(_ configuration: GatewayConfiguration, latest: [Reading], elements: [DeviceID: String]) {
+    /// - Parameters:
+    ///   - latest: The latest reading of each series, also of other gateways.
+    ///   - heard: Series that other gateways of a site send to the rules. Their copies may come later, or to other gateways.
+    package init(
+        _ configuration: GatewayConfiguration, latest: [Reading], heard: Set<Series> = [], elements: [DeviceID: String]
+    ) {
         self.configuration = configuration
         self.elements = elements
         // A name that several senders have had gets no more readings.
         let divided = Set(latest.flatMap { Self.undivided($0.series) })
         series = latest.map(\.series).filter { !divided.contains($0.description) }
+        self.heard = heard.filter { !divided.contains($0.description) }
         texts = Set(latest.filter { $0.value.asNumber == nil }.map(\.series))
     }
 
@@ -55,9 +61,10 @@ package struct References {
     }
 
     private func unmatched(_ pattern: Glob, of subject: String, key: String, isExact: Bool = false) -> Unmatched? {
-        guard !series.contains(where: { isExact ? $0.description == pattern.pattern : pattern.matches($0) }) else {
-            return nil
+        func isMeant(_ series: Series) -> Bool {
+            isExact ? series.description == pattern.pattern : pattern.matches(series)
         }
+        guard !series.contains(where: isMeant), !heard.contains(where: isMeant) else { return nil }
         return Unmatched(
             subject: subject, text: "\(subject): \(key) \"\(pattern.pattern)\" matches no stored series so far"
         ) {
