@@ -108,7 +108,7 @@ function alarmItem(alarm) {
   return element(`article.alarm.${model.lostAt ? "dim" : toneOf(alarm)}`, { "data-key": alarm.name + alarm.gateway }, icon("bell"),
     element("div.what", {}, element("strong", {}, reading ? element("a", { href: chartLink(reading) }, title) : title),
       alarm.severity === "critical" && badge("bad", "Critical"), element("small", {}, capitalized(facts.filter(Boolean).join(" · ")))),
-    alarm.alarm && element("div.actions", {},
+    alarm.alarm && !model.lostAt && element("div.actions", {},
       !alarm.acknowledged_t && button("Acknowledge", () => whenAllowed(acknowledge), { "aria-label": `Acknowledge ${title}`, "data-key": "acknowledge" }),
       button("Silence…", () => whenAllowed(() => chooseSilence(alarm.name, title)), { "aria-label": `Silence ${title}` })));
 }
@@ -150,8 +150,8 @@ function eventItem(event) {
   const [tone, word] = EVENT_WORDS[event.state] ?? ["dim", event.state], reading = findReading(event.series);
   const title = alarmTitle(event.alarm, event.series);
   const href = reading && chartLink(reading, { since: event.t - 3 * HOUR, until: event.t + 3 * HOUR });
-  return element("li", {}, element("div.what", {}, href ? element("a", { href }, title) : title,
-    element("small", {}, dateAndTime(event.t), event.state !== "acknowledged" && ` · ${alarmDetail(event)}`)), badge(tone, word));
+  return element("li.event", {}, element("div.what", {}, href ? element("a", { href }, title) : title,
+    element("small", {}, dateAndTime(event.t))), badge(tone, word), event.state !== "acknowledged" && element("p", {}, alarmDetail(event)));
 }
 
 function alarmsView() {

@@ -37,7 +37,7 @@ function askedGateway(...preferred) {
 function faultOf(device, counts) {
   if (isHidden(device)) return "";
   const state = counts && !["running", "finished"].includes(counts.state) ? counts.state : "";
-  return troubleOf(device) || (state === "stale" ? "Silent" : plainRule(state)) || (counts && total(counts.rejected) ? "Some messages rejected" : "");
+  return troubleOf(device) || (state === "stale" ? "Silent" : plainRule(state)) || (counts && total(counts.rejected) ? "Partly rejected" : "");
 }
 
 function devicesView() {

@@ -23,7 +23,7 @@ function relayExplanation({ device, reported, wanted, reason, obstacle, override
   if (pendingActions.has("relay " + device)) return "Waiting for the relay to confirm…";
   if (wanted && (obstacle || wanted !== reported)) return `Should be ${wanted}, but ${obstacle ?? "has not confirmed it yet"}`;
   if (override_until_t) return `Held ${wanted} until ${moment(override_until_t)}`;
-  if (reason) return reason.startsWith("control ") ? reason.replace(/^control [^,]*/, "Automatic") : `Set by ${reason}`;
+  if (reason) return reason.startsWith("control ") ? reason.replace(/^control [^,]*/, "Automatic").replace(", as ", ": ") : `Set by ${reason}`;
   return reported ? "Manual" : "Its state is not known";
 }
 

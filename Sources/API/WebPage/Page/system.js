@@ -29,8 +29,8 @@ function moreView(status) {
 function uploadsView({ uploads, ledger, gateway }) {
   return [
     heading("Uploads", 1),
-    table("Uploads", ["Upload", "State", "Uploaded", "Waiting", "Not uploaded"], uploads, upload => [
-      detailed(upload.name, upload.last_error), stateBadge(upload.state), number(upload.uploaded), number(upload.pending),
+    table("Uploads", ["Upload", "State", "Uploaded", "Waiting", "Refused or lost"], uploads, upload => [
+      detailed(upload.name, upload.last_error), stateBadge(upload.state === "ok" ? "running" : upload.state), number(upload.uploaded), number(upload.pending),
       reasonsText({ ...upload.evicted, refused: upload.refused, damaged: upload.damaged }) || "0",
     ], "Readings stay on this site. An [[upload]] in the configuration sends them on."),
     heading(`Readings of ${gateway}`),
@@ -65,8 +65,9 @@ function systemView(status) {
     heading(`System of ${status.gateway}`, 1), heading("Card"),
     figures({
       "Filled by waiting uploads": amount(ring.pending_percent, "%"), "Written in all": megabytes(ring.wear.bytes),
-      "Written per day": megabytes(ring.wear.bytes_per_day), "Damaged readings": number(ring.lost),
-      "Expected life": ring.wear.card_years == null ? detailed("–", "needs card_endurance") : amount(ring.wear.card_years, "years"),
+      "Written per day": ring.wear.bytes_per_day == null ? detailed("–", "It is too early to say.") : megabytes(ring.wear.bytes_per_day),
+      "Damaged readings": number(ring.lost),
+      "Expected life": ring.wear.card_years == null ? detailed("–", "The card's endurance is not set.") : amount(ring.wear.card_years, "years"),
     }),
     copiesSection(status), heading("Brokers"),
     table("Brokers", ["Broker", "State", "Messages"], brokers,
