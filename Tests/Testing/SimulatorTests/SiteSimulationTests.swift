@@ -17,6 +17,8 @@ import Testing
             982_000_432,
             // The parts of a partition switch the heater in opposite ways, and the wrong one is the last.
             983_000_212, 983_000_265,
+            // A gateway that starts without its peers switches the fan off, and the holder takes that for a person's wish.
+            983_003_769,
         ] as [UInt64])
     func `seeds that once failed keep all properties`(seed: UInt64) {
         #expect(SiteSimulation.run(seed: seed).violation == nil)

@@ -123,7 +123,11 @@ struct RelayDrive: Sendable {
     }
 
     /// Another gateway may have switched the relay, so the next goal is sent again.
-    mutating func doubt() { reached = nil }
+    mutating func doubt() {
+        reached = nil
+        // It was no person, so there is nobody to give way to.
+        if pursuit?.attempts == 0 { pursuit = nil }
+    }
 
     /// - Parameter goal: `nil` if nobody wants a state, or another gateway switches the relay.
     mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
