@@ -119,10 +119,12 @@ addFolder(
     [
         module("LogFormat", ["CCovey", "CZlib", "Model"], fast),
         module("RingLog", ["Environment", "LogFormat", "Model"], fast),
+        module("History", ["Environment", "LogFormat", "Model", "RingLog"], fast),
         module("KeyValue", [], small),
         module("SQLiteStore", ["CSQLite", "KeyValue", "Threads"], small),
         tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
         tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
+        tests("HistoryTests", ["Environment", "History", "LogFormat", "Model", "RingLog", "Simulator"]),
         tests("KeyValueTests", ["KeyValue", "TestKit"]),
         .target(name: "CSQLiteTrace", path: "Tests/Storage/CSQLiteTrace", linkerSettings: [.linkedLibrary("sqlite3")]),
         tests("SQLiteStoreTests", ["CSQLite", "CSQLiteTrace", "KeyValue", "SQLiteStore", "TestKit"]),
@@ -281,7 +283,10 @@ addFolder(
     [
         module(
             "GatewayCore",
-            ["Environment", "GossipState", "LogFormat", "Membership", "Model", "Replication", "RingLog", "Uploads"],
+            [
+                "Environment", "GossipState", "History", "LogFormat", "Membership", "Model", "Replication", "RingLog",
+                "Uploads",
+            ],
             fast),
         module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module(
@@ -294,7 +299,8 @@ addFolder(
             "GatewayStatus",
             [
                 "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup",
-                "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix", "PrometheusMetrics",
+                "History", "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix",
+                "PrometheusMetrics",
                 "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
                 "SupervisionCore", "TOMLConfiguration", "Uploads", logging, metrics,
             ], small),
@@ -310,7 +316,8 @@ addFolder(
             "GatewayRuntime",
             [
                 "ConnectorKit", "Devices", "Environment", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
-                "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules", "SQLiteStore",
+                "HTTPClient", "History", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules",
+                "SQLiteStore",
                 "Sinks", "Supervision", "TOMLConfiguration", "Threads", "Uploads", logging,
             ]),
         module(
@@ -349,7 +356,8 @@ addFolder(
             [
                 "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties", "Environment",
                 "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime",
-                "GatewaySetup", "GatewaySite", "GatewayStatus", "HTTPClient", "KeyValue", "LogFormat", "MQTTLink",
+                "GatewaySetup", "GatewaySite", "GatewayStatus", "HTTPClient", "History", "KeyValue", "LogFormat",
+                "MQTTLink",
                 "Model", "Posix", "RingLog", "Settings", "Supervision", "SupervisionCore", "TOMLConfiguration",
                 "Uploads", logging,
             ]),
@@ -359,9 +367,10 @@ addFolder(
                 "BrokerIngest", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties", "Environment",
                 "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup",
-                "GatewaySite", "GatewayStatus", "GatewayTasks", "LogFormat", "MQTTLink", "Membership", "Model", "Posix",
+                "GatewaySite", "GatewayStatus", "GatewayTasks", "History", "LogFormat", "MQTTLink", "Membership",
+                "Model", "Posix",
                 "RingLog", "Rules", "Settings", "Supervision", "SupervisionCore", "TLS",
-                "TOMLConfiguration", "Uploads", logging,
+                "TOMLConfiguration", "Threads", "Uploads", logging,
             ]),
         module(
             "Gateway",
@@ -399,7 +408,6 @@ addFolder(
         module("Console", ["Model"], small),
         module("ControlClient", ["Console", "Model", "Posix"], small),
         module("Manual", ["GatewayStatus", "Model", "Settings"], small),
-        module("Windows", ["Console", "Model"], small),
         module(
             "RingTools",
             ["Console", "ControlAPI", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog"], small),
@@ -460,7 +468,7 @@ addFolder(
                 "GatewayPeers",
                 "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "LogFormat", "MQTTLink", "Manual",
                 "Modbus", "ModbusTemplates", "Model", "OutputService", "Posix", "RingLog", "RingTools", "Settings",
-                "SharedState", "StateRuntime", "TOMLConfiguration", "Threads", "Windows", argumentParser, logging,
+                "SharedState", "StateRuntime", "TOMLConfiguration", "Threads", "History", argumentParser, logging,
             ], small),
         program("covey-demo", ["Model", "Posix", "TestKit"]),
         program(
@@ -469,7 +477,7 @@ addFolder(
             "CommandLineTests",
             [
                 "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup", "LogFormat", "Model", "Posix",
-                "RingLog", "Simulator", "TestKit", "Windows", "covey",
+                "RingLog", "Simulator", "TestKit", "History", "covey",
             ]),
         tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests(

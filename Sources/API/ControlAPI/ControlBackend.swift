@@ -21,7 +21,7 @@ package protocol ControlBackend: Sendable {
     /// 0, each reading also has a member `history` with at most that many values up to the newest, oldest first, flags
     /// as 0 and 1.
     func latest(_ globs: [Glob], history: Int) async throws -> [UInt8]
-    /// Stored readings, oldest first.
+    /// Stored readings or their windows, oldest first.
     func query(_ request: QueryRequest) async throws -> LineStream
     /// Readings from now on, as they are stored. ``TailHub`` creates such streams.
     func tail(_ globs: [Glob]) async throws -> LineStream
@@ -49,16 +49,18 @@ package struct QueryRequest: Hashable, Sendable {
     package let limit: Int?
     /// Names of gateways, or the starts of their node ids. Empty for all gateways.
     package let gateways: [String]
+    package var windows: WindowRequest?
 
     package init(
         globs: [Glob] = [], since: Milliseconds? = nil, until: Milliseconds? = nil, limit: Int? = nil,
-        gateways: [String] = []
+        gateways: [String] = [], windows: WindowRequest? = nil
     ) {
         self.globs = globs
         self.since = since
         self.until = until
         self.limit = limit
         self.gateways = gateways
+        self.windows = windows
     }
 }
 

@@ -57,9 +57,6 @@ struct Responder: HTTPResponder {
         case .tail(let globs):
             let lines = try await ask { try await backend.tail(globs) }
             return try await stream(lines, for: request, isLive: true)
-        case .series(let series):
-            return try await stream(
-                series.steps(of: ask { try await backend.query(series.query) }), for: request, isLive: false)
         case .events(let withLatest):
             let id = request.headers.first(name: "last-event-id").flatMap { UInt64($0) }
             return try await stream(

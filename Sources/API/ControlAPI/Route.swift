@@ -6,7 +6,6 @@ enum Route: Hashable, Sendable {
     case latest([Glob], history: Int)
     case query(QueryRequest)
     case tail([Glob])
-    case series(SeriesRequest)
     case events(withLatest: Bool)
 
     /// Parses a target (`/v1/query?glob=soil-*&limit=10`). Unknown parameters are errors: if they were ignored, a
@@ -29,18 +28,9 @@ enum Route: Hashable, Sendable {
             let history = try parameters.integer("history", in: 0...Int64(Limits.historyValues)) ?? 0
             self = .latest(try parameters.globs(), history: Int(history))
         case "/v1/tail": self = .tail(try parameters.globs())
-        case "/v1/series": self = .series(try SeriesRequest(&parameters))
+        case "/v1/series": self = .query(try QueryRequest(chart: &parameters))
         case "/v1/events": self = .events(withLatest: parameters.text("latest") != nil)
-        case "/v1/query":
-            let limit = try parameters.integer("limit", in: 1...Int64(limits.queryLimit))
-            let range = Int64.min...Int64.max
-            self = .query(
-                QueryRequest(
-                    globs: try parameters.globs(),
-                    since: try parameters.integer("since", in: range).map(Milliseconds.init),
-                    until: try parameters.integer("until", in: range).map(Milliseconds.init),
-                    limit: limit.map(Int.init),
-                    gateways: try parameters.texts("gateway", limit: limits.names)))
+        case "/v1/query": self = .query(try QueryRequest(&parameters, limits: limits))
         case _ where ControlCommand.paths.contains(path):
             throw ControlError(.methodNotAllowed, "GET is not for this; POST is")
         default:

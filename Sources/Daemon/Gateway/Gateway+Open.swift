@@ -171,7 +171,7 @@ private struct Assembly {
 
         return GatewayParts(
             name: name, live: live, node: storage.node,
-            clock: clock, startedAt: clock.now, disk: storage.disk, threads: threads,
+            clock: clock, startedAt: clock.now, disk: storage.disk, history: storage.history, threads: threads,
             gateway: gateway, peerLink: peerLink, departure: departure, joined: joined,
             configurations: configurations, directory: directory, roster: roster,
             store: storage.store, deferred: deferred, quietSeries: QuietSeries(store: storage.store),
@@ -234,7 +234,8 @@ private struct Assembly {
         }.value
         var core = resumed.core
         core.storeIdentity(storage.node, name: name)
-        let actor = GatewayActor(core: core, disk: storage.disk, clock: clock, threads: threads, outlets: outlets)
+        let actor = GatewayActor(
+            core: core, disk: storage.disk, history: storage.history, clock: clock, threads: threads, outlets: outlets)
         return (actor, resumed.directives)
     }
 

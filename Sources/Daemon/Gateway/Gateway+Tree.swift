@@ -46,6 +46,9 @@ extension Gateway {
         let intake = parts.intake
         return [
             ChildSpec("housekeeping", heartbeat: Heartbeat(deadline: .seconds(90))) { try await housekeeper.run($0) },
+            ChildSpec("index", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
+                try await IndexTask(parts: parts).run()
+            },
             ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", policy: SupervisorPolicy(maximumChildren: Self.linkLimit), children: uploadChildren),

@@ -12,6 +12,7 @@ import GatewaySetup
 import GatewaySite
 package import GatewayStatus
 package import GatewayTasks
+import History
 import LogFormat
 package import Logging
 import MQTTLink
@@ -68,7 +69,7 @@ package struct GatewayBackend: ControlBackend {
         let owners = core.owners(node: parts.node, name: parts.name)
         return RingDocument(
             gateway: parts.name, node: parts.node.description, inventory: core.ring.inventory, recovery: parts.findings,
-            repair: RepairDocument(core: core)
+            repair: RepairDocument(core: core), index: parts.history.status
         ) { log in
             let owner = owners[log.log]
             return log.isOwn || log.node != nil ? (owner.node.description, owner.name) : ("", "")
@@ -163,7 +164,16 @@ package struct GatewayBackend: ControlBackend {
     package func tail(_ globs: [Glob]) async throws -> LineStream { try parts.tails.follow(globs) }
 
     package func query(_ request: QueryRequest) async throws -> LineStream {
-        let pages = QueryPages(parts: parts, request: request, nodes: try await nodes(named: request.gateways))
+        let format = try request.windows.map { try WindowFormat($0, of: request) }
+        let readings = try QueryReadings(
+            parts: parts, request: request, nodes: try await nodes(named: request.gateways))
+        guard let format else {
+            let pages = QueryPages(readings, parts: parts)
+            return LineStream { try await pages.next() }
+        }
+        let since = request.since ?? Milliseconds(.min)
+        let times = since..<max(since, request.until ?? Milliseconds(.max))
+        let pages = WindowPages(format, times: times, peers: readings, parts: parts)
         return LineStream { try await pages.next() }
     }
 

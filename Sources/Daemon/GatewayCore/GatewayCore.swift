@@ -115,6 +115,7 @@ package struct GatewayCore: Sendable {
         case .refusalsResolved(let sink, let resolution): resolveRefusals(resolution, at: sink, now: now)
         case .flush: flushUploads(now: now)
         case .tallied(let result): tallied(result)
+        case .indexWritten(let bytes): maintenance.wear.indexBytes += UInt64(bytes)
         case .damageFound(let damage): handle(ring.markDamaged(damage), now: now)
         case .unreadFound(let unread): handle(ring.markUnreadable(unread, now: now), now: now)
         case .expire(let limit):

@@ -51,6 +51,8 @@ package enum GatewayEvent: Sendable {
     /// The readings of a send could not be read. `missing` are those that are lost.
     case unreadable(sink: Int, SendID, LogID, missing: [Gap], damage: [DamagedRange])
     case tallied(TallyResult)
+    /// So much was written to the index of the history, which wears the same card.
+    case indexWritten(bytes: Int)
     /// A query or an upload found damage.
     case damageFound([DamagedRange])
     /// An upload found places that the disk does not give, though it gives others.

@@ -105,6 +105,7 @@ package struct LatestTable: Sendable {
 
     /// In no particular order.
     package var all: [StoredReading] { rows.map(\.stored) }
+    package var count: Int { rows.count }
 
     /// Readings whose series matches one of `globs`, or all if there are none. Ascending by series.
     package func readings(matching globs: [Glob]) -> [StoredReading] { places(matching: globs).map { rows[$0].stored } }

@@ -1,4 +1,5 @@
 package import Environment
+package import History
 import LogFormat
 import Model
 import Replication
@@ -28,11 +29,11 @@ package struct ReaderWork: Sendable {
     init(_ read: DownsamplingRead) { task = .downsample(read) }
 
     /// Blocks. Work and memory are bounded by the plan's limit.
-    package func perform(on disk: any Disk, cache: inout BlockCache) -> ReaderResult {
+    package func perform(on disk: any Disk, cache: inout BlockCache, index: HistoryIndex? = nil) -> ReaderResult {
         switch task {
         case .range(let read): return read.perform(on: disk, cache: &cache)
         case .page(let read):
-            let (outcome, damage) = read.perform(on: disk)
+            let (outcome, damage) = read.perform(on: disk, index: index)
             return ReaderResult(answer: .page(read.asked, outcome), damage: damage)
         case .scrub(let plan):
             let result = plan.perform(on: disk)

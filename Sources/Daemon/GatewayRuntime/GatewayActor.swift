@@ -1,5 +1,6 @@
 package import Environment
 package import GatewayCore
+package import History
 import LogFormat
 package import Model
 package import RingLog
@@ -18,6 +19,7 @@ package actor GatewayActor {
 
     package private(set) var core: GatewayCore
     private let disk: any Disk
+    private let history: HistoryIndex?
     nonisolated let blocks = SharedBlockCache()
     private let clock: any Environment.Clock
     private let threads: StorageThreads
@@ -86,12 +88,14 @@ package actor GatewayActor {
     }
 
     package init(
-        core: GatewayCore, disk: any Disk, clock: any Environment.Clock, threads: StorageThreads,
+        core: GatewayCore, disk: any Disk, history: HistoryIndex? = nil, clock: any Environment.Clock,
+        threads: StorageThreads,
         outlets: DirectiveHandlers
     ) {
         self.core = core
         sinkKeys = Array(core.sinks.indices)
         self.disk = disk
+        self.history = history
         self.clock = clock
         self.threads = threads
         self.outlets = outlets
@@ -237,7 +241,7 @@ package actor GatewayActor {
             }
         case .read(let work):
             Task(executorPreference: threads.reader) { [disk, blocks] in
-                let result = blocks.use { work.perform(on: disk, cache: &$0) }
+                let result = blocks.use { work.perform(on: disk, cache: &$0, index: self.history) }
                 await self.step(.readCompleted(result))
             }
         case .datagram(let bytes, let peer): outlets.datagram(bytes, peer)
@@ -282,14 +286,18 @@ package actor GatewayActor {
 package struct StorageThreads: Sendable {
     package let writer: ThreadExecutor
     package let reader: ThreadExecutor
+    /// For this gateway's own queries, so that they delay neither uploads nor copies.
+    package let queries: ThreadExecutor
 
     package init() throws(ThreadError) {
         writer = try ThreadExecutor(name: "covey-commit")
         reader = try ThreadExecutor(name: "covey-read")
+        queries = try ThreadExecutor(name: "covey-query")
     }
 
     package func retire() {
         writer.retire()
         reader.retire()
+        queries.retire()
     }
 }

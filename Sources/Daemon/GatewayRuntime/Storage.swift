@@ -2,6 +2,7 @@ package import Environment
 import GatewayCore
 import GatewaySetup
 import Glibc
+package import History
 package import KeyValue
 import LogFormat
 import Logging
@@ -15,6 +16,7 @@ package import TOMLConfiguration
 package struct Storage: Sendable {
     package let disk: FileDisk
     package let ring: RingLog
+    package let history: HistoryIndex
     package let store: any KeyValueStore
     package let node: NodeID
     /// Faults and renamed files, a sentence each.
@@ -29,7 +31,9 @@ package struct Storage: Sendable {
         let isUsed = (try? await store.text(for: usedKey, in: .identity)) != nil
         let (disk, ring) = try openRing(configuration, now: now, wasUsed: isUsed, &findings)
         let node = await identity(configuration, store: store, ring: ring, random: &random, &findings)
-        return Storage(disk: disk, ring: ring, store: store, node: node, findings: findings)
+        return Storage(
+            disk: disk, ring: ring, history: HistoryIndex(IndexDirectory(path: directory + "/index")), store: store,
+            node: node, findings: findings)
     }
 
     /// Set with the first reading in a ring. Without it, an empty ring is no loss.

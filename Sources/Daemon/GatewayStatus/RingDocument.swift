@@ -1,3 +1,4 @@
+package import History
 import LogFormat
 import Model
 package import RingLog
@@ -9,11 +10,13 @@ package struct RingDocument: Sendable {
     private let inventory: RingInventory
     private let recovery: [String]
     private let repair: RepairDocument?
+    private let index: HistoryIndex.Status?
     /// Returns the node id and the name of the gateway of a log; empty if they are not known.
     private let owner: @Sendable (RingInventory.Log) -> (node: String, gateway: String)
 
     package init(
         gateway: String, node: String, inventory: RingInventory, recovery: [String], repair: RepairDocument? = nil,
+        index: HistoryIndex.Status? = nil,
         owner: @escaping @Sendable (RingInventory.Log) -> (node: String, gateway: String)
     ) {
         self.gateway = gateway
@@ -21,6 +24,7 @@ package struct RingDocument: Sendable {
         self.inventory = inventory
         self.recovery = recovery
         self.repair = repair
+        self.index = index
         self.owner = owner
     }
 
@@ -49,8 +53,20 @@ package struct RingDocument: Sendable {
             json.list("recovery", recovery)
             json.key("repair")
             if let repair { repair.write(to: &json) } else { json.null() }
+            json.key("index")
+            if let index { write(index, to: &json) } else { json.null() }
         }
         return json.bytes
+    }
+
+    private func write(_ index: HistoryIndex.Status, to json: inout JSONWriter) {
+        json.object { json in
+            json.member("files", index.files)
+            json.member("bytes", index.bytes)
+            json.member("readings", index.readings)
+            json.member("written_bytes", index.writtenBytes)
+            json.member("damaged_files", index.damagedFiles)
+        }
     }
 
     private func write(_ group: RingInventory.Segments, to json: inout JSONWriter) {

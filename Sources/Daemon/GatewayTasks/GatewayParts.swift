@@ -12,6 +12,7 @@ package import GatewaySite
 package import GatewayStatus
 import Glibc
 import HTTPClient
+package import History
 package import KeyValue
 import LogFormat
 import Logging
@@ -32,6 +33,7 @@ package struct GatewayParts: Sendable {
     package let clock: SystemClock
     package let startedAt: MonotonicInstant
     package let disk: FileDisk
+    package let history: HistoryIndex
     package let threads: StorageThreads
     package let gateway: GatewayActor
     /// `nil` without `[cluster]`.
@@ -70,7 +72,8 @@ package struct GatewayParts: Sendable {
 
     package init(
         name: String, live: LiveConfiguration, node: NodeID, clock: SystemClock, startedAt: MonotonicInstant,
-        disk: FileDisk, threads: StorageThreads, gateway: GatewayActor, peerLink: PeerLink?, departure: ClusterLeave,
+        disk: FileDisk, history: HistoryIndex, threads: StorageThreads, gateway: GatewayActor, peerLink: PeerLink?,
+        departure: ClusterLeave,
         joined: JoinedSeeds, configurations: ConfigurationCopies?, directory: DeviceDirectory, roster: DeviceRegistry,
         store: any KeyValueStore, deferred: DeferredWriter, quietSeries: QuietSeries, tails: TailHub,
         queries: RunningQueries, log: LimitedLog, instruments: Instruments, ingestLinks: IngestLinks,
@@ -85,6 +88,7 @@ package struct GatewayParts: Sendable {
         self.clock = clock
         self.startedAt = startedAt
         self.disk = disk
+        self.history = history
         self.threads = threads
         self.gateway = gateway
         self.peerLink = peerLink

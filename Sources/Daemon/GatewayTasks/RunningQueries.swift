@@ -13,9 +13,13 @@ package final class RunningQueries: Sendable {
 
     package init() {}
 
-    /// Adds a query until ``remove(_:)``. There are at most as many as the control API has connections.
-    package func add(_ mail: QueryMail) -> UInt64 {
+    /// Each takes a few megabytes, and its turn on one thread.
+    package static let limit = 24
+
+    /// Adds a query until ``remove(_:)``. Returns `nil` if there are too many.
+    package func add(_ mail: QueryMail) -> UInt64? {
         state.withLock { state in
+            guard state.mails.count < Self.limit else { return nil }
             state.next += 1
             state.mails.append((state.next, mail))
             return state.next

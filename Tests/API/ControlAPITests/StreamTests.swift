@@ -4,16 +4,6 @@ import TestKit
 import Testing
 
 @Suite struct StreamTests {
-    @Test func `a bad reading is not the lowest value of a chart`() async throws {
-        let readings = [(4, "good"), (-127, "bad")].map {
-            #"{"device":"a","metric":"t","t":1,"value":\#($0),"quality":"\#($1)"}"# + "\n"
-        }
-        try await withServer(FakeBackend(query: { _ in lines(readings) })) { path in
-            let answer = try await get(path, "/v1/series?device=a&metric=t&since=0&until=10&points=1")
-            #expect(unchunked(answer).body == #"{"t":0,"min":4,"max":4,"mean":4,"count":1}"# + "\n")
-        }
-    }
-
     @Test func `the lines of a query arrive in order, in a complete chunked answer`() async throws {
         let chunks = (0..<300).map { "{\"offset\":\($0)}\n{\"offset\":\($0).5}\n" }
         try await withServer(FakeBackend(query: { _ in lines(chunks) })) { path in

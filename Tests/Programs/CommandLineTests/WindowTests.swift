@@ -1,6 +1,6 @@
+import History
 import Model
 import Testing
-import Windows
 
 @testable import covey
 

@@ -10,7 +10,7 @@ import Testing
 
 /// The scripts with devices, which run beside the others.
 @Suite struct DeviceScriptTests {
-    @Test(arguments: ["modbus_devices", "noisy_bus", "senders", "independent", "sign_in", "guards"])
+    @Test(arguments: ["modbus_devices", "noisy_bus", "senders", "independent", "sign_in", "guards", "history"])
     func `the script passes`(name: String) async throws { try await runScript(name) }
 }
 

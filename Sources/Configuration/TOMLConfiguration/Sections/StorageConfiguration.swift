@@ -5,6 +5,8 @@ import Settings
 package struct StorageConfiguration: Hashable, Sendable {
     /// A whole number of segments of 4 MiB, at least 8.
     package var ringSize: ByteCount
+    /// The limit for the index of the history.
+    package var indexSize: ByteCount
     /// How long a reading may wait for its sync, unless its device has another setting. With zero it is synced at once.
     package var commitWindow: Duration
     /// How many gateways must store a reading before it is acknowledged.
@@ -45,6 +47,11 @@ extension StorageConfiguration {
         let wholeSegments = ByteCount(size.rawValue / Self.segmentBytes * Self.segmentBytes)
         table.show("ring_size", TOMLText.quoted(TOMLText.exact(wholeSegments)))
         ringSize = wholeSegments
+        indexSize =
+            table.optional(
+                "index_size", .size(ByteCount(0) ... .mebibytes(1 << 20)), unset: "as `ring_size`",
+                "The limit for the index that makes charts and queries fast. Queries of older readings are only slower. `\"0 B\"` turns it off."
+            ) ?? wholeSegments
         commitWindow = table.value(
             "commit_window", Self.window, default: .seconds(1),
             "The longest time until a reading is synced. A power cut may cost this much if the source does not repeat it. Longer windows spare the card."

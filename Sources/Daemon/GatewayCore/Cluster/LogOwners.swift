@@ -30,7 +30,8 @@ package struct LogOwners: Sendable {
     /// The owner with that node id, also if its readings are not in this ring.
     package subscript(_ node: NodeID) -> Owner {
         if node == own.node { return own }
-        return members.first { $0.node == node } ?? Owner(node: node, name: "")
+        return members.first { $0.node == node } ?? others.values.first { $0.node == node }
+            ?? Owner(node: node, name: "")
     }
 
     /// This gateway and all other members.

@@ -4,7 +4,7 @@ import RingLog
 
 /// The wear that a ring has caused on its flash since it was made, by all processes that wrote to it.
 package struct Wear: Hashable, Sendable {
-    /// Bytes written, merged blocks and padding included.
+    /// Bytes written, merged blocks, padding and the index included.
     package var bytes: UInt64 = 0
     /// Commits that became durable, each with one `fdatasync`.
     package var syncs: UInt64 = 0
@@ -52,6 +52,8 @@ struct WearMeter: Sendable {
     private(set) var earlier = Wear()
     /// The last durable record. It never decreases, as the next start has at least this.
     var kept = Wear()
+    /// What this process has written to the index of the history.
+    var indexBytes: UInt64 = 0
 
     init(startedAt: MonotonicInstant) {
         self.startedAt = startedAt
@@ -70,7 +72,7 @@ extension GatewayCore {
     /// The wear until `now`. After a crash, the bytes of the last seconds are missing.
     package func wear(now: MonotonicInstant) -> Wear {
         var wear = maintenance.wear.earlier
-        wear.bytes += UInt64(ring.bytesWritten)
+        wear.bytes += UInt64(ring.bytesWritten) + maintenance.wear.indexBytes
         wear.syncs += UInt64(ring.commits)
         wear.seconds += UInt64(max(0, maintenance.wear.startedAt.duration(to: now).components.seconds))
         return wear

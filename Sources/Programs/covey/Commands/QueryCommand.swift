@@ -2,10 +2,10 @@ import ArgumentParser
 import Console
 import ControlAPI
 import ControlClient
+import History
 import Model
 import Settings
 import RingTools
-import Windows
 
 struct QueryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -82,12 +82,15 @@ struct QueryCommand: ParsableCommand {
 
     func run() throws {
         let now = Milliseconds.now
-        let windows = try every.map(TimeWindows.init)
-        // A text has no mean, so its column has the last value.
-        let aggregates = try aggregate.map(Aggregate.list) ?? (wide ? [.mean, .last] : Aggregate.usual)
-        let query = ReadingQuery(
-            request: try range.request(now: now, limit: limit, gateways: gateway),
-            isForPerson: format == .table || format == .spreadsheet)
+        let (windows, aggregates) = try windowsAndAggregates()
+        var request = try range.request(now: now, limit: limit, gateways: gateway)
+        // Days of a zone without a name are computed here.
+        if let every, let windows, case let zone = windows.areLocalDays ? SystemZone.name : nil,
+            zone != nil || !windows.areLocalDays
+        {
+            request.windows = .every(every, aggregates: aggregates.map(\.rawValue).joined(separator: ","), zone: zone)
+        }
+        let query = ReadingQuery(request: request, isForPerson: format == .table || format == .spreadsheet)
         let output = Output()
         let sheet = try format == .spreadsheet ? spreadsheet(windows, aggregates, to: output) : nil
         let file = dataDir.map(RingFile.init(directory:))
@@ -99,6 +102,14 @@ struct QueryCommand: ParsableCommand {
         } else {
             try query.run(source, ReadingPrinter(format, to: output, sheet: sheet, terminal: .current, now: now), now)
         }
+    }
+
+    private func windowsAndAggregates() throws(Failure) -> (TimeWindows?, [Aggregate]) {
+        do throws(WindowError) {
+            let windows = try every.map { (text) throws(WindowError) in try TimeWindows(text, zone: SystemZone()) }
+            // A text has no mean, so its column has the last value.
+            return (windows, try aggregate.map(Aggregate.list) ?? (wide ? [.mean, .last] : Aggregate.usual))
+        } catch { throw Failure(.usage, printable(error.message)) }
     }
 
     private func spreadsheet(_ windows: TimeWindows?, _ aggregates: [Aggregate], to output: Output) throws
@@ -231,7 +242,20 @@ protocol ReadingSource {
 extension DaemonClient: ReadingSource {
     func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void) throws {
         Progress.begin("waiting for the daemon")
-        try lines(request.target, begin: begin, line: line)
+        var hasBegun = false
+        do {
+            try lines(
+                request.target,
+                begin: {
+                    hasBegun = true
+                    try begin()
+                }, line: line)
+        } catch let failure as Failure where failure.code == .usage && !hasBegun && request.windows != nil {
+            // An older gateway knows no windows. They are then computed from its readings.
+            var plain = request
+            plain.windows = nil
+            try lines(plain.target, begin: begin, line: line)
+        }
     }
 
     func names() throws -> KnownNames { try KnownNames(self) }
@@ -261,6 +285,11 @@ extension QueryRequest {
         if let until { others.append(("until", String(until.rawValue))) }
         if let limit { others.append(("limit", String(limit))) }
         others += gateways.map { ("gateway", $0) }
+        if case .every(let length, let aggregates, let zone) = windows {
+            for case (let name, let value?) in [("every", length), ("aggregate", aggregates), ("time_zone", zone)] {
+                others.append((name, value))
+            }
+        }
         return ControlClient.target("/v1/query", globs: globs.map(\.pattern), others)
     }
 }

@@ -1,6 +1,6 @@
 import Console
+import History
 import Model
-import Windows
 
 /// Writes `--format spreadsheet`: a row for each reading or window, or with `--wide` a column for each series.
 final class SpreadsheetWriter {

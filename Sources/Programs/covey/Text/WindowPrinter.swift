@@ -1,9 +1,9 @@
 import Console
+import History
 import Model
-import Windows
 
-/// Aggregates readings by series and window. The readings must come in order of time, and a window is printed as soon
-/// as it is over, so that only one is in memory.
+/// Prints the windows of a gateway's answer. If it gets readings, it aggregates them by series and window. They must come in order
+/// of time, and a window is printed as soon as it is over, so that only one is in memory.
 struct WindowPrinter: ReadingConsumer {
     private let windows: TimeWindows
     private let aggregates: [Aggregate]
@@ -45,7 +45,13 @@ struct WindowPrinter: ReadingConsumer {
 
     mutating func consume(_ line: ArraySlice<UInt8>) throws {
         if notes.consume(line) { return }
-        guard let row = JSONValue(line).flatMap(ReadingRow.init) else {
+        let json = JSONValue(line)
+        if let json, let row = WindowRow(json, aggregates) {
+            count += Int(json["count"]?.integer ?? 1)
+            reached = row.window.lowerBound
+            return try print(row)
+        }
+        guard let row = json.flatMap(ReadingRow.init) else {
             return printMessage("skipped a line that is not a reading")
         }
         count += 1

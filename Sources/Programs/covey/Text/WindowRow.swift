@@ -1,5 +1,5 @@
+import History
 import Model
-import Windows
 
 /// The aggregates of one series in one window.
 struct WindowRow {
@@ -68,6 +68,16 @@ struct WindowRow {
     }
 }
 
+extension WindowRow {
+    /// `nil` unless the line is a window.
+    init?(_ json: JSONValue, _ aggregates: [Aggregate]) {
+        guard let start = json["t"]?.integer, let end = json["end_t"]?.integer, start <= end else { return nil }
+        self.init(
+            window: Milliseconds(start)..<Milliseconds(end), series: WindowSeries(json),
+            values: aggregates.map { ($0, json[$0.rawValue].flatMap { $0 == .null ? nil : $0 }) })
+    }
+}
+
 /// One metric of one device at one gateway.
 struct WindowSeries: Hashable, Comparable {
     let device: String
@@ -79,6 +89,11 @@ struct WindowSeries: Hashable, Comparable {
     init(_ row: ReadingRow) {
         (device, metric, unit) = (row.device, row.metric, row.unit)
         (gateway, node) = (row.gateway, row.node)
+    }
+
+    init(_ json: JSONValue) {
+        (device, metric, unit) = (json.text("device"), json.text("metric"), json["unit"]?.string)
+        (gateway, node) = (json.text("gateway"), json.text("node"))
     }
 
     /// The gateway's name, or the start of its node id if the name is unknown.

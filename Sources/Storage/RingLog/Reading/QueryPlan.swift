@@ -18,12 +18,12 @@ package struct QueryPlan: Sendable {
     let store: StoreID
     let geometry: Geometry
     let tables: [Int: SeriesTable]
-    let clocks: ClockTable
-    let candidates: [Candidate]
+    package let clocks: ClockTable
+    var candidates: [Candidate]
     let from: Milliseconds?
     let to: Milliseconds?
-    let newestFirst: Bool
-    let limit: Int
+    package let newestFirst: Bool
+    package let limit: Int
     var after: QueryPlace?
     /// From this time on, in the direction of the query, the plan lacks some blocks.
     var completeUntil: Milliseconds?
@@ -33,12 +33,20 @@ package struct QueryPlan: Sendable {
 
     /// Reads, decodes and filters. Blocks the thread. Holds little more than twice the limit of readings and one block
     /// in memory.
-    package func perform(on disk: any Disk, where matches: (Series) -> Bool) -> QueryResult {
+    ///
+    /// - Parameter found: Readings of blocks that were excluded from the plan.
+    package func perform(on disk: any Disk, found: [TimedReading] = [], where matches: (Series) -> Bool) -> QueryResult
+    {
         var reader = SegmentReader(disk: disk, store: store, geometry: geometry, tables: tables)
         var result = QueryResult(readings: [], isTruncated: false, damage: [], overwritten: false, failure: nil)
         guard limit > 0 else { return result }
+        result.readings = found
+        var sorted = 0
         for candidate in candidates {
-            if result.readings.count > limit { trim(&result) }
+            if result.readings.count >= limit, result.readings.count != sorted {
+                trim(&result)
+                sorted = limit
+            }
             if result.readings.count == limit, candidate.isTrusted, isBeyond(candidate, result) {
                 result.isTruncated = true
                 break
@@ -48,7 +56,9 @@ package struct QueryPlan: Sendable {
                     of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches)
                 for case (let offset, let reading?) in found {
                     let time = clocks.time(of: reading.stamp)
-                    guard isWithin(time.time, candidate.log, Offset(offset)) else { continue }
+                    guard includes(QueryPlace(time: time.time, log: candidate.log, offset: Offset(offset))) else {
+                        continue
+                    }
                     let stored = StoredReading(log: candidate.log, offset: Offset(offset), reading: reading)
                     result.readings.append(TimedReading(stored: stored, time: time.time, isTrusted: time.isTrusted))
                     if result.readings.count >= 2 * limit + 1024 { trim(&result) }
@@ -76,11 +86,11 @@ package struct QueryPlan: Sendable {
     /// The last position in the result, if more readings may follow it.
     private func end(of result: QueryResult) -> QueryPlace? { result.isTruncated ? result.readings.last?.place : nil }
 
-    private func isWithin(_ time: Milliseconds, _ log: LogID, _ offset: Offset) -> Bool {
-        if let from, time < from { return false }
-        if let to, time >= to { return false }
-        guard let after else { return true }
-        return after.precedes(before: QueryPlace(time: time, log: log, offset: offset), newestFirst: newestFirst)
+    /// `true` if a reading at this place is within the query's range.
+    package func includes(_ place: QueryPlace) -> Bool {
+        if let from, place.time < from { return false }
+        if let to, place.time >= to { return false }
+        return after?.precedes(before: place, newestFirst: newestFirst) ?? true
     }
 
     /// `true` if no reading of `candidate` can belong to the result, which must be full and sorted.

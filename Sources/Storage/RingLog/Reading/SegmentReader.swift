@@ -116,13 +116,34 @@ struct SegmentReader {
         return found
     }
 
+    /// The same without an array, for readers that go through each block once.
+    mutating func forEach(
+        of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace, where matches: (Series) -> Bool,
+        _ body: (UInt64, Reading?) -> Void
+    ) throws(ReadFailure) {
+        let block = try block(at: place)
+        let wanted = wantedSeries(of: block, matches)
+        for (first, places) in Self.parts(of: log, lower, upper, in: block.frame.runs) {
+            do {
+                try block.frame.forEach(block.table, at: places, wanted: wanted) {
+                    body(first + UInt64($0 - places.lowerBound), $1)
+                }
+            } catch { throw Self.undecodable }
+        }
+    }
+
+    private mutating func wantedSeries(of block: OpenBlock, _ matches: (Series) -> Bool) -> [Bool] {
+        let found = wanted[block.place.segment] ?? block.table.definitions.map { $0.map { matches($0.series) } ?? true }
+        wanted[block.place.segment] = found
+        return found
+    }
+
     private mutating func chosen(
         at place: BlockPlace, where matches: (Series) -> Bool
     ) throws(ReadFailure) -> (runs: [Run], readings: [(place: Int, reading: Reading?)]) {
         var block = try block(at: place)
         if let chosen = block.chosen { return (block.frame.runs, chosen) }
-        let wanted = wanted[place.segment] ?? block.table.definitions.map { $0.map { matches($0.series) } ?? true }
-        self.wanted[place.segment] = wanted
+        let wanted = wantedSeries(of: block, matches)
         var chosen: [(place: Int, reading: Reading?)] = []
         let all = 0..<block.frame.header.readings
         do {

@@ -1,4 +1,5 @@
 import Environment
+import History
 import LogFormat
 import Model
 import RingLog
@@ -12,9 +13,10 @@ struct PageRead: Sendable {
     let anchors: [ClockAnchor]
 
     /// Blocks. Work and memory are bounded by the plan's blocks and its limit.
-    func perform(on disk: any Disk) -> (outcome: PageOutcome, damage: [DamagedRange]) {
+    func perform(on disk: any Disk, index: HistoryIndex?) -> (outcome: PageOutcome, damage: [DamagedRange]) {
         let wish = asked.question.wish
-        let read = plan.perform(on: disk) { wish.matches($0) }
+        let read =
+            index?.perform(plan, on: disk, SeriesSelection(wish.globs)) ?? plan.perform(on: disk, where: wish.matches)
         guard read.failure == nil, !read.overwritten else { return (.failed, read.damage) }
         var names: [LogID: LogName] = [:]
         for part in asked.question.parts { names[part.name.log] = part.name }

@@ -2,19 +2,20 @@ import ControlAPI
 import Environment
 import GatewayCore
 import GatewayRuntime
-import GatewayStatus
 import GatewayTasks
+import History
 import Model
 import Posix
 import RingLog
+import Threads
 
-/// The answer of a query in pages, so that neither side has all of it in memory. It has the readings on this gateway's disk and those of peers.
-actor QueryPages {
+/// The readings of a query in pages, from this gateway's disk and from peers. For windows it has only those of peers.
+actor QueryReadings {
     private let parts: GatewayParts
     private let request: QueryRequest
     /// The gateways whose readings are wanted; `nil` for all.
     private let nodes: Set<NodeID>?
-    private let mail = QueryMail()
+    private let mail: QueryMail
     private let id: UInt64
     private var random = SystemRandomNumberGenerator()
     private var query: ClusterQuery?
@@ -28,24 +29,32 @@ actor QueryPages {
 
     /// Readings of one page.
     private static let pageReadings = 4096
-    /// After this time without a reading, an empty line shows the caller and the control API that the query is still running.
-    private static let silence = Duration.seconds(2)
+    /// After this time without a reading, a page is empty.
+    static let silence = Duration.seconds(2)
 
-    init(parts: GatewayParts, request: QueryRequest, nodes: Set<NodeID>?) {
+    nonisolated var unownedExecutor: UnownedSerialExecutor { parts.threads.queries.asUnownedSerialExecutor() }
+
+    init(parts: GatewayParts, request: QueryRequest, nodes: Set<NodeID>?) throws(ControlError) {
+        let mail = QueryMail()
+        guard let id = parts.queries.add(mail) else {
+            throw ControlError(
+                .unavailable, "\(RunningQueries.limit) queries are running", hint: "ask again in a moment")
+        }
+        self.mail = mail
+        self.id = id
         self.parts = parts
         self.request = request
         self.nodes = nodes
         pager = QueryPager(from: request.since)
-        id = parts.queries.add(mail)
     }
 
     deinit {
         parts.queries.remove(id)
     }
 
-    func next() async throws -> [UInt8]? {
+    func next() async throws -> (readings: [QueryReading], notes: [String])? {
         if isDone { return nil }
-        var query = if let query { query } else { await begin() }
+        var query = await begun()
         // Moved out and back, so that its pages are not copied.
         self.query = nil
         defer { self.query = query }
@@ -54,21 +63,29 @@ actor QueryPages {
             let readings = readings(of: &query)
             if isCollected || query.isDone, request.limit == nil || newest.isEmpty { isDone = true }
             if isDone { notes += await missing(query) }
-            if !readings.isEmpty || isDone { return await lines(readings) }
+            if !readings.isEmpty || isDone { return (readings, exchange(&notes, with: [])) }
             if try await !advance(&query) {
                 let now = parts.clock.now
-                if now >= pause || Task.isCancelled { return [UInt8(ascii: "\n")] }
+                if now >= pause || Task.isCancelled { return ([], []) }
                 await mail.wait(until: min(query.wake ?? pause, pause), parts.clock)
             }
         }
     }
 
-    private func begin() async -> ClusterQuery {
+    /// A plan for the readings that are not asked of peers.
+    func ownPlan(from: Milliseconds?, to: Milliseconds?) async -> QueryPlan {
+        await plan(from: from, to: to, newestFirst: false, limit: .max, begun().ownScope)
+    }
+
+    private func begun() async -> ClusterQuery {
+        if let query { return query }
         let nodes = nodes
         let elsewhere = await parts.gateway.read { $0.cluster?.remoteRanges(of: nodes) ?? [] }
         let wish = QueryWish(
             globs: request.globs, from: request.since, to: request.until, newestFirst: request.limit != nil)
-        return ClusterQuery(wish, elsewhere: elsewhere, limit: limit ?? .max)
+        let begun = ClusterQuery(wish, elsewhere: elsewhere, limit: limit ?? .max)
+        query = begun
+        return begun
     }
 
     private var limit: Int? { request.limit.map { min($0, QueryResult.newestReadings) } }
@@ -113,6 +130,7 @@ actor QueryPages {
     }
 
     private func readOwn(_ scope: LocalScope) async throws -> (readings: [TimedReading], isLast: Bool) {
+        guard request.windows == nil else { return ([], true) }
         guard let limit else {
             let result = try await perform(from: pager.from, newestFirst: false, limit: pager.limit, scope)
             let readings = pager.accept(result)
@@ -124,17 +142,9 @@ actor QueryPages {
     private func perform(
         from: Milliseconds?, newestFirst: Bool, limit: Int, _ scope: LocalScope
     ) async throws -> QueryResult {
-        let (globs, until, nodes, name, node) = (request.globs, request.until, nodes, parts.name, parts.node)
         for _ in 0..<8 {
-            let plan = await parts.gateway.read { core in
-                let owners = core.owners(node: node, name: name)
-                return core.ring.queryPlan(from: from, to: until, newestFirst: newestFirst, limit: limit) { log in
-                    nodes?.contains(owners[log].node) ?? true ? scope[log] : .nothing
-                }
-            }
-            let result = await parts.onReader { disk in
-                plan.perform(on: disk) { series in globs.isEmpty || globs.contains { $0.matches(series) } }
-            }
+            let plan = await plan(from: from, to: request.until, newestFirst: newestFirst, limit: limit, scope)
+            let result = parts.history.perform(plan, on: parts.disk, SeriesSelection(request.globs))
             if !result.damage.isEmpty { await parts.gateway.handle(.damageFound(result.damage)) }
             if !result.overwritten {
                 notes += result.notes
@@ -145,34 +155,24 @@ actor QueryPages {
             .unavailable, "the ring is overwritten faster than it can be read", hint: "ask for a later time")
     }
 
+    private func plan(
+        from: Milliseconds?, to: Milliseconds?, newestFirst: Bool, limit: Int, _ scope: LocalScope
+    ) async -> QueryPlan {
+        await parts.gateway.read { [nodes, name = parts.name, node = parts.node] core in
+            let owners = core.owners(node: node, name: name)
+            return core.ring.queryPlan(from: from, to: to, newestFirst: newestFirst, limit: limit) { log in
+                nodes?.contains(owners[log].node) ?? true ? scope[log] : .nothing
+            }
+        }
+    }
+
     private func missing(_ query: ClusterQuery) async -> [String] {
         await parts.gateway.handle(.queried(query.counts))
         guard !query.missing.isEmpty else { return [] }
-        let (name, node) = (parts.name, parts.node)
-        let owners = await parts.gateway.read { $0.owners(node: node, name: name) }
+        let owners = await parts.clockAndOwners.owners
         return Missing.sentences(query.missing) { node in
             let name = owners[node].name
             return name.isEmpty ? "\(node)" : name
         }
-    }
-
-    private func lines(_ readings: [QueryReading]) async -> [UInt8] {
-        let (name, node) = (parts.name, parts.node)
-        let (clock, owners) = await parts.gateway.read { ($0.ring.clock, $0.owners(node: node, name: name)) }
-        var bytes: [UInt8] = []
-        for entry in readings {
-            let stored = entry.reading.stored
-            let owner = entry.name.map { owners[$0.node] } ?? owners[stored.log]
-            bytes.append(contentsOf: stored.line(owner: owner, clock: entry.clock?.table ?? clock))
-            bytes.append(UInt8(ascii: "\n"))
-        }
-        for note in notes {
-            var json = JSONWriter()
-            json.object { $0.member("note", note) }
-            bytes.append(contentsOf: json.bytes)
-            bytes.append(UInt8(ascii: "\n"))
-        }
-        notes = []
-        return bytes
     }
 }

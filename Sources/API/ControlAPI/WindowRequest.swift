@@ -1,0 +1,58 @@
+package import Model
+
+/// A query's answer is to have windows of time in place of readings.
+package enum WindowRequest: Hashable, Sendable {
+    /// As the client has written them: the length, the list of aggregates, and the name of a time zone.
+    case every(String, aggregates: String?, zone: String?)
+    /// Steps of this many milliseconds from the start of the range, for a chart. The series have no units.
+    case steps(Int64, series: [Series])
+}
+
+extension QueryRequest {
+    /// A chart has fewer.
+    private static let chartSeries = 32
+
+    /// `/v1/query`.
+    init(_ parameters: inout Parameters, limits: ControlLimits) throws(ControlError) {
+        let limit = try parameters.integer("limit", in: 1...Int64(limits.queryLimit))
+        let (every, aggregates, zone) = (
+            parameters.text("every"), parameters.text("aggregate"), parameters.text("time_zone")
+        )
+        guard every != nil || aggregates == nil && zone == nil else {
+            throw ControlError(.badRequest, "aggregate= and time_zone= need every=")
+        }
+        guard every == nil || limit == nil else {
+            throw ControlError(
+                .badRequest, "limit= cannot be combined with every=", hint: "narrow the range with since=")
+        }
+        self.init(
+            globs: try parameters.globs(),
+            since: try parameters.integer("since", in: .min ... .max).map(Milliseconds.init),
+            until: try parameters.integer("until", in: .min ... .max).map(Milliseconds.init),
+            limit: limit.map(Int.init), gateways: try parameters.texts("gateway", limit: limits.names),
+            windows: every.map { .every($0, aggregates: aggregates, zone: zone) })
+    }
+
+    /// `/v1/series`: series in equal steps of time, so that a chart of any range needs few bytes.
+    init(chart parameters: inout Parameters) throws(ControlError) {
+        let times = Int64(0)...1 << 53
+        let devices = try parameters.texts("device", limit: Self.chartSeries)
+        let metrics = try parameters.texts("metric", limit: Self.chartSeries)
+        guard !devices.isEmpty, devices.count == metrics.count,
+            devices.allSatisfy({ $0.utf8.count <= Limits.deviceNameBytes }),
+            metrics.allSatisfy({ $0.utf8.count <= Limits.metricNameBytes }),
+            let since = try parameters.integer("since", in: times),
+            let until = try parameters.integer("until", in: times), since < until
+        else {
+            throw ControlError(
+                .badRequest, "a series needs device=, metric=, and since= before until=",
+                hint: devices.count > 1 || metrics.count > 1 ? "repeat both device= and metric= for each series" : nil)
+        }
+        let points = try parameters.integer("points", in: 1...2000) ?? 300
+        let series = zip(devices, metrics).map { Series(device: DeviceID($0), metric: $1) }
+        self.init(
+            globs: series.map { Glob($0.description) }, since: Milliseconds(since), until: Milliseconds(until),
+            gateways: try parameters.texts("gateway", limit: 1),
+            windows: .steps((until - since + points - 1) / points, series: series))
+    }
+}

@@ -1,0 +1,25 @@
+import Console
+import Glibc
+import History
+import Model
+import Posix
+import Settings
+
+/// The time zone of this process, as the C library has it.
+struct SystemZone: WindowZone {
+    /// The name by which a gateway finds the same zone; `nil` if there is none, as for a rule in `TZ`.
+    static var name: String? {
+        let name =
+            environment("TZ") ?? File.resolved("/etc/localtime").split(separator: "/zoneinfo/").last.map(String.init)
+        return name.flatMap { ZoneFiles.named($0) == nil ? nil : $0 }
+    }
+
+    func offset(at time: Int64) -> Int { LocalTime(Milliseconds(time &* 1000)).zone.offset(at: 0) }
+
+    func unixTime(local: Int64) -> Int64 {
+        var (fields, time) = (tm(), time_t(local))
+        gmtime_r(&time, &fields)
+        fields.tm_isdst = -1
+        return Int64(mktime(&fields))
+    }
+}

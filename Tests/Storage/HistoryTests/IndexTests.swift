@@ -1,0 +1,102 @@
+import Environment
+import History
+import LogFormat
+import Model
+import Synchronization
+import RingLog
+import Simulator
+import Testing
+
+@Suite struct IndexTests {
+    private static let always = Milliseconds(IndexedRing.start)..<Milliseconds(IndexedRing.start + 1_000_000)
+
+    /// Readings of `devices` in turn, one each millisecond.
+    private func filled(_ count: Int, devices: Int = 1, limit: Int = 1 << 30) throws -> IndexedRing {
+        let rig = try IndexedRing(seed: 1, segments: 32)
+        rig.planner.byteLimit = limit
+        for first in stride(from: 0, to: count, by: 1024) {
+            try rig.store(
+                (first..<first + 1024).map {
+                    IndexedRing.reading("d\($0 % devices)", .number(Double($0 * $0 % 977)), at: Int64($0))
+                })
+            rig.updateIndex()
+        }
+        return rig
+    }
+
+    private func chart(_ rig: IndexedRing, _ glob: String = "d0") -> [IndexedRing.Row] {
+        let windows = TimeWindows(length: 20_000, origin: Self.always.lowerBound)
+        return rig.windows(
+            WindowWish(windows, of: SeriesSelection([Glob(glob)]), aggregates: Aggregate.usual, isForCharts: true),
+            in: Self.always)
+    }
+
+    private func readBytes(_ rig: IndexedRing, _ body: () -> Void) -> Int {
+        rig.folder.state.withLock { $0.readBytes = 0 }
+        rig.disk.makeUnreadable(0..<rig.disk.size)
+        body()
+        rig.disk.makeAllReadable()
+        return rig.folder.state.withLock(\.readBytes)
+    }
+
+    @Test func `a chart reads summaries, and nothing of the ring`() throws {
+        let rig = try filled(65_536)
+        let bytes = readBytes(rig) { #expect(chart(rig).map(\.tally.numbers.count) == [20_000, 20_000, 20_000, 5536]) }
+        #expect(bytes < rig.index.status.bytes / 10)
+    }
+
+    @Test func `a page of one series reads little of the others, and nothing of the ring`() throws {
+        let rig = try filled(65_536, devices: 8)
+        let bytes = readBytes(rig) {
+            let result = rig.index.perform(
+                rig.plan(Self.always, limit: 100), on: rig.disk, SeriesSelection([Glob("d3")]))
+            #expect(result.readings.map(\.stored.offset.rawValue) == (0..<100).map { 8 * $0 + 3 })
+            #expect(result.isTruncated && result.failure == nil)
+        }
+        #expect(bytes < 2000)
+    }
+
+    @Test func `a reading is written three times at most`() throws {
+        let rig = try filled(65_536)
+        #expect(
+            rig.index.status.files == 16 && rig.folder.state.withLock(\.writtenBytes) < rig.index.status.bytes * 7 / 2)
+    }
+
+    @Test func `a damaged file is counted and written again`() throws {
+        let rig = try filled(4096)
+        let expected = chart(rig).map(\.tally.numbers.mean)
+        rig.folder.state.withLock { state in state.files = state.files.mapValues { $0.map { _ in 0 } } }
+        #expect(chart(rig).map(\.tally.numbers.mean) == expected)
+        #expect(rig.index.status.damagedFiles == 1 && rig.index.status.readings == 0)
+        rig.updateIndex()
+        #expect(rig.index.status.readings == 4096)
+    }
+
+    @Test func `a full index keeps the newest readings, and writes no old ones again after a restart`() throws {
+        let rig = try filled(65_536, limit: 60_000)
+        #expect((45_000...60_000).contains(rig.index.status.bytes))
+        #expect(
+            rig.folder.names().contains { $0.hasSuffix("-65536") }
+                && !rig.folder.names().contains { $0.contains("-0-") })
+        let first = try #require(rig.folder.names().compactMap { Int($0.split(separator: "-")[1]) }.min())
+        try rig.restart(on: rig.disk.afterKill())
+        #expect(rig.updateIndex() < 20)
+        #expect(rig.folder.names().compactMap { Int($0.split(separator: "-")[1]) }.min() == first)
+        #expect(chart(rig).reduce(0) { $0 + $1.tally.numbers.count } == 65_536)
+    }
+
+    @Test func `a full disk is reported, and leaves no file`() throws {
+        let rig = try filled(1024, limit: 0)
+        rig.planner.byteLimit = 1 << 30
+        rig.folder.state.withLock { $0.isFull = true }
+        let job = rig.planner.nextJob(for: rig.index, of: rig.ring)
+        #expect(rig.index.perform(try #require(job), on: rig.disk).failure == "no space" && rig.folder.names().isEmpty)
+    }
+
+    @Test func `a pattern finds a name that is written in another form of Unicode`() throws {
+        let rig = try IndexedRing(seed: 1, segments: 8)
+        try rig.store((0..<256).map { IndexedRing.reading("caf\u{E9}", .number(1), at: $0) })
+        rig.updateIndex()
+        #expect(rig.index.status.readings == 256 && chart(rig, "cafe\u{301}").first?.tally.numbers.count == 256)
+    }
+}
