@@ -71,7 +71,8 @@ package struct ReplicatorSettings: Hashable, Sendable {
     package var timeout: Duration
     /// Timeout of requests for fresh readings; shorter, as another holder may be faster.
     package var freshTimeout: Duration
-    /// Shortest interval between claims about copies. Claims about the open log are published at every commit.
+    /// Shortest interval between claims about copies. Claims about the open log and about awaited logs are published at
+    /// every commit.
     package var claimInterval: Duration
 
     package init(

@@ -45,6 +45,14 @@ struct FrameTests {
             ])
     }
 
+    @Test("The mark of an awaited log is one bit of the flags, which earlier versions ignore")
+    func awaited() throws {
+        var holdings = Holdings()
+        holdings.isAwaited = true
+        #expect(hex(holdings.encoded) == "010400000000")
+        #expect(try Holdings(decoding: holdings.encoded) == holdings)
+    }
+
     @Test("The longest claim fits into a replicated value")
     func longest() {
         let ranges = OffsetRanges(

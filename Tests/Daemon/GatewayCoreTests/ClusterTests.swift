@@ -36,19 +36,6 @@ import Testing
         #expect(cluster.boxes[0].settled == [ticket])
     }
 
-    @Test("A source that waits for copies is answered within a fifth of a second")
-    func promptAnswers() throws {
-        let cluster = try ClusterBench(gateways: 3, acks: 3)
-        cluster.reachesSink = []
-        cluster.run(seconds: 10)
-        var tickets: [Ticket] = []
-        for _ in 0..<20 {
-            tickets.append(cluster.feed(0, 1))
-            cluster.run(seconds: 0.2)
-            #expect(cluster.boxes[0].settled == tickets)
-        }
-    }
-
     @Test("One survivor uploads the pending readings of a dead gateway, once")
     func survivor() throws {
         let cluster = try ClusterBench.withBacklog()

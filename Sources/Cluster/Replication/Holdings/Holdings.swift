@@ -14,6 +14,8 @@ package struct Holdings: Hashable, Sendable {
     /// The gateway's card was cloned from the log's own gateway, which still appends. A ring never extends a log that
     /// it has written, so this gateway can store no more of it.
     package var isClone = false
+    /// Set by the log's own gateway if its sources wait for copies. Holders then commit and claim their copies at once.
+    package var isAwaited = false
 
     /// Keeps at most ``ReplicatorLimits/ranges`` ranges of each set; see ``OffsetRanges/bounded(to:)``.
     package init(
@@ -33,7 +35,7 @@ package struct Holdings: Hashable, Sendable {
 /// | field | form |
 /// |---|---|
 /// | version | one byte, 1 |
-/// | flags | one byte; bit 0: closed; bit 1: clone; the other bits are ignored |
+/// | flags | one byte; bit 0: closed; bit 1: clone; bit 2: awaited; the other bits are ignored |
 /// | end | varint |
 /// | reserved | varint, 0 |
 /// | ranges, lost | see ``OffsetRanges`` |
@@ -44,7 +46,7 @@ extension Holdings {
 
     /// At most 600 bytes.
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = [Self.version, (isClosed ? 1 : 0) | (isClone ? 2 : 0)]
+        var bytes: [UInt8] = [Self.version, (isClosed ? 1 : 0) | (isClone ? 2 : 0) | (isAwaited ? 4 : 0)]
         bytes.append(varint: end.rawValue)
         bytes.append(varint: 0)
         ranges.append(to: &bytes, limit: ReplicatorLimits.ranges)
@@ -63,6 +65,7 @@ extension Holdings {
         guard ranges.end <= end else { throw .invalid("end of a claim") }
         self.init(ranges: ranges, end: end, isClosed: flags & 1 != 0, lost: lost)
         isClone = flags & 2 != 0
+        isAwaited = flags & 4 != 0
     }
 }
 

@@ -14,11 +14,11 @@ extension Replicator {
             nextClaims = nil
             return
         }
-        // Claims about open logs are not delayed: they tell peers which fresh readings to fetch.
-        let open = unpublished.filter { logs[$0]?.origin == .open }
-        if !open.isEmpty {
-            unpublished.removeAll { logs[$0]?.origin == .open }
-            for log in open { publish(log, &directives) }
+        // Claims about open logs tell peers which fresh readings to fetch, and those about awaited logs answer sources.
+        let urgent = unpublished.filter { logs[$0]?.origin == .open || isAwaited($0) }
+        if !urgent.isEmpty {
+            unpublished.removeAll(where: urgent.contains)
+            for log in urgent { publish(log, &directives) }
         }
         nextClaims = unpublished.isEmpty ? nil : due
     }
@@ -45,6 +45,7 @@ extension Replicator {
             ranges: state.held, end: state.end, isClosed: isOwn && (state.isClosed || state.origin != .open),
             lost: state.lost)
         holdings.isClone = isClone
+        holdings.isAwaited = state.isAwaited
         return holdings
     }
 

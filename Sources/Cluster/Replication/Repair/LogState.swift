@@ -35,6 +35,8 @@ struct LogState: Sendable {
     var underway = OffsetRanges()
     var end = Offset.zero
     var isClosed = false
+    /// Sources of this gateway wait for copies of the log; published in the claim.
+    var isAwaited = false
     /// Ranges that need no further copy.
     var uploaded = OffsetRanges()
     /// Claims of other gateways, ascending by node.

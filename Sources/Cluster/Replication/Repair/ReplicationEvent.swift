@@ -16,6 +16,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case foundOwn(LogName)
     /// This gateway appends no more to its own log; `end` as known here.
     case closed(LogName, end: Offset)
+    /// `true` if sources of this gateway wait for copies of its open log. See ``Holdings/isAwaited``.
+    case awaited(LogName, Bool)
     /// Readings of any log are durable on this gateway: committed, copied, or found at start.
     case held(LogName, Range<Offset>)
     /// Readings are no longer on this gateway's disk.

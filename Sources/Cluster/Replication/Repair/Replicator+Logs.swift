@@ -19,6 +19,11 @@ extension Replicator {
         markUnpublished(log)
     }
 
+    mutating func setAwaited(_ isAwaited: Bool, _ log: LogName) {
+        update(log) { $0.isAwaited = isAwaited }
+        markUnpublished(log)
+    }
+
     mutating func addHeld(_ range: Range<Offset>, of log: LogName) {
         guard !range.isEmpty else { return }
         update(log) { state in

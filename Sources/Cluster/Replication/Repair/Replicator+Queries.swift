@@ -25,6 +25,15 @@ extension Replicator {
     /// `true` once the log's own gateway appends no more.
     package func isClosed(_ log: LogName) -> Bool { logs[log]?.isClosed ?? false }
 
+    /// `true` if the log's own gateway is alive and its sources wait for copies.
+    package func isAwaited(_ log: LogName) -> Bool {
+        if log.node == node { return logs[log]?.isAwaited ?? false }
+        return logs[log]?.claim(of: log.node)?.holdings.isAwaited == true && isAlive(log.node)
+    }
+
+    /// `true` if a chunk of an awaited log was given to the ring and is not durable yet.
+    package var isStoringAwaited: Bool { storing.contains { isAwaited($0.log) } }
+
     /// The live gateways that hold the reading, ascending.
     package func holders(of log: LogName, at offset: Offset) -> [NodeID] {
         liveHoldings(of: log).filter { $0.ranges.contains(offset) }.map(\.node)

@@ -78,6 +78,7 @@ package struct Replicator: Sendable {
         case .opened(let log): setOrigin(.open, of: log)
         case .foundOwn(let log): setOrigin(.own, of: log)
         case .closed(let log, let end): close(log, end)
+        case .awaited(let log, let isAwaited): setAwaited(isAwaited, log)
         case .held(let log, let range): addHeld(range, of: log)
         case .lost(let log, let range, let reason): recordLoss(range, of: log, reason)
         case .uploaded(let log, let ranges): markUploaded(log, ranges)

@@ -23,12 +23,12 @@ package struct ClusterSetup: Sendable {
     package var features = ClusterFeature.queries
     /// How long copies may wait for others to share a block with. A new reading is thus on all its disks within two seconds.
     ///
-    /// Sources that wait for several disks wait for this time too, and a broker with 20 messages in flight sends no more meanwhile. The other
-    /// gateways are assumed to have the same ``acks``.
+    /// Copies of awaited logs (``Holdings/isAwaited``) do not wait. Earlier versions do not mark their logs, so the window is short if they
+    /// probably wait too: if this gateway's own ``acks`` is above 1.
     var copyWindow: Duration { acks > 1 ? Self.awaitedCopyWindow : .milliseconds(400) }
     /// At most 20 blocks a second, if peers commit as often.
     private static let awaitedCopyWindow = Duration.milliseconds(50)
-    /// Sources that wait for several disks are answered by the claims of peers, so claims must not wait longer than copies.
+    /// Sources of earlier versions are answered by the claims of peers too, so claims must not wait longer than copies.
     var replicatorSettings: ReplicatorSettings {
         var settings = replication
         if acks > 1 { settings.claimInterval = min(settings.claimInterval, Self.awaitedCopyWindow) }

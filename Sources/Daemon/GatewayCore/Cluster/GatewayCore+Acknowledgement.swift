@@ -14,6 +14,8 @@ import Uploads
 // | is on as many disks as the source is promised | the replicator counts the claims of peers |
 // | has reached every required sink | the upload coordinator has the receipts |
 // | is no longer here: evicted, or uploaded while there was no disk | no peer can copy it |
+//
+// While sources wait, the claim about the current log says so (``Holdings/isAwaited``), and its holders skip their timers.
 extension GatewayCore {
     /// The current log has become longer, durably.
     mutating func announceCurrentLog(now: MonotonicInstant) {
@@ -29,11 +31,23 @@ extension GatewayCore {
         }
         guard let end = cluster?.announcedLog?.end, !isMemoryOnly, ring.durableEnd > end else { return }
         cluster?.announcedLog?.end = ring.durableEnd
+        // The mark is removed only with new readings, so that its removal needs no message of its own.
+        if intake.tickets.isEmpty, cluster?.replicator.isAwaited(name) == true {
+            stepReplication(.awaited(name, false), now: now)
+        }
         // There may be holes: what was uploaded while there was no disk was never written to one.
         for range in ring.ranges(of: log) where range.upperBound > end {
             stepReplication(.held(name, max(range.lowerBound, end)..<range.upperBound), now: now)
         }
         holdingsChanged(name, now: now)
+    }
+
+    /// Marks the current log as awaited if a source waits for several disks.
+    mutating func announceWaitingSources(now: MonotonicInstant) {
+        guard cluster?.setup.acks ?? 1 > 1, !intake.tickets.isEmpty, let log = cluster?.announcedLog?.name,
+            cluster?.replicator.isAwaited(log) == false
+        else { return }
+        stepReplication(.awaited(log, true), now: now)
     }
 
     /// Answers sources for whose readings enough disks have been added.

@@ -14,7 +14,9 @@ extension GatewayCore {
         publishSinks(now: now)
         updateRequiredSinks(now: now)
         updateUploadedLogs(now: now)
+        announceWaitingSources(now: now)
         answerReplicated()
+        commitAwaitedCopies(now: now)
         publishStatus(now: now)
         updatePeersWithPrimaryKey()
     }

@@ -92,6 +92,13 @@ extension GatewayCore {
         }
     }
 
+    /// Commits copies at once if sources of their gateway wait for them. Copies that arrive during a write share the next block.
+    mutating func commitAwaitedCopies(now: MonotonicInstant) {
+        guard cluster?.replicator.isStoringAwaited == true, !commits.isWriting, ring.waitingCopiedReadings > 0
+        else { return }
+        commits.schedule(by: now)
+    }
+
     /// A part of a copy has become durable.
     mutating func recordCopy(_ log: LogName, _ range: Range<Offset>, now: MonotonicInstant) {
         stepReplication(.held(log, range), now: now)

@@ -1,0 +1,90 @@
+import Environment
+import LogFormat
+import Model
+import Replication
+import RingLog
+import Testing
+
+@testable import GatewayCore
+
+/// The first of three gateways writes. In simulated time, two commits, a read and four messages take 23 ms.
+@Suite("Copies that sources wait for")
+struct AwaitedCopyTests {
+    /// The first gateway has a log, and all are at rest.
+    private func site(acks: Int, acksOfPeers: Int) throws -> (cluster: ClusterBench, log: LogID) {
+        let cluster = try ClusterBench(gateways: 3) { index, setup in setup.acks = index == 0 ? acks : acksOfPeers }
+        cluster.reachesSink = []
+        cluster.run(seconds: 10)
+        cluster.feed(0, 1)
+        cluster.run(seconds: 20)
+        return (cluster, try #require(cluster.log(0)))
+    }
+
+    /// Submits a reading without a ticket, as a driver does.
+    private func feedWithoutWaiting(_ cluster: ClusterBench) {
+        let stamp = Stamp(
+            boot: BootID(high: 1, low: 0), uptime: Microseconds(cluster.time / 1000),
+            wallOffset: Microseconds(1_763_700_000_000_000), isTrusted: true)
+        let reading = Reading(series: Series(device: DeviceID("d0"), metric: "value"), stamp: stamp, value: .number(1))
+        cluster.step(.submitted(Submission(entries: [Entry([reading])], window: .zero)), 0)
+    }
+
+    @Test("No timer delays the answer, whatever `acks` the peers have", arguments: [2, 3], [1, 3])
+    func prompt(acks: Int, acksOfPeers: Int) throws {
+        let (cluster, log) = try site(acks: acks, acksOfPeers: acksOfPeers)
+        for count in 2...20 {
+            let ticket = cluster.feed(0, 1)
+            cluster.run(seconds: 0.018)
+            #expect(cluster.held(log, by: 1) == count - 1)
+            #expect(cluster.boxes[0].settled.last != ticket)
+            cluster.run(seconds: 0.022)
+            #expect(cluster.held(log, by: 1) == count)
+            #expect(cluster.boxes[0].settled.last == ticket)
+        }
+    }
+
+    @Test("Copies that need several blocks do not wait between them")
+    func severalBlocks() throws {
+        let (cluster, _) = try site(acks: 2, acksOfPeers: 1)
+        // The peers miss some commits, and then fetch all of them in one chunk.
+        cluster.unheard = [1: 0, 2: 0]
+        var tickets = (0..<8).map { _ in cluster.feed(0, 10, bytes: 500) }
+        cluster.run(seconds: 0.05)
+        cluster.unheard = [:]
+        tickets.append(cluster.feed(0, 1))
+        cluster.run(seconds: 0.2)
+        #expect(Array(cluster.boxes[0].settled.suffix(9)) == tickets)
+    }
+
+    @Test("With `acks` above 1 a gateway commits unmarked copies soon, as earlier versions wait for them")
+    func unmarked() throws {
+        let (cluster, log) = try site(acks: 1, acksOfPeers: 2)
+        cluster.feed(0, 1)
+        cluster.run(seconds: 0.1)
+        #expect(cluster.held(log, by: 1) == 2)
+    }
+
+    @Test("Copies that no source waits for share a block", arguments: [1, 2])
+    func notAwaited(acks: Int) throws {
+        let (cluster, log) = try site(acks: acks, acksOfPeers: 1)
+        for _ in 0..<5 {
+            if acks == 1 { cluster.feed(0, 1) } else { feedWithoutWaiting(cluster) }
+            cluster.run(seconds: 0.04)
+        }
+        #expect(cluster.held(log, by: 1) == 1)
+        cluster.run(seconds: 0.3)
+        #expect(cluster.held(log, by: 1) == 6)
+    }
+
+    @Test("A source that begins to wait after the copy has arrived is answered at once")
+    func lateSource() throws {
+        let (cluster, _) = try site(acks: 2, acksOfPeers: 1)
+        feedWithoutWaiting(cluster)
+        cluster.run(seconds: 0.05)
+        let ticket = Ticket(1000)
+        cluster.step(.submitted(Submission(entries: [], window: .zero, ticket: ticket)), 0)
+        #expect(cluster.boxes[0].settled.last != ticket)
+        cluster.run(seconds: 0.04)
+        #expect(cluster.boxes[0].settled.last == ticket)
+    }
+}
