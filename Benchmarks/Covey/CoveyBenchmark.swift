@@ -4,7 +4,7 @@ import TestKit
 /// Measures durability, takeover and repair in a cluster of real gateways. Each has its broker and a network namespace
 /// of its own, and a folder on a real disk.
 ///
-/// Usage, as root: `covey-benchmark durable [SECONDS]`, `covey-benchmark takeover [KILLS [SIZE…]]`,
+/// Usage, as root: `covey-benchmark durable [SECONDS [WINDOW…]]`, `covey-benchmark takeover [KILLS [SIZE…]]`,
 /// `covey-benchmark repair [READINGS…]` or `covey-benchmark state [REQUESTS]`, which uses the loopback interface.
 @main
 struct CoveyBenchmark {
@@ -16,7 +16,10 @@ struct CoveyBenchmark {
         let numbers = words.compactMap { Int($0) }
         try requireDisk()
         switch words.first {
-        case "durable": try await Durable(seconds: numbers.first ?? 10).run()
+        case "durable":
+            let windows = words.dropFirst().filter { Int($0) == nil }
+            try await Durable(seconds: numbers.first ?? 10, windows: windows.isEmpty ? Durable.usualWindows : windows)
+                .run()
         case "takeover":
             let sizes = Array(numbers.dropFirst())
             try await Takeover(kills: numbers.first ?? 10, sizes: sizes.isEmpty ? [3, 5] : sizes).run()
@@ -25,7 +28,7 @@ struct CoveyBenchmark {
         default:
             throw ChildFailure(
                 description:
-                    "usage: covey-benchmark durable [SECONDS] | takeover [KILLS [SIZE…]] | repair [READINGS…] | state [REQUESTS]"
+                    "usage: covey-benchmark durable [SECONDS [WINDOW…]] | takeover [KILLS [SIZE…]] | repair [READINGS…] | state [REQUESTS]"
             )
         }
     }

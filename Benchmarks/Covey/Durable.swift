@@ -6,13 +6,15 @@ import TestKit
 /// Measures the time from publishing a reading until it is on as many disks as `acks` requires.
 struct Durable: Sendable {
     private static let gateways = 3
-    private static let windows = ["sync", "100 ms", "1 s"]
+    static let usualWindows = ["sync", "100 ms", "1 s"]
     private static let rates = [1, 10, 100]
     /// Number of bare syncs before each setting, so that both see the same load on the machine.
     private static let bareSyncs = 100
 
     /// Length of the load at each rate.
     let seconds: Int
+    /// Values of `commit_window`.
+    let windows: [String]
 
     /// The times at which messages were published and acknowledged, in seconds of the monotonic clock.
     private final class Times: Sendable {
@@ -58,7 +60,7 @@ struct Durable: Sendable {
             ])
         var bare: [Double] = []
         var single: Spread?
-        for window in Self.windows {
+        for window in windows {
             for acks in 1...Self.gateways {
                 bare += try Self.bareSync()
                 for (rate, times) in try await measure(window, acks) {
