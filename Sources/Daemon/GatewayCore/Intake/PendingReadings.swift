@@ -3,6 +3,9 @@ import Model
 
 /// Readings in the ring's buffer that are not durable yet, in the order of their offsets.
 struct PendingReadings: Sendable {
+    /// Room for so many readings is kept for the next commit. More is released after a burst.
+    private static let usualCapacity = 8192
+
     private var entries: [(offset: Offset, reading: Reading)] = []
 
     var count: Int { entries.count }
@@ -20,7 +23,11 @@ struct PendingReadings: Sendable {
         let count = entries.firstIndex { $0.offset >= end } ?? entries.count
         guard count > 0 else { return [] }
         let durable = entries[..<count].map { StoredReading(log: log, offset: $0.offset, reading: $0.reading) }
-        entries.removeFirst(count)
+        if count == entries.count {
+            entries.removeAll(keepingCapacity: entries.capacity <= Self.usualCapacity)
+        } else {
+            entries.removeFirst(count)
+        }
         return durable
     }
 

@@ -45,10 +45,9 @@ extension RingLog {
             copyQueue.forget(item)
             addRestoredEvent(item, &events)
         }
+        waiting.forget(plan.items)
         for item in plan.items {
-            guard let mark = item.mark else { continue }
-            waiting.forget(mark)
-            records.remember(mark)
+            if let mark = item.mark { records.remember(mark) }
         }
         for segment in plan.freedSegments where segments[segment].state == .leaving { segments[segment].state = .free }
         for write in plan.background { completeBackgroundWrite(write) }

@@ -4,12 +4,22 @@ import Model
 /// Entries that are only in RAM, in the order of their offsets.
 struct WaitingEntries: Sendable {
     struct Item: Sendable {
-        let readings: [Reading]
+        fileprivate(set) var readings: [Reading]
         let mark: DeliveryMark?
         let first: Offset
         /// Size that counts towards ``RingOptions/pendingBytes``.
         let bytes: Int
+
+        init(readings: [Reading], mark: DeliveryMark?, first: Offset, bytes: Int) {
+            self.readings = readings
+            self.mark = mark
+            self.first = first
+            self.bytes = bytes
+        }
     }
+
+    /// Room for so many items is kept for the next commit. More is released after a burst.
+    private static let usualCapacity = 4096
 
     private var items: [Item] = []
     /// Items before this index have been removed. The array is compacted only now and then, so that removing is cheap.
@@ -32,17 +42,29 @@ struct WaitingEntries: Sendable {
     /// The mark stays in ``marks`` until ``forget(_:)``.
     mutating func removeFirst() -> Item {
         let item = items[start]
+        // The place stays in the array until it is compacted, and must not keep the readings in memory.
+        items[start].readings = []
         start += 1
         bytes -= item.bytes
         readings -= item.readings.count
-        if start > 1024, start * 2 > items.count {
+        if isEmpty {
+            items.removeAll(keepingCapacity: items.capacity <= Self.usualCapacity)
+            start = 0
+        } else if start > 1024, start * 2 > items.count {
             items.removeSubrange(..<start)
             start = 0
         }
         return item
     }
 
-    mutating func forget(_ mark: DeliveryMark) { marks.remove(mark) }
+    /// Forgets the marks of `removed`, which must be all items that were removed and not put back.
+    mutating func forget(_ removed: [Item]) {
+        // Usually a commit contains everything, and no mark needs to be looked up.
+        if isEmpty { return marks.removeAll(keepingCapacity: marks.capacity <= Self.usualCapacity) }
+        for item in removed {
+            if let mark = item.mark { marks.remove(mark) }
+        }
+    }
 
     mutating func putBack(_ taken: [Item]) {
         items.replaceSubrange(..<start, with: taken)
@@ -57,7 +79,7 @@ struct WaitingEntries: Sendable {
     mutating func removeAll(below offset: Offset) -> [Item] {
         var taken: [Item] = []
         while let item = first, item.first.advanced(by: item.readings.count) <= offset { taken.append(removeFirst()) }
-        for item in taken { item.mark.map { forget($0) } }
+        forget(taken)
         return taken
     }
 }
