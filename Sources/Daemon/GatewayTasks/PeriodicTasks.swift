@@ -28,6 +28,8 @@ package struct PeriodicTasks: Sendable {
     }
 
     private static let lookEvery = Duration.seconds(60)
+    /// A turn takes a second. The memory that a start, a burst or a query has freed returns to the system after so many.
+    private static let turnsPerTrim = 5
 
     package func run(_ context: ChildContext) async throws {
         var wasTrusted = clock.stamp.isTrusted
@@ -48,6 +50,7 @@ package struct PeriodicTasks: Sendable {
             await reportSilentDevices()
             await updateSenders(mayLearn: turn < 30 || turn % 10 == 0 && parts.roster.senders.isInUse)
             turn += 1
+            if turn % Self.turnsPerTrim == 0 { ProcessMemory.trimHeap() }
             await parts.configurations?.update()
             if let retention, isTrusted,
                 lastExpiry.map({ $0.duration(to: clock.now) >= Self.pause(of: retention) }) ?? true
@@ -60,7 +63,6 @@ package struct PeriodicTasks: Sendable {
                 lastLook = clock.now
                 parts.deferred.write(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
                 await logOverdueRejections()
-                ProcessMemory.trimHeap()
             }
         }
     }
