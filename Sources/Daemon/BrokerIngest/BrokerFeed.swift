@@ -97,6 +97,7 @@ actor BrokerFeed {
         let stored = await findStored(batch)
         var work = BatchWork(messages: batch.messages.count)
         var claims: [Claim] = []
+        claims.reserveCapacity(batch.messages.count)
         let hasLostAddress = site?.holders.isFormer(broker) ?? false
         for (index, inbound) in batch.messages.enumerated() {
             if inbound.isFurtherCopy || isAnnouncement(inbound.message.topic) { continue }
@@ -120,7 +121,7 @@ actor BrokerFeed {
             }
         }
         let share = await share(claims, batch)
-        let now = clock.now
+        let now = (monotonic: clock.now, stamp: clock.stamp)
         for claim in share.claims {
             add(
                 batch.messages[claim.place], at: claim.place, for: claim.device, claim.route, claim.decoder,
@@ -151,7 +152,7 @@ actor BrokerFeed {
         begin()
         defer { end() }
         var work = BatchWork(messages: messages.count)
-        let now = clock.now
+        let now = (monotonic: clock.now, stamp: clock.stamp)
         for (index, message) in messages.enumerated() {
             // A reload may have removed the route, but the message was acknowledged when it existed.
             let standby = message.payload
@@ -235,17 +236,17 @@ actor BrokerFeed {
 
     private func add(
         _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: BrokerRoute, _ decoder: (any Decoder)?,
-        now: MonotonicInstant,
-        _ work: inout BatchWork
+        now: (monotonic: MonotonicInstant, stamp: Stamp), _ work: inout BatchWork
     ) {
         guard inbound.oversize == 0 else {
             let detail =
                 "\(inbound.message.topic): \(inbound.oversize) bytes, at most \(Limits.payloadBytes) are taken"
             return reject(Rejection(.tooLarge, detail), of: device, &work)
         }
+        let age = Microseconds(inbound.arrival.duration(to: now.monotonic).nanoseconds / 1000)
         let message = RoutedMessage(
             message: inbound.message, decoder: decoder ?? route.decoder,
-            stamp: clock.stamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000)),
+            stamp: now.stamp.earlier(by: age),
             isQueued: inbound.isQueued, rules: route.device.rules)
         work.add(message, at: place, for: device, configured: route.device)
     }

@@ -27,6 +27,8 @@ package struct LatestTable: Sendable {
         var gaps = SIMD4<UInt32>.zero
         /// The time since the last gap ended. A burst of messages counts as one, so a gap has at least five seconds.
         var elapsed: UInt32 = 0
+        /// The row whose reading followed this one's the last time.
+        var successor: Int32 = 0
 
         mutating func advance(to newer: StoredReading) {
             let (gap, overflows) = newer.reading.stamp.wall.rawValue.subtractingReportingOverflow(
@@ -61,11 +63,16 @@ package struct LatestTable: Sendable {
     private var rows: [Row] = []
     /// ``length`` slots for each row, used as a ring buffer.
     private var values: [Float] = []
+    /// The row of the last reading of this gateway.
+    private var lastNoted: Int?
 
     package init() {}
 
     package mutating func note(_ stored: StoredReading) {
-        guard let place = place(of: stored), !stored.reading.predates(rows[place].stored.reading) else { return }
+        guard let place = expectedPlace(of: stored.reading.series) ?? place(of: stored) else { return }
+        if let lastNoted { rows[lastNoted].successor = Int32(place) }
+        lastNoted = place
+        guard !stored.reading.predates(rows[place].stored.reading) else { return }
         rows[place].advance(to: stored)
         rows[place].isOfThisRun = true
         remember(stored.reading.value, at: place)
@@ -132,6 +139,13 @@ package struct LatestTable: Sendable {
         let count = min(Int(row.held), most)
         let first = Int(row.next) + Self.length - count
         return (0..<max(0, count)).map { values[place * Self.length + (first + $0) % Self.length] }
+    }
+
+    /// Series usually come in the same order as the last time. Comparing with that row is much cheaper than hashing three names.
+    private func expectedPlace(of series: Series) -> Int? {
+        guard let lastNoted else { return nil }
+        let place = Int(rows[lastNoted].successor)
+        return rows[place].owner == nil && rows[place].stored.reading.series == series ? place : nil
     }
 
     /// The row of a series; `nil` for downsampled readings, which are of the past, and if there are too many series.

@@ -60,8 +60,13 @@ struct MarkTable: Sendable {
 
     /// Removes all but `count` marks, see ``newest(_:)``.
     mutating func trim(_ count: Int) {
-        order = packed(newest: count)
-        known = Set(order)
+        let kept = packed(newest: count)
+        // Most marks stay, so the others are removed from the set. Both lists have the same order.
+        var next = 0
+        for mark in order {
+            if next < kept.count, kept[next] == mark { next += 1 } else { known.remove(mark) }
+        }
+        order = kept
     }
 
     /// Removes the marks of ended sessions, whose messages cannot arrive again. Returns `true` if there were any.
