@@ -1,5 +1,6 @@
 import BenchmarkKit
 import Glibc
+import Posix
 import TestKit
 
 /// Measures the effect of the size of a full ring with 1,000 series: on the time to start, on memory, and on the time
@@ -33,8 +34,8 @@ struct Rings {
         for size in sizes { try await measure(size, &report) }
         report.note(
             "\(Self.series) series with a reading per minute each, random in all 52 bits: 10 to 11 bytes per reading, where those of a site take 2 to 3. "
-                + "Medians of \(runs) runs, minimum and maximum in brackets. The ring was dropped from the page cache before a start, and where the "
-                + "column says so. A query is the whole program, from its start to its end.")
+                + "Medians of \(runs) runs, minimum and maximum in brackets. The ring was dropped from the page cache before a start; where the "
+                + "column says so, the index too. A query is the whole program, from its start to its end.")
         try report.publish()
     }
 
@@ -68,10 +69,13 @@ struct Rings {
         let started = monotonicSeconds() - began
         figures.starts.append(started)
         let young = try gateway.usage()
+        if run == 0 { try await waitForIndex(in: folder) }
         let end = full.newest - Self.day
         for number in 0..<3 {
             let device = FullRing.device((run * 3 + number) * 31 % Self.series)
-            try FullRing.dropFromCache(folder + "/data/ring")
+            for file in ["ring"] + File.names(in: folder + "/data/index").map({ "index/" + $0 }) {
+                try FullRing.dropFromCache(folder + "/data/" + file)
+            }
             figures.cold.append(try await query(device, (end - Self.day)..<end, gateway))
             figures.warm.append(try await query(device, (end - Self.day)..<end, gateway))
             figures.single.append(try await query(device, (end - 60)..<end, gateway))
@@ -83,6 +87,14 @@ struct Rings {
         }
         _ = await gateway.process.terminate()
         Self.tell("\(size) MiB: started in \(started.text(2)) s; one day in \(Self.text(figures.warm)) ms")
+    }
+
+    private func waitForIndex(in folder: String) async throws {
+        var last: [String]?
+        while case let names = File.names(in: folder + "/data/index"), names != last {
+            last = names
+            try await Task.sleep(for: .seconds(3))
+        }
     }
 
     /// Shows progress on standard error.

@@ -82,10 +82,10 @@ walks = [walk(series) for series in range(options.series)]
 
 
 def load() -> None:
-    """Each request has 500 lines of one device. The devices take turns, as those of a site do."""
+    """Each request has up to 400 lines of one device. The devices take turns, as those of a site do."""
     devices = range(options.series // METRICS)
     fields = [[",".join(f"v{m}={walks[d * METRICS + m][i]}" for m in range(METRICS)) for i in range(PERIOD)] for d in devices]
-    lines = max(10, 5000 // len(devices))
+    lines = max(10, 4000 // len(devices))
 
     def post(device: int, first: int) -> None:
         body = "".join(f"m {fields[device][(first + i) % PERIOD]} {t}000000\n" for i, t in enumerate(times[first : first + lines]))

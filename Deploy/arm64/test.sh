@@ -17,7 +17,7 @@ write_package tests '
 var needed: [String] = [
     "ModelTests", "LogFormatTests", "SupervisionCoreTests", "MembershipTests", "GossipStateTests", "ReplicationTests", "RingLogTests",
     "DevicesTests", "UploadsTests", "GatewayCoreTests", "PosixTests", "TOMLConfigurationTests", "SharedFeedsTests",
-    "DutiesTests",
+    "DutiesTests", "HistoryTests",
 ]
 var kept: Set<String> = []
 while let name = needed.popLast() {

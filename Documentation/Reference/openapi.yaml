@@ -87,13 +87,16 @@ paths:
         - { name: until, in: query, schema: { type: integer }, example: 9000000000000, description: 'Excluded' }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100000000 }, example: 10, description: 'Only the newest' }
         - { name: gateway, in: query, schema: { type: string }, example: north, description: 'Name, or start of a node id' }
+        - { name: every, in: query, schema: { type: string }, description: 'Windows of this length, such as 5min, in place of readings; not with limit' }
+        - { name: aggregate, in: query, schema: { type: string, default: 'mean,min,max,count' }, description: 'With every: some of count, min, max, mean, first and last' }
+        - { name: time_zone, in: query, schema: { type: string }, description: 'With every: the zone of whole days, such as Europe/Berlin' }
       responses:
-        '200': { description: Success, content: { application/x-ndjson: { schema: { $ref: '#/components/schemas/Reading' } } } }
+        '200': { description: Success, content: { application/x-ndjson: { schema: { anyOf: [{ $ref: '#/components/schemas/Reading' }, { $ref: '#/components/schemas/Window' }] } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/series:
     get:
       tags: [read]
-      summary: One series in equal steps of time
+      summary: Series in equal steps of time; repeat device and metric for up to 32
       parameters:
         - { name: device, in: query, required: true, schema: { type: string }, example: tank }
         - { name: metric, in: query, required: true, schema: { type: string }, example: level }
@@ -672,6 +675,20 @@ components:
         max: { type: number }
         mean: { type: number }
         count: { type: integer }
+        device: { type: string, description: 'If several series were asked for' }
+        metric: { type: string }
+    Window:
+      type: object
+      description: It also has a member for each aggregate, which is null if there is no such value.
+      required: [t, end_t, device, metric, gateway, node]
+      properties:
+        t: { type: integer }
+        end_t: { type: integer }
+        device: { type: string }
+        metric: { type: string }
+        unit: { type: string }
+        gateway: { type: string }
+        node: { type: string }
     Status:
       type: object
       required: [gateway, node, version, health, reasons, conditions, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
@@ -770,6 +787,14 @@ components:
         newest_t: { type: [integer, 'null'] }
         segments: { type: array }
         logs: { type: array }
+        index:
+          type: [object, 'null']
+          properties:
+            files: { type: integer }
+            bytes: { type: integer }
+            readings: { type: integer }
+            written_bytes: { type: integer }
+            damaged_files: { type: integer }
     Bucket:
       type: object
       required: [name, model, store, keys, available, reasons, voters]
