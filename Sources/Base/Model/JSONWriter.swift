@@ -42,7 +42,7 @@ package struct JSONWriter: Sendable {
     /// `value` is not finite.
     package mutating func number(_ value: Double) {
         separate()
-        if let whole = Int64(exactly: value), abs(whole) < 1 << 53, !(whole == 0 && value.sign == .minus) {
+        if let whole = Int64(exactly: value), whole.magnitude < 1 << 53, !(whole == 0 && value.sign == .minus) {
             bytes.append(contentsOf: String(whole).utf8)
         } else {
             bytes.append(contentsOf: (value.isFinite ? value.description : "null").utf8)
