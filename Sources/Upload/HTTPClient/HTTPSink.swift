@@ -15,7 +15,7 @@ package final class HTTPSink: Sink {
     private let finder = RefusalFinder()
     private let meter: TrafficMeter?
     /// What VictoriaMetrics has last said of its retention, and when it was asked.
-    private let learned = Mutex<(retention: Retention?, askedAt: ContinuousClock.Instant)?>(nil)
+    private let learned = Mutex<(retention: Retention, askedAt: ContinuousClock.Instant)?>(nil)
 
     /// Limit for the second connection that finds the reason for a refused certificate.
     private static let diagnosisTimeout = Duration.seconds(5)
@@ -72,28 +72,38 @@ package final class HTTPSink: Sink {
         guard configuration.retention != nil || format.suitsVictoriaMetrics && VictoriaMetrics.hasSent(response)
         else { return [] }
         let now = response.headers["Date"].flatMap { Milliseconds(httpDate: $0) } ?? wallNow()
-        if let past = configuration.retention { return Retention(past: past).dropped(from: batch, at: now) }
+        if let past = configuration.retention {
+            let future = VictoriaMetrics.hasSent(response) ? VictoriaMetrics.leastRetention.future : nil
+            return Retention(past: past, future: future, source: "the upload's `retention`").dropped(
+                from: batch, at: now)
+        }
         guard !VictoriaMetrics.leastRetention.dropped(from: batch, at: now).isEmpty else { return [] }
         let known = learned.withLock(\.self)
         if let known {
-            let dropped = known.retention?.dropped(from: batch, at: now) ?? []
+            let dropped = known.retention.dropped(from: batch, at: now)
             // A refusal needs a recent answer, as `resend` follows a change of the retention.
             if .now - known.askedAt < .seconds(dropped.isEmpty ? 600 : 2) { return dropped }
         }
-        let retention = await askForRetention() ?? known?.retention
-        learned.withLock { $0 = (retention, .now) }
-        return retention?.dropped(from: batch, at: now) ?? []
+        // Without an answer it is asked again with the next request.
+        let metrics = await askForMetrics()
+        let retention =
+            metrics.flatMap(VictoriaMetrics.retention) ?? known?.retention ?? VictoriaMetrics.assumedRetention
+        if metrics != nil { learned.withLock { $0 = (retention, .now) } }
+        return retention.dropped(from: batch, at: now)
     }
 
-    private func askForRetention() async -> Retention? {
+    /// Returns the body of any answer but a passing failure.
+    private func askForMetrics() async -> String? {
         guard let url = VictoriaMetrics.metricsURL(beside: template.url) else { return nil }
         var request = template
         (request.url, request.method, request.answerBytes) = (url, "GET", 1 << 20)
         (request.meter, request.isMetered) = (meter, configuration.isMetered)
         for (name, _) in format.headers { request.headers[name] = nil }
         if let token = token.withLock(\.self) { request.headers["Authorization"] = token }
-        guard let response = try? await transport.execute(request), response.status == 200 else { return nil }
-        return VictoriaMetrics.retention(inMetrics: String(decoding: response.body, as: UTF8.self))
+        guard let response = try? await transport.execute(request), response.status < 500, response.status != 429 else {
+            return nil
+        }
+        return String(decoding: response.body, as: UTF8.self)
     }
 
     private func execute(_ request: HTTPRequest) async throws(HTTPFailure) -> HTTPResponse {

@@ -7,8 +7,12 @@ package struct Retention: Hashable, Sendable {
     /// `nil` if there is no known limit.
     package let future: Duration?
 
-    package init(past: Duration, future: Duration? = nil) {
+    /// Where the limit of age is from, as in "older than the receiver's retention of 1 d".
+    private let source: String
+
+    package init(past: Duration, future: Duration? = nil, source: String = "the receiver's retention") {
         self.past = past
+        self.source = source
         self.future = future
     }
 
@@ -17,7 +21,7 @@ package struct Retention: Hashable, Sendable {
         batch.items.compactMap { item in
             let age = Duration.milliseconds(now.rawValue) - .milliseconds(item.time.rawValue)
             if age > past {
-                return Verdict.Entry(item, reason: "older than the receiver's retention of \(past.text)", isLate: true)
+                return Verdict.Entry(item, reason: "older than \(source) of \(past.text)", isLate: true)
             }
             guard let future, .zero - age > future else { return nil }
             return Verdict.Entry(item, reason: "over \(future.text) ahead of the receiver's clock")

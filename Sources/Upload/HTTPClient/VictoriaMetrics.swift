@@ -3,6 +3,10 @@ package enum VictoriaMetrics {
     /// No server can be set to keep less, so it need not be asked about readings within these times.
     static let leastRetention = Retention(past: day, future: day * 2)
 
+    /// For a server that does not tell.
+    static let assumedRetention = Retention(
+        past: day * 31, source: "VictoriaMetrics' default retention (set `retention`)")
+
     private static let day = Duration.seconds(86_400)
     private static let units: [Substring: Double] = [
         "": 31 * 86_400, "M": 31 * 86_400, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 7 * 86_400, "y": 365 * 86_400,

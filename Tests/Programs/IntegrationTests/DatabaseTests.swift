@@ -201,7 +201,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             let rows = try await server.query(isRemoteWrite ? "sensor_b" : "a_b")
             return rows.contains(#""values":[-30,0]"#) || rows.contains("[-30]") && rows.contains("[0]")
         }
-        #expect(try await refusals(retention: .seconds(7 * 86_400)).map(\.first) == ["0", "1"])
+        #expect(try await refusals(retention: .seconds(7 * 86_400)).map(\.first) == ["0", "1", "3"])
     }
 
     @Test(arguments: [("1", 744), ("0.5", 372), ("2M", 1488), ("36h", 36), ("1w3D", 240), ("100y", 876_000)])

@@ -123,7 +123,7 @@ extension HTTPSinkConfiguration {
 
 extension TableReader {
     /// For an upload to a database that may drop old readings without saying so.
-    package func retention() -> Duration? {
+    package func receiverRetention() -> Duration? {
         optional(
             "retention", .duration(.seconds(3600)...Duration.seconds(3650 * 86_400)),
             unset: "VictoriaMetrics is asked for it",

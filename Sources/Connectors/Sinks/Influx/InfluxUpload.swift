@@ -22,7 +22,7 @@ struct InfluxUpload: SinkConnector {
         dialect = table.optional(
             "dialect", .choice, unset: "as the server's headers show",
             "For a server behind a proxy that removes its headers.")
-        let retention = table.retention()
+        let retention = table.receiverRetention()
         guard var settings else { return nil }
         settings.retention = retention
         self.settings = settings

@@ -17,7 +17,7 @@ struct PrometheusUpload: SinkConnector {
     init?(_ table: TableReader) {
         let settings = HTTPSinkConfiguration(
             upload: table, example: Self.exampleURL, mayCompress: false, mayConfirm: false)
-        let retention = table.retention()
+        let retention = table.receiverRetention()
         guard var settings else { return nil }
         settings.retention = retention
         self.settings = settings
