@@ -58,7 +58,10 @@ package struct SetupFile {
     /// - Returns: The path of the old contents; `nil` if there were none.
     package func write(_ text: String) throws -> String? {
         var link = stat()
-        if exists, lstat(path, &link) == 0, link.st_mode & S_IFMT == S_IFLNK {
+        if lstat(path, &link) == 0, link.st_mode & S_IFMT == S_IFLNK {
+            guard exists else {
+                throw Failure(.usage, "\(path) is a link to a missing file; create that, or remove the link")
+            }
             return try SetupFile(path: File.resolved(path)).write(text)
         }
         let new = path + ".new"

@@ -96,7 +96,13 @@ package final class WebListener: Sendable {
         let old = try await bucket.entries()
         // Later than all that is known, even if the clock is behind.
         let time = max(now.rawValue, (old.map { Self.time(of: $0.key) }.max() ?? 0) + 1)
-        if revokes { try await bucket.set("\(time) \(Self.revocation)", to: "") }
+        do {
+            if revokes { try await bucket.set("\(time) \(Self.revocation)", to: "") }
+        } catch {
+            throw ControlError(
+                error.code, "the old codes are not revoked: \(error.message)", hint: "mend that, and repeat the command"
+            )
+        }
         if let new { try await bucket.set("\(time) \(UInt32.random(in: .min ... .max))", to: new.text) }
         for entry in old where revokes { try await bucket.set(entry.key, to: nil) }
     }
