@@ -9,8 +9,7 @@ package enum WindowRequest: Hashable, Sendable {
 }
 
 extension QueryRequest {
-    /// A chart has fewer.
-    private static let chartSeries = 32
+    private static let chartSeriesLimit = 32
 
     /// `/v1/query`.
     init(_ parameters: inout Parameters, limits: ControlLimits) throws(ControlError) {
@@ -36,8 +35,8 @@ extension QueryRequest {
     /// `/v1/series`: series in equal steps of time, so that a chart of any range needs few bytes.
     init(chart parameters: inout Parameters) throws(ControlError) {
         let times = Int64(0)...1 << 53
-        let devices = try parameters.texts("device", limit: Self.chartSeries)
-        let metrics = try parameters.texts("metric", limit: Self.chartSeries)
+        let devices = try parameters.texts("device", limit: Self.chartSeriesLimit)
+        let metrics = try parameters.texts("metric", limit: Self.chartSeriesLimit)
         guard !devices.isEmpty, devices.count == metrics.count,
             devices.allSatisfy({ $0.utf8.count <= Limits.deviceNameBytes }),
             metrics.allSatisfy({ $0.utf8.count <= Limits.metricNameBytes }),

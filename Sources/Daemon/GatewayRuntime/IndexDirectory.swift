@@ -9,7 +9,11 @@ struct IndexDirectory: IndexFolder {
 
     func names() -> [String] { File.names(in: path) }
 
-    func open(_ name: String) throws(DiskError) -> any IndexInput { try Input(path + "/" + name) }
+    func contains(_ name: String) -> Bool {
+        access(path + "/" + name, F_OK) == 0 || ![ENOENT, ENOTDIR].contains(errno)
+    }
+
+    func open(_ name: String) throws(DiskError) -> (any IndexInput)? { try Input(path + "/" + name) }
 
     func create(_ name: String) throws(DiskError) -> any IndexOutput {
         guard mkdir(path, 0o750) == 0 || errno == EEXIST else { throw failure("mkdir", path) }
@@ -28,8 +32,9 @@ private final class Input: IndexInput {
     private let path: String
     private let descriptor: Int32
 
-    init(_ path: String) throws(DiskError) {
+    init?(_ path: String) throws(DiskError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        if descriptor < 0, [EMFILE, ENFILE, ENOMEM].contains(errno) { return nil }
         guard descriptor >= 0 else { throw failure("open", path) }
         (self.path, self.descriptor, size) = (path, descriptor, lseek(descriptor, 0, SEEK_END))
     }

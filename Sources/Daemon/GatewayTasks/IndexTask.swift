@@ -16,6 +16,8 @@ package struct IndexTask: Sendable {
 
     /// The ring's file is allocated, but the key-value store, the state and the system need room.
     private static let reserve = 256 << 20
+    /// In less room, files would be removed as soon as they are written.
+    private static let leastSize = 16 << 20
     private static let interval = Duration.seconds(2)
     private static let longestPause = Duration.seconds(3600)
 
@@ -33,12 +35,17 @@ package struct IndexTask: Sendable {
         var failurePause = Self.interval
         var damagedFiles = 0
         while true {
+            index.forgetMissingFiles()
             let (status, began) = (index.status, parts.clock.now)
             if let damage = status.lastDamage, exchange(&damagedFiles, with: status.damagedFiles) < status.damagedFiles
             {
                 warn("a file of the index is damaged and is written again: \(damage)")
             }
-            planner.byteLimit = max(0, min(size, status.bytes + VolatileStorage.freeBytes(directory) - Self.reserve))
+            let room = min(size, status.bytes + VolatileStorage.freeBytes(directory) - Self.reserve)
+            planner.byteLimit = room < Self.leastSize ? 0 : room
+            if room < size, status.bytes > planner.byteLimit / 8 * 7 {
+                warn("the file system is nearly full, so the index gives up its oldest files")
+            }
             let job: IndexJob?
             (planner, job) = await parts.gateway.read { [planner] core in
                 var planner = planner
@@ -54,6 +61,7 @@ package struct IndexTask: Sendable {
             try Task.checkCancellation()
             await parts.gateway.handle(.indexWritten(bytes: outcome.writtenBytes))
             if !outcome.damage.isEmpty { await parts.gateway.handle(.damageFound(outcome.damage)) }
+            if outcome.isUnreadable { planner.skip(job) }
             if let failure = outcome.failure {
                 warn("the index cannot be written, so queries may be slow: \(failure)")
                 failurePause = min(failurePause * 2, Self.longestPause)

@@ -9,6 +9,7 @@ import LogFormat
 package import Logging
 import Model
 package import Posix
+import RingLog
 package import Supervision
 
 /// The periodic work of a gateway: checks the clock, reports silent devices, saves the values of quiet series, and expires old readings.
@@ -118,6 +119,10 @@ package struct PeriodicTasks: Sendable {
 
     private func anchor() async {
         let stamp = clock.stamp
-        await parts.gateway.handle(.clockTrusted(ClockAnchor(boot: stamp.boot, wallOffset: stamp.wallOffset)))
+        // Each measurement differs a little, and a new anchor changes the times of stored readings and their index.
+        let known = await parts.gateway.read { $0.ring.clock.anchors }.first {
+            $0.boot == stamp.boot && abs($0.wallOffset.rawValue - stamp.wallOffset.rawValue) < 1_000_000
+        }
+        await parts.gateway.handle(.clockTrusted(known ?? ClockAnchor(boot: stamp.boot, wallOffset: stamp.wallOffset)))
     }
 }

@@ -7,12 +7,14 @@ extension HistoryIndex {
     /// The result of ``QueryPlan/perform(on:found:where:)``, with as few blocks of the ring as possible. Readings from the index
     /// have a stamp that only gives their time, and the quality `clock-unsynced` if that is not trusted.
     package func perform(_ plan: QueryPlan, on disk: any Disk, _ selection: SeriesSelection) -> QueryResult {
+        var failed: Set<String> = []
         while true {
-            var search = ReadingSearch(plan, selection, files: files(for: plan), folder: folder)
+            var search = ReadingSearch(plan, selection, files: files(for: plan, except: failed), folder: folder)
             do {
                 try search.run()
             } catch {
                 discard(error)
+                failed.insert(error.name)
                 continue
             }
             var rest = plan

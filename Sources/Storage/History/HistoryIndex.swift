@@ -46,7 +46,11 @@ package final class HistoryIndex: Sendable {
     package func load() {
         var found: [IndexFile] = []
         for name in folder.names() {
-            if let file = try? IndexReader(name, in: folder).head() { found.append(file) } else { folder.remove(name) }
+            do {
+                found.append(try IndexReader(name, in: folder).head())
+            } catch {
+                if !error.isPassing { folder.remove(name) }
+            }
         }
         found.sort {
             ($0.log, $0.offsets.lowerBound, $1.offsets.upperBound) < (
@@ -64,12 +68,17 @@ package final class HistoryIndex: Sendable {
         state.withLock { $0.files = files }
     }
 
+    /// Forgets the files that somebody has deleted.
+    package func forgetMissingFiles() {
+        for file in files where !folder.contains(file.name) { state.withLock { $0.files.removeAll { $0 == file } } }
+    }
+
     /// The files that have readings of the plan, each with the offsets that may be taken from it.
-    func files(for plan: QueryPlan) -> [(file: IndexFile, offsets: OffsetRanges)] {
+    func files(for plan: QueryPlan, except failed: Set<String>) -> [(file: IndexFile, offsets: OffsetRanges)] {
         let ranges = plan.ranges
         return files.compactMap { file in
             guard let offsets = ranges[file.log]?.intersection(file.offsets), !offsets.isEmpty,
-                file.hasTimes(of: plan.clocks)
+                file.hasTimes(of: plan.clocks), !failed.contains(file.name)
             else { return nil }
             return (file, offsets)
         }
@@ -95,10 +104,12 @@ package final class HistoryIndex: Sendable {
         folder.remove(file.name)
     }
 
-    /// Gives up a file that could not be read. One that a merge has just replaced is no damage.
+    /// Gives up a file that could not be read. One that was deleted, or that a merge has just replaced, is no damage.
     func discard(_ fault: FileFault) {
-        guard let file = files.first(where: { $0.name == fault.name }) else { return }
+        guard !fault.isPassing, let file = files.first(where: { $0.name == fault.name }) else { return }
+        let wasThere = folder.contains(file.name)
         remove(file)
+        guard wasThere else { return }
         state.withLock {
             $0.status.damagedFiles += 1
             $0.status.lastDamage = "\(fault.name): \(fault.reason)"

@@ -99,6 +99,14 @@ import Testing
         #expect(short.output.contains(",1743289200000,1743372000000,"), "\(short)")
     }
 
+    @Test(arguments: [1_793_507_041_000, 1_793_510_641_000] as [Int64])
+    func `a day whose midnight occurs twice begins at the first`(time: Int64) async throws {
+        let outcome = try await ask(
+            [reading("tide", time, "1")], ["--every", "1d", "--aggregate", "count", "--format", "csv"],
+            environment: ["TZ": "CST5CDT,M3.2.0/0,M11.1.0/1"])
+        #expect(starts(outcome.output) == ["1793505600000"], "\(outcome)")
+    }
+
     /// The second column of a table in CSV.
     private func starts(_ table: String) -> [String] {
         table.split(separator: "\n").dropFirst().map { line in String(line.split(separator: ",")[1]) }

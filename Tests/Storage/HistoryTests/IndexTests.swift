@@ -85,6 +85,47 @@ import Testing
         #expect(chart(rig).reduce(0) { $0 + $1.tally.numbers.count } == 65_536)
     }
 
+    @Test func `deleted files are written again without a query, and are no damage`() throws {
+        let rig = try filled(8192)
+        rig.folder.state.withLock { $0.files = [:] }
+        rig.index.forgetMissingFiles()
+        rig.updateIndex()
+        #expect(rig.folder.names().count == 2 && rig.index.status.damagedFiles == 0)
+    }
+
+    @Test func `a lack of descriptors costs no file`() throws {
+        let rig = try filled(8192)
+        rig.folder.state.withLock { $0.lacksDescriptors = true }
+        #expect(chart(rig).first?.tally.numbers.count == 8192)
+        #expect(rig.index.perform(rig.plan(Self.always), on: rig.disk, .all).readings.count == 8192)
+        #expect(rig.index.status.files == 2 && rig.folder.names().count == 2)
+    }
+
+    @Test func `files return when the disk has room again`() throws {
+        let rig = try filled(8192)
+        for (limit, readings) in [(0, 0), (1 << 30, 8192)] {
+            rig.planner.byteLimit = limit
+            rig.updateIndex()
+            #expect(rig.index.status.readings == readings)
+        }
+    }
+
+    @Test func `a large file is read in several steps`() throws {
+        let rig = try IndexedRing(seed: 1, segments: 32)
+        rig.planner = IndexPlanner(unit: 140_000)
+        rig.planner.byteLimit = 1 << 30
+        for first in stride(from: 0, to: 140_000, by: 2000) {
+            try rig.store((first..<first + 2000).map { IndexedRing.reading("d", .number(1), at: Int64($0)) })
+        }
+        rig.updateIndex()
+        let windows = TimeWindows(length: 1_000_000, origin: Self.always.lowerBound)
+        let table = WindowTable(
+            WindowWish(windows, of: .all, aggregates: [.last], isForCharts: false), times: Self.always)
+        var scan = WindowScan(table, plan: rig.plan(Self.always), index: rig.index) { _ in IndexedRing.node }
+        _ = scan.step(on: rig.disk) { _ in }
+        #expect(rig.index.status.readings == 140_000 && (1..<70_000).contains(scan.table.rows[0].tally.numbers.count))
+    }
+
     @Test func `a full disk is reported, and leaves no file`() throws {
         let rig = try filled(1024, limit: 0)
         rig.planner.byteLimit = 1 << 30

@@ -8,6 +8,7 @@ final class MemoryFolder: IndexFolder {
         /// The next removals do not happen, as before a power cut.
         var keepsFiles = false
         var isFull = false
+        var lacksDescriptors = false
         var readBytes = 0
         var writtenBytes = 0
     }
@@ -43,7 +44,10 @@ final class MemoryFolder: IndexFolder {
 
     func names() -> [String] { state.withLock { $0.files.keys.sorted() } }
 
-    func open(_ name: String) throws(DiskError) -> any IndexInput {
+    func contains(_ name: String) -> Bool { state.withLock { $0.files[name] != nil } }
+
+    func open(_ name: String) throws(DiskError) -> (any IndexInput)? {
+        if state.withLock(\.lacksDescriptors) { return nil }
         guard let bytes = state.withLock({ $0.files[name] }) else { throw DiskError(.failed, "no such file") }
         return Input(bytes, self)
     }

@@ -50,7 +50,7 @@ extension StorageConfiguration {
         indexSize =
             table.optional(
                 "index_size", .size(ByteCount(0) ... .mebibytes(1 << 20)), unset: "as `ring_size`",
-                "The limit for the index that makes charts and queries fast. Queries of older readings are only slower. `\"0 B\"` turns it off."
+                "The limit for the index that makes charts and queries fast. Queries of older readings are only slower. Less than 16 MiB turns it off."
             ) ?? wholeSegments
         commitWindow = table.value(
             "commit_window", Self.window, default: .seconds(1),

@@ -65,6 +65,7 @@ extension SiteRules {
             let isSurplus =
                 counts[notification.notifier] ?? 0 > Self.notificationLimit && !isLastWord || place >= Self.totalLimit
             if isGone(item), let successor = rules.notifiers.first(where: { $0.name == notification.notifierName }) {
+                // Its faults are left out: the successor is told of those that last as of new ones.
                 moved.append(
                     SiteNotification(
                         notifier: successor.duty, notifierName: successor.name, alarm: notification.alarm,

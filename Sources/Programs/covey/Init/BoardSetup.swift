@@ -205,7 +205,12 @@ struct BoardSetup {
         case .success(let configuration): return configuration
         case .failure(let faults):
             let texts = faults.faults.map { $0.message + ($0.suggestion.map { " (\($0))" } ?? "") }
-            throw Failure(.usage, texts.joined(separator: "; "))
+            // The existing file is valid by itself.
+            let start =
+                existing == nil
+                ? ""
+                : "\(path) is unchanged, as it would be invalid with the additions (they cannot extend inline tables): "
+            throw Failure(.usage, start + texts.joined(separator: "; "))
         }
     }
 

@@ -1,5 +1,4 @@
 import Console
-import Glibc
 import History
 import Model
 import Posix
@@ -16,10 +15,9 @@ struct SystemZone: WindowZone {
 
     func offset(at time: Int64) -> Int { LocalTime(Milliseconds(time &* 1000)).zone.offset(at: 0) }
 
+    /// `mktime` may give either occurrence of a repeated time. This gives the first.
     func unixTime(local: Int64) -> Int64 {
-        var (fields, time) = (tm(), time_t(local))
-        gmtime_r(&time, &fields)
-        fields.tm_isdst = -1
-        return Int64(mktime(&fields))
+        let candidates = [-86_400, 86_400].map { local - Int64(offset(at: local + $0)) }
+        return candidates.first { $0 + Int64(offset(at: $0)) == local } ?? candidates[0]
     }
 }

@@ -10,6 +10,8 @@ package struct IndexOutcome: Sendable {
     package internal(set) var damage: [DamagedRange] = []
     /// Why a file could not be written. The next job should wait.
     package internal(set) var failure: String?
+    /// `true` if the disk has not given the readings. The job would fail again.
+    package internal(set) var isUnreadable = false
 }
 
 extension HistoryIndex {
@@ -44,6 +46,7 @@ extension HistoryIndex {
             count += 1
         }
         outcome.damage = faults.damage
+        outcome.isUnreadable = faults.failure != nil
         if let failure = faults.failure { throw failure }
         // A peer may restore missing readings, and a file without them would hide them.
         guard count == offsets.length else {

@@ -4,8 +4,10 @@ package import Environment
 package protocol IndexFolder: Sendable {
     /// Unfinished files are among them.
     func names() -> [String]
-    /// Opens a file for reading. It stays readable if it is removed.
-    func open(_ name: String) throws(DiskError) -> any IndexInput
+    /// `false` only if the file is known not to exist.
+    func contains(_ name: String) -> Bool
+    /// Opens a file for reading. It stays readable if it is removed. Returns `nil` if the process is short of descriptors or memory.
+    func open(_ name: String) throws(DiskError) -> (any IndexInput)?
     func create(_ name: String) throws(DiskError) -> any IndexOutput
     func remove(_ name: String)
 }

@@ -15,20 +15,22 @@ package struct IndexJob: Sendable {
 
 /// Decides which files of the index are written, merged and removed.
 ///
-/// New readings get a file when there are enough of them. Sixteen files become one, twice, so a reading is written three times and a
-/// year has few files. The rest of a log that has ended gets a file too.
+/// New readings get a file when there are enough of them. Sixteen files become one until they are large, so a reading is
+/// usually written three times, and a year has few files. The rest of a log that has ended gets a file too.
 package struct IndexPlanner: Sendable {
     /// The readings of a first file. Newer ones are read from the ring.
     private var fileReadings: Int
     private let mergedFiles: Int
     /// For all files, including one that is being written.
     package var byteLimit = 0
-    /// What was removed for lack of room is not written again.
+    /// What was removed for lack of room, or could not be read. It waits for a restart, or until there is much more room.
     private var givenUp: [LogID: OffsetRanges] = [:]
+    /// The limit when the last file was removed for lack of room.
+    private var tightLimit: Int?
     private let unit: Int
 
     /// Each query looks at every file of its range.
-    private static let fileLimit = 2048
+    private static let fileLimit = 512
 
     /// - Parameter unit: The least number of readings of a first file.
     package init(unit: Int = 32_768, mergedFiles: Int = 16) {
@@ -43,6 +45,7 @@ package struct IndexPlanner: Sendable {
         let (files, logs, clocks) = (index.files, ring.heldLogs, ring.clock)
         let held = Dictionary(uniqueKeysWithValues: logs.map { ($0.log, $0.ranges) })
         givenUp = givenUp.filter { held[$0.key] != nil }
+        if let limit = tightLimit, byteLimit > limit + limit / 2 { (givenUp, tightLimit) = ([:], nil) }
         let useless = files.first { !$0.hasTimes(of: clocks) || held[$0.log]?.intersection($0.offsets).isEmpty ?? true }
         if let useless { return IndexJob(work: .remove(useless)) }
         let byLog = Dictionary(grouping: files, by: \.log)
@@ -53,13 +56,15 @@ package struct IndexPlanner: Sendable {
             )
         {
             givenUp[oldest.log, default: OffsetRanges()].insert(.zero..<oldest.offsets.upperBound)
+            tightLimit = byteLimit
             return IndexJob(work: .remove(oldest))
         }
         guard byteLimit > 0 else { return nil }
+        let isFull = bytes > byteLimit / 4 * 3 || files.count > Self.fileLimit / 8 * 7
         for log in logs.reversed() {
             let own = byLog[log.log] ?? []
             if let run = fullRun(own) { return IndexJob(work: .merge(run)) }
-            if let range = nextRange(of: log, own, isFull: bytes > byteLimit / 4 * 3) {
+            if let range = nextRange(of: log, own, isFull: isFull) {
                 let plan = ring.queryPlan(from: nil, to: nil, newestFirst: false, limit: Int(range.length)) {
                     $0 == log.log ? .only([range]) : .nothing
                 }
@@ -68,6 +73,11 @@ package struct IndexPlanner: Sendable {
             if !log.isGrowing, let run = remnants(own) { return IndexJob(work: .merge(run)) }
         }
         return nil
+    }
+
+    /// Goes on without the readings of a job that the ring could not give.
+    package mutating func skip(_ job: IndexJob) {
+        if case .build(_, let log, let range) = job.work { givenUp[log, default: OffsetRanges()].insert(range) }
     }
 
     /// - Parameter isFull: Files of old readings would be removed at once.

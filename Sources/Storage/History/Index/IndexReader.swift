@@ -6,6 +6,8 @@ import Model
 struct FileFault: Error {
     let name: String
     let reason: String
+    /// `true` if the file itself is not at fault.
+    var isPassing = false
 }
 
 /// Reads one file of the index, and checks all that it reads.
@@ -15,7 +17,10 @@ struct IndexReader {
 
     init(_ name: String, in folder: any IndexFolder) throws(FileFault) {
         self.name = name
+        let input: (any IndexInput)?
         do { input = try folder.open(name) } catch { throw FileFault(name: name, reason: error.message) }
+        guard let input else { throw FileFault(name: name, reason: "too many files are open", isPassing: true) }
+        self.input = input
     }
 
     func head() throws(FileFault) -> IndexFile {

@@ -36,7 +36,11 @@ package struct TimeWindows: Sendable {
     package init(_ text: String, zone: any WindowZone) throws(WindowError) {
         guard let duration = Duration(text: text), case let length = duration.nanoseconds / 1_000_000,
             (1...Self.longest).contains(length), duration == .milliseconds(length)
-        else { throw WindowError("\"\(text.prefix(40))\" is not a window length; write 5min, 1h or 1d, at least 1 ms") }
+        else {
+            throw WindowError(
+                "\"\(text.prefix(40))\" is not a window length; write 5min, 1h or 1d, at least 1 ms and at most ten years"
+            )
+        }
         (self.length, origin, self.zone) = (length, 0, length % Self.day == 0 ? zone : nil)
     }
 

@@ -13,7 +13,9 @@ package struct WindowScan {
         case done
     }
 
-    /// Of the ring, in one step.
+    private typealias OpenFile = (reader: IndexReader, log: LogID, offsets: OffsetRanges)
+
+    /// About so many are decoded in one step.
     private static let stepReadings = 65_536
 
     package private(set) var table: WindowTable
@@ -23,6 +25,10 @@ package struct WindowScan {
     private let plan: QueryPlan
     /// The next one is last.
     private var files: [(file: IndexFile, offsets: OffsetRanges)] = []
+    private var failedFiles: Set<String> = []
+    private var openFile: OpenFile?
+    /// What is left of that file; the next one is last.
+    private var nodes: [(node: IndexNode, source: Int)] = []
     private var rest: QueryPlan
     private var overwritten: [LogID: OffsetRanges] = [:]
 
@@ -33,8 +39,10 @@ package struct WindowScan {
     }
 
     private mutating func begin() {
-        files = index.files(for: plan).sorted { $0.file.times.lowerBound > $1.file.times.lowerBound }
-        (table, rest, overwritten) = (empty, plan, [:])
+        files = index.files(for: plan, except: failedFiles).sorted {
+            $0.file.times.lowerBound > $1.file.times.lowerBound
+        }
+        (table, rest, overwritten, openFile) = (empty, plan, [:], nil)
         rest.exclude(Dictionary(files.map { ($0.file.log, $0.offsets) }) { $0.union($1) })
     }
 
@@ -42,11 +50,13 @@ package struct WindowScan {
     ///
     /// - Parameter report: Gets the damage and the failure that the ring has shown.
     package mutating func step(on disk: any Disk, report: (QueryResult) -> Void) -> Progress {
-        if let (file, offsets) = files.popLast() {
+        if openFile != nil || !files.isEmpty {
             do {
-                try add(file, offsets)
+                if openFile == nil, let (file, offsets) = files.popLast() { try open(file, offsets) }
+                if let openFile { try readNodes(of: openFile) }
             } catch {
                 index.discard(error)
+                failedFiles.insert(error.name)
                 begin()
             }
             return .working
@@ -67,23 +77,29 @@ package struct WindowScan {
 
     package mutating func resume(with plan: QueryPlan) { rest = plan }
 
-    private mutating func add(_ file: IndexFile, _ offsets: OffsetRanges) throws(FileFault) {
+    private mutating func open(_ file: IndexFile, _ offsets: OffsetRanges) throws(FileFault) {
         guard file.times.overlaps(table.times) else { return }
         let reader = try IndexReader(file.name, in: index.folder)
-        for (series, root) in try reader.roots(of: file, empty.wish.selection) {
-            let source = table.source(series, owner(file.log))
-            var nodes = [root]
-            while let node = nodes.popLast() {
-                guard node.times.overlaps(table.times) else { continue }
-                let isHeld = offsets.contains(node.offsets)
-                if isHeld, table.add(summaryOf: node, of: source) { continue }
-                guard isHeld || !offsets.intersection(node.offsets).isEmpty else { continue }
-                if node.height > 0 {
-                    nodes += try reader.children(of: node).reversed()
-                } else {
-                    let points = try reader.points(of: node)
-                    table.add(isHeld ? points : points.filter { offsets.contains($0.offset) }, of: source, in: file.log)
-                }
+        let roots = try reader.roots(of: file, empty.wish.selection)
+        nodes = roots.reversed().map { ($0.node, table.source($0.series, owner(file.log))) }
+        openFile = (reader, file.log, offsets)
+    }
+
+    private mutating func readNodes(of file: OpenFile) throws(FileFault) {
+        var decoded = 0
+        while decoded < Self.stepReadings {
+            guard let (node, source) = nodes.popLast() else { return openFile = nil }
+            guard node.times.overlaps(table.times) else { continue }
+            let isHeld = file.offsets.contains(node.offsets)
+            if isHeld, table.add(summaryOf: node, of: source) { continue }
+            guard isHeld || !file.offsets.intersection(node.offsets).isEmpty else { continue }
+            if node.height > 0 {
+                nodes += try file.reader.children(of: node).reversed().map { ($0, source) }
+            } else {
+                let points = try file.reader.points(of: node)
+                table.add(
+                    isHeld ? points : points.filter { file.offsets.contains($0.offset) }, of: source, in: file.log)
+                decoded += points.count
             }
         }
     }
