@@ -87,7 +87,7 @@ struct RelayDrive: Sendable {
     private var isFresh = false
     private var pursuit: Pursuit?
     /// The state that was last confirmed for the present goal.
-    private var reached: Bool?
+    private(set) var reached: Bool?
     private var served: [RuleLedger.EntryID] = []
     private var restorations = 0
     private var restoredAt = Duration.zero

@@ -24,6 +24,11 @@ extension SiteRules {
     mutating func reconcileSwitchings(_ place: Int, _ step: Step) {
         let relay = relays.drives[place].relay
         let all = switchings(of: relay)
+        if let reached = relays.drives[place].reached,
+            all.contains(where: { $0.entry.id.origin != run && $0.content.demand.isOn != reached })
+        {
+            relays.drives[place].doubt()
+        }
         guard all.contains(where: { $0.content.demand.isOn != all[0].content.demand.isOn }) else { return }
         remove(all.map(\.entry))
         relays.drives[place].doubt()
