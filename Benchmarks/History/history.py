@@ -161,7 +161,8 @@ print(f"{ring['readings']:,} readings were loaded in {loaded:.0f} s. Memory afte
 if index := ring.get("index"):
     kept, written = (index[key] / ring["readings"] for key in ("bytes", "written_bytes"))
     print(f"The index has {index['files']} files and {kept:.2f} bytes for each reading, and has written {written:.2f}.")
-print(f"The ring has {ring['bytes_per_reading']:.2f} bytes for each reading.")
+wear = json.loads(get("/v1/status"))["ring"]["wear"]["bytes"] / ring["readings"]
+print(f"The ring has {ring['bytes_per_reading']:.2f} bytes for each reading. In all, {wear:.2f} were written.")
 gateway.terminate()
 gateway.wait()
 if options.other:
