@@ -100,12 +100,12 @@ def load() -> None:
 
 def settled_ring() -> dict[str, Any]:
     """Waits until the ring and the index have done their work."""
-    last = None
+    last: dict[str, Any] = {}
     while (ring := json.loads(get("/v1/ring"))) != last:
         last = ring
         time.sleep(3)
-    assert ring["readings"] == len(times) * options.series
-    return ring
+    assert last["readings"] == len(times) * options.series
+    return last
 
 
 def memory(process: subprocess.Popen[bytes]) -> str:

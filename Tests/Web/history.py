@@ -57,9 +57,12 @@ days = [
     for zone in ("Asia/Kathmandu", "NPT-5:45")
 ]
 assert days[0].count(b"T18:15:00.000Z") >= 5
-assert [line.split(b",")[:8] + line.split(b",")[9:] for line in days[0].split()] == [line.split(b",")[:8] + line.split(b",")[9:] for line in days[1].split()]
+# The ninth column is the mean, whose rounding may differ.
+named, unnamed = ([fields[:8] + fields[9:] for fields in (line.split(b",") for line in table.split())] for table in days)
+assert named == unnamed
 
-for target in "query?every=0s", "query?every=1h&limit=1", "query?aggregate=min", "query?every=1d&time_zone=Mars", "series?device=a&device=b&metric=m&since=0&until=1":
+queries = ["every=0s", "every=1h&limit=1", "aggregate=min", "every=1d&time_zone=Mars"]
+for target in ["query?" + query for query in queries] + ["series?device=a&device=b&metric=m&since=0&until=1"]:
     assert north.request("GET", "/v1/" + target).status == 400, target
 
 for file in (folder / "north/index").iterdir():
