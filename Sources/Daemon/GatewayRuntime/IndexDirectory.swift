@@ -36,7 +36,9 @@ private final class Input: IndexInput {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         if descriptor < 0, [EMFILE, ENFILE, ENOMEM].contains(errno) { return nil }
         guard descriptor >= 0 else { throw failure("open", path) }
-        (self.path, self.descriptor, size) = (path, descriptor, lseek(descriptor, 0, SEEK_END))
+        self.path = path
+        self.descriptor = descriptor
+        size = lseek(descriptor, 0, SEEK_END)
     }
 
     deinit { close(descriptor) }
@@ -61,7 +63,8 @@ private final class Output: IndexOutput {
     init(_ path: String) throws(DiskError) {
         let descriptor = open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else { throw failure("open", path + ".new") }
-        (self.path, self.descriptor) = (path, descriptor)
+        self.path = path
+        self.descriptor = descriptor
     }
 
     deinit {

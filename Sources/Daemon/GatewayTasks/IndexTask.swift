@@ -39,12 +39,12 @@ package struct IndexTask: Sendable {
             let (status, began) = (index.status, parts.clock.now)
             if let damage = status.lastDamage, exchange(&damagedFiles, with: status.damagedFiles) < status.damagedFiles
             {
-                warn("a file of the index is damaged and is written again: \(damage)")
+                warn("a file of the index is damaged and will be rebuilt: \(damage)")
             }
             let room = min(size, status.bytes + VolatileStorage.freeBytes(directory) - Self.reserve)
             planner.byteLimit = room < Self.leastSize ? 0 : room
             if room < size, status.bytes > planner.byteLimit / 8 * 7 {
-                warn("the file system is nearly full, so the index gives up its oldest files")
+                warn("the file system is nearly full, so the oldest files of the index are removed")
             }
             let job: IndexJob?
             (planner, job) = await parts.gateway.read { [planner] core in

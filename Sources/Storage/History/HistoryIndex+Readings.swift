@@ -57,7 +57,10 @@ private struct ReadingSearch {
         _ plan: QueryPlan, _ selection: SeriesSelection, files: [(file: IndexFile, offsets: OffsetRanges)],
         folder: any IndexFolder
     ) {
-        (self.plan, self.selection, self.files, self.folder) = (plan, selection, files, folder)
+        self.plan = plan
+        self.selection = selection
+        self.files = files
+        self.folder = folder
         for (index, (file, offsets)) in files.enumerated() {
             covered[file.log, default: OffsetRanges()].formUnion(offsets)
             enqueue(.file(index), times: file.times)

@@ -49,7 +49,7 @@ package final class HistoryIndex: Sendable {
             do {
                 found.append(try IndexReader(name, in: folder).head())
             } catch {
-                if !error.isPassing { folder.remove(name) }
+                if !error.isTransient { folder.remove(name) }
             }
         }
         found.sort {
@@ -106,7 +106,7 @@ package final class HistoryIndex: Sendable {
 
     /// Gives up a file that could not be read. One that was deleted, or that a merge has just replaced, is no damage.
     func discard(_ fault: FileFault) {
-        guard !fault.isPassing, let file = files.first(where: { $0.name == fault.name }) else { return }
+        guard !fault.isTransient, let file = files.first(where: { $0.name == fault.name }) else { return }
         let wasThere = folder.contains(file.name)
         remove(file)
         guard wasThere else { return }

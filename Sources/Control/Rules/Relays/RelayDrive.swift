@@ -123,9 +123,9 @@ struct RelayDrive: Sendable {
     }
 
     /// Another gateway may have switched the relay, so the next goal is sent again.
-    mutating func doubt() {
+    mutating func forgetConfirmedState() {
         reached = nil
-        // It was no person, so there is nobody to give way to.
+        // The pause is meant for a person who switches the relay back, and this was a peer.
         if pursuit?.attempts == 0 { pursuit = nil }
     }
 

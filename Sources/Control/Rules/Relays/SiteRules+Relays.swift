@@ -11,7 +11,7 @@ struct RelayBoard: Sendable {
     var conditions: [Condition] = []
     var presentPeers: [String] = []
     /// For each shared relay, the peers that were present when this gateway last recorded its switching.
-    var witnesses: [String: [String]] = [:]
+    var peersAtLastSwitching: [String: [String]] = [:]
     /// `true` if a control has got a reading in this step.
     var hasInput = false
 }

@@ -13,7 +13,7 @@ extension SiteRules {
         let record = RuleLedger.Content.switched(demand, isRelease: goal.isRelease)
         let earlier = switchings(of: relay).map(\.entry)
         let peers = step.duties.presentPeers
-        let formerPeers = relays.witnesses.updateValue(peers, forKey: relay.device)
+        let formerPeers = relays.peersAtLastSwitching.updateValue(peers, forKey: relay.device)
         // Further attempts must not wear the card. But a peer that has left may replace the record.
         let isRecorded = formerPeers == peers && earlier.map(\.content) == [record] && earlier[0].id.origin == run
         guard isConfirmed || !isRecorded else { return }
@@ -27,11 +27,11 @@ extension SiteRules {
         if let reached = relays.drives[place].reached,
             all.contains(where: { $0.entry.id.origin != run && $0.content.demand.isOn != reached })
         {
-            relays.drives[place].doubt()
+            relays.drives[place].forgetConfirmedState()
         }
         guard all.contains(where: { $0.content.demand.isOn != all[0].content.demand.isOn }) else { return }
         remove(all.map(\.entry))
-        relays.drives[place].doubt()
+        relays.drives[place].forgetConfirmedState()
         let claims = index.claims.filter { $0.content.device == relay.device }
         unconfirm(claims)
         if claims.isEmpty, !index.releases.contains(where: { $0.content.device == relay.device }),

@@ -38,7 +38,10 @@ actor WindowPages {
 
     /// - Parameter peers: It must leave out the readings of this disk.
     init(_ format: WindowFormat, times: Range<Milliseconds>, peers: QueryReadings, parts: GatewayParts) {
-        (self.format, rest, self.peers, self.parts) = (format, times, peers, parts)
+        self.format = format
+        rest = times
+        self.peers = peers
+        self.parts = parts
     }
 
     func next() async throws -> [UInt8]? {

@@ -100,7 +100,8 @@ package final class WebListener: Sendable {
             if revokes { try await bucket.set("\(time) \(Self.revocation)", to: "") }
         } catch {
             throw ControlError(
-                error.code, "the old codes are not revoked: \(error.message)", hint: "mend that, and repeat the command"
+                error.code, "the old codes are not revoked: \(error.message)",
+                hint: "fix the cause, then repeat the command"
             )
         }
         if let new { try await bucket.set("\(time) \(UInt32.random(in: .min ... .max))", to: new.text) }

@@ -49,10 +49,13 @@ struct IndexNode: Sendable {
         var summary = NumberSummary()
         var (earliest, latest) = (Milliseconds(.max), Milliseconds(.min))
         for point in points {
-            (earliest, latest) = (min(earliest, point.time), max(latest, point.time))
+            earliest = min(earliest, point.time)
+            latest = max(latest, point.time)
             if point.quality != .bad { summary.add(point.value) }
         }
-        (height, count, times) = (0, points.count, earliest...latest)
+        height = 0
+        count = points.count
+        times = earliest...latest
         offsets = points[points.startIndex].offset..<points[points.endIndex - 1].offset.advanced(by: 1)
         self.summary = summary.count == count && summary.sum.isFinite ? summary : nil
         self.content = content

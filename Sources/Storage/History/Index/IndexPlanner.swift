@@ -24,9 +24,9 @@ package struct IndexPlanner: Sendable {
     /// For all files, including one that is being written.
     package var byteLimit = 0
     /// What was removed for lack of room, or could not be read. It waits for a restart, or until there is much more room.
-    private var givenUp: [LogID: OffsetRanges] = [:]
+    private var skipped: [LogID: OffsetRanges] = [:]
     /// The limit when the last file was removed for lack of room.
-    private var tightLimit: Int?
+    private var limitAtLastRemoval: Int?
     private let unit: Int
 
     /// Each query looks at every file of its range.
@@ -34,7 +34,9 @@ package struct IndexPlanner: Sendable {
 
     /// - Parameter unit: The least number of readings of a first file.
     package init(unit: Int = 32_768, mergedFiles: Int = 16) {
-        (self.unit, self.mergedFiles, fileReadings) = (unit, mergedFiles, unit)
+        self.unit = unit
+        self.mergedFiles = mergedFiles
+        fileReadings = unit
     }
 
     /// Each series costs some 80 bytes in each file, so first files grow until it has some dozens of readings there.
@@ -44,8 +46,8 @@ package struct IndexPlanner: Sendable {
     package mutating func nextJob(for index: HistoryIndex, of ring: RingLog) -> IndexJob? {
         let (files, logs, clocks) = (index.files, ring.heldLogs, ring.clock)
         let held = Dictionary(uniqueKeysWithValues: logs.map { ($0.log, $0.ranges) })
-        givenUp = givenUp.filter { held[$0.key] != nil }
-        if let limit = tightLimit, byteLimit > limit + limit / 2 { (givenUp, tightLimit) = ([:], nil) }
+        skipped = skipped.filter { held[$0.key] != nil }
+        if let limit = limitAtLastRemoval, byteLimit > limit + limit / 2 { (skipped, limitAtLastRemoval) = ([:], nil) }
         let useless = files.first { !$0.hasTimes(of: clocks) || held[$0.log]?.intersection($0.offsets).isEmpty ?? true }
         if let useless { return IndexJob(work: .remove(useless)) }
         let byLog = Dictionary(grouping: files, by: \.log)
@@ -55,8 +57,8 @@ package struct IndexPlanner: Sendable {
             let oldest = logs.compactMap({ byLog[$0.log]?.first }).min(by: { $0.times.upperBound < $1.times.upperBound }
             )
         {
-            givenUp[oldest.log, default: OffsetRanges()].insert(.zero..<oldest.offsets.upperBound)
-            tightLimit = byteLimit
+            skipped[oldest.log, default: OffsetRanges()].insert(.zero..<oldest.offsets.upperBound)
+            limitAtLastRemoval = byteLimit
             return IndexJob(work: .remove(oldest))
         }
         guard byteLimit > 0 else { return nil }
@@ -70,20 +72,20 @@ package struct IndexPlanner: Sendable {
                 }
                 return IndexJob(work: .build(plan, log.log, range))
             }
-            if !log.isGrowing, let run = remnants(own) { return IndexJob(work: .merge(run)) }
+            if !log.isGrowing, let run = mergeableNeighbours(own) { return IndexJob(work: .merge(run)) }
         }
         return nil
     }
 
     /// Goes on without the readings of a job that the ring could not give.
     package mutating func skip(_ job: IndexJob) {
-        if case .build(_, let log, let range) = job.work { givenUp[log, default: OffsetRanges()].insert(range) }
+        if case .build(_, let log, let range) = job.work { skipped[log, default: OffsetRanges()].insert(range) }
     }
 
     /// - Parameter isFull: Files of old readings would be removed at once.
     private func nextRange(of log: HeldLog, _ files: [IndexFile], isFull: Bool) -> Range<Offset>? {
         var open = log.ranges.subtracting(OffsetRanges(files.map(\.offsets)))
-        open.subtract(givenUp[log.log] ?? OffsetRanges())
+        open.subtract(skipped[log.log] ?? OffsetRanges())
         if isFull {
             let end = log.ranges.end.rawValue
             let newest = log.isGrowing ? end - min(end, UInt64(fileReadings)) : end
@@ -113,7 +115,7 @@ package struct IndexPlanner: Sendable {
     }
 
     /// Neighbours in a log that has ended. A large file is not written again for the sake of small ones.
-    private func remnants(_ files: [IndexFile]) -> [IndexFile]? {
+    private func mergeableNeighbours(_ files: [IndexFile]) -> [IndexFile]? {
         for start in files.indices {
             for end in (start + 1..<min(files.count, start + mergedFiles)).reversed() where canMerge(files[start...end])
             {

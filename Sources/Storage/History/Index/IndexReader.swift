@@ -7,7 +7,7 @@ struct FileFault: Error {
     let name: String
     let reason: String
     /// `true` if the file itself is not at fault.
-    var isPassing = false
+    var isTransient = false
 }
 
 /// Reads one file of the index, and checks all that it reads.
@@ -19,7 +19,7 @@ struct IndexReader {
         self.name = name
         let input: (any IndexInput)?
         do { input = try folder.open(name) } catch { throw FileFault(name: name, reason: error.message) }
-        guard let input else { throw FileFault(name: name, reason: "too many files are open", isPassing: true) }
+        guard let input else { throw FileFault(name: name, reason: "too many files are open", isTransient: true) }
         self.input = input
     }
 

@@ -49,7 +49,8 @@ struct IndexWriter {
         }
         let root = orphans[level][0]
         orphans = []
-        (earliest, latest) = (min(earliest, root.times.lowerBound), max(latest, root.times.upperBound))
+        earliest = min(earliest, root.times.lowerBound)
+        latest = max(latest, root.times.upperBound)
         var entry: [UInt8] = []
         entry.append(varint: UInt64(series.device.rawValue.utf8.count))
         entry.append(series.unit == nil ? 0 : 1)

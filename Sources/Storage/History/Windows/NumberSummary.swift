@@ -18,8 +18,12 @@ package struct NumberSummary: Sendable {
     package init() {}
 
     init(count: Int, least: Double, greatest: Double, sum: Double, areFlags: Bool) {
-        (self.count, self.least, self.greatest, self.areFlags) = (count, least, greatest, areFlags)
-        (roughSum, scaledSum) = (sum, sum * Self.scale)
+        self.count = count
+        self.least = least
+        self.greatest = greatest
+        self.areFlags = areFlags
+        roughSum = sum
+        scaledSum = sum * Self.scale
     }
 
     var sum: Double { roughSum + error }
@@ -40,7 +44,8 @@ package struct NumberSummary: Sendable {
     @inline(__always)
     package mutating func merge(_ other: NumberSummary) {
         count += other.count
-        (least, greatest) = (Swift.min(least, other.least), Swift.max(greatest, other.greatest))
+        least = Swift.min(least, other.least)
+        greatest = Swift.max(greatest, other.greatest)
         areFlags = areFlags && other.areFlags
         let (one, next) = (other.roughSum, roughSum + other.roughSum)
         error += other.error + (roughSum.magnitude >= one.magnitude ? (roughSum - next) + one : (one - next) + roughSum)

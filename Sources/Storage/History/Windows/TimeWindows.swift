@@ -41,12 +41,16 @@ package struct TimeWindows: Sendable {
                 "\"\(text.prefix(40))\" is not a window length; write 5min, 1h or 1d, at least 1 ms and at most ten years"
             )
         }
-        (self.length, origin, self.zone) = (length, 0, length % Self.day == 0 ? zone : nil)
+        self.length = length
+        origin = 0
+        self.zone = length % Self.day == 0 ? zone : nil
     }
 
     /// Steps of `length` milliseconds from `origin` on.
     package init(length: Int64, origin: Milliseconds) {
-        (self.length, self.origin, zone) = (length, origin.rawValue, nil)
+        self.length = length
+        self.origin = origin.rawValue
+        zone = nil
     }
 
     package var areLocalDays: Bool { zone != nil }

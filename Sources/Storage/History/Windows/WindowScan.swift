@@ -34,7 +34,12 @@ package struct WindowScan {
 
     /// - Parameter plan: For the table's times, oldest first.
     package init(_ table: WindowTable, plan: QueryPlan, index: HistoryIndex, owner: @escaping (LogID) -> NodeID) {
-        (self.table, empty, self.plan, rest, self.index, self.owner) = (table, table, plan, plan, index, owner)
+        self.table = table
+        empty = table
+        self.plan = plan
+        rest = plan
+        self.index = index
+        self.owner = owner
         begin()
     }
 
@@ -42,7 +47,10 @@ package struct WindowScan {
         files = index.files(for: plan, except: failedFiles).sorted {
             $0.file.times.lowerBound > $1.file.times.lowerBound
         }
-        (table, rest, overwritten, openFile) = (empty, plan, [:], nil)
+        table = empty
+        rest = plan
+        overwritten = [:]
+        openFile = nil
         rest.exclude(Dictionary(files.map { ($0.file.log, $0.offsets) }) { $0.union($1) })
     }
 

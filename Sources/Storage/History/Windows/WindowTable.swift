@@ -7,14 +7,14 @@ package struct WindowWish: Sendable {
     package let windows: TimeWindows
     package let selection: SeriesSelection
     /// `true` for the first or the last value, which summaries do not have.
-    let needsEnds: Bool
+    let needsFirstOrLast: Bool
     /// For charts: only numbers and flags that are not `bad`, and one row for all gateways and units of a series.
     package let isForCharts: Bool
 
     package init(_ windows: TimeWindows, of selection: SeriesSelection, aggregates: [Aggregate], isForCharts: Bool) {
         self.windows = windows
         self.selection = selection
-        needsEnds = aggregates.contains(.first) || aggregates.contains(.last)
+        needsFirstOrLast = aggregates.contains(.first) || aggregates.contains(.last)
         self.isForCharts = isForCharts
     }
 }
@@ -47,7 +47,10 @@ package struct WindowTable: Sendable {
 
     /// - Parameter rowLimit: It keeps its first window, however many series that has.
     package init(_ wish: WindowWish, times: Range<Milliseconds>, rowLimit: Int = 4096) {
-        (self.wish, self.times, self.rowLimit, threshold) = (wish, times, rowLimit, rowLimit)
+        self.wish = wish
+        self.times = times
+        self.rowLimit = rowLimit
+        threshold = rowLimit
     }
 
     /// Ascending by time, device, metric, node and unit.
@@ -109,14 +112,15 @@ package struct WindowTable: Sendable {
                 open = (Key(source: source, window: window(of: point.time)), WindowTally())
             }
             open?.tally.add(
-                point.value, at: wish.needsEnds ? QueryPlace(time: point.time, log: log, offset: point.offset) : nil)
+                point.value,
+                at: wish.needsFirstOrLast ? QueryPlace(time: point.time, log: log, offset: point.offset) : nil)
         }
         if let open { add(open.tally, to: open.key) }
     }
 
     /// Returns `false` if the points of the node are needed.
     mutating func add(summaryOf node: IndexNode, of source: Int) -> Bool {
-        guard let summary = node.summary, !wish.needsEnds, times.contains(node.times.lowerBound),
+        guard let summary = node.summary, !wish.needsFirstOrLast, times.contains(node.times.lowerBound),
             times.contains(node.times.upperBound), window(of: node.times.lowerBound).contains(node.times.upperBound)
         else { return false }
         var tally = WindowTally()
