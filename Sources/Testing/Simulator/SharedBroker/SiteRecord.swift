@@ -99,10 +99,13 @@ struct SiteRecord {
     /// `true` if a gateway had been reading for `settling` before each loss of a connection in this time, and went on
     /// until its end without adding a route.
     func hasWitness(of span: ClosedRange<Int64>, settling: Int64) -> Bool {
-        // An absence that reaches into the span may have begun long before it.
+        // An absence that reaches into the span may have begun long before it. It ends only when the gateway has caught
+        // up, so it includes connections that ended before that.
         var start = span.lowerBound
         for gateway in Set(connections.map(\.gateway)).sorted() {
-            let last = connections.last { $0.gateway == gateway && $0.readsSince <= span.lowerBound - settling }
+            let last = connections.last {
+                $0.gateway == gateway && $0.readsSince <= min(span.lowerBound, $0.end) - settling
+            }
             start = min(start, last?.end ?? 0)
         }
         return connections.contains { witness in
