@@ -55,6 +55,7 @@ let package = Package(
         .executable(name: "covey", targets: ["covey"]),
         .library(name: "SharedState", targets: ["SharedState"]),
         .library(name: "StateRuntime", targets: ["StateRuntime"]),
+        .library(name: "StateNetwork", targets: ["StateNetwork"]),
         .library(name: "StateSimulator", targets: ["StateSimulator"]),
     ],
     dependencies: [
@@ -139,6 +140,9 @@ addFolder(
         module("Duties", ["Environment", "Model"], fast + small),
         module("SiteVersions", ["Model"], small),
         module("MDNS", ["CAvahi", "Model"], small),
+        module("KeySelection", ["Environment", "Model"], fast),
+        module("ClusterLink", ["Environment", "KeySelection", "Model", "TLS", nioTLS] + nio),
+        tests("ClusterLinkTests", ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
         tests("MembershipTests", ["Environment", "Membership", "Model"]),
         tests("GossipStateTests", ["Environment", "GossipState", "Model"]),
         tests("DutiesTests", ["Duties", "Model", "SiteVersions"]),
@@ -180,8 +184,10 @@ addFolder(
     [
         module("SharedState", ["Environment", "Model"], small),
         module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
+        module("StateNetwork", ["ClusterLink", "Model", "SharedState", "StateRuntime", "Threads"], small),
         module("StateSimulator", ["Environment", "Model", "SharedState"]),
         tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
+        tests("StateRuntimeTests", ["SharedState", "StateNetwork", "StateRuntime", "TestKit"]),
     ])
 
 addFolder(
@@ -211,7 +217,10 @@ addFolder(
             "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),
         tests(
             "CommandsTests",
-            ["CommandSimulator", "Commands", "Devices", "Environment", "GatewayControl", "Model", "Outputs"]),
+            [
+                "ClusterLink", "CommandSimulator", "Commands", "Devices", "Environment", "GatewayControl", "Model",
+                "Outputs",
+            ]),
         tests("RulesTests", ["Duties", "Environment", "Model", "Rules", "Settings"]),
     ])
 
@@ -288,7 +297,6 @@ addFolder(
                 "Uploads",
             ],
             fast),
-        module("ClusterLink", ["Environment", "GatewayCore", "Model", "TLS", nioTLS] + nio),
         module(
             "GatewaySetup",
             [
@@ -307,7 +315,8 @@ addFolder(
         module(
             "GatewayControl",
             [
-                "Commands", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Drivers", "Environment",
+                "ClusterLink", "Commands", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Drivers",
+                "Environment",
                 "GatewayStatus", "MQTTLink", "Model", "OutputService", "Outputs", "Rules", "SharedState",
                 "StateRuntime", "Supervision", "TOMLConfiguration", logging,
             ], small),
@@ -389,9 +398,6 @@ addFolder(
                 "Replication", "RingLog", "Simulator", "Uploads",
             ]),
         tests(
-            "ClusterLinkTests",
-            ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
-        tests(
             "GatewayTests",
             [
                 "BrokerIngest", "ClusterLink", "ControlAPI", "Decoders", "Devices", "Environment", "Gateway",
@@ -441,6 +447,7 @@ addFolder(
             "Simulator",
             [
                 "Decoders", "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "HTTPClient",
+                "KeySelection",
                 "LogFormat", "MQTTSession", "Membership", "Model", "Replication", "RingLog", "Settings", "SharedFeeds",
                 "Sinks", "TOMLConfiguration", "Uploads",
             ], fast),
@@ -512,3 +519,18 @@ package.targets += [
         path: "Benchmarks/Integrations"),
     program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 ]
+
+// Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each internal
+// module is therefore built as `CoveyNAME`, and our sources import it by the alias `NAME`.
+let products = Set(package.products.map(\.name))
+let internalNames = package.targets.filter { [.regular, .system].contains($0.type) && !products.contains($0.name) }
+    .map(\.name)
+let aliases = SwiftSetting.unsafeFlags(internalNames.flatMap { ["-module-alias", "\($0)=Covey\($0)"] })
+for target in package.targets {
+    if internalNames.contains(target.name) { target.name = "Covey" + target.name }
+    target.swiftSettings?.append(aliases)
+    target.dependencies = target.dependencies.map { dependency in
+        guard case .byNameItem(let name, _) = dependency, internalNames.contains(name) else { return dependency }
+        return .byName(name: "Covey" + name)
+    }
+}

@@ -14,7 +14,7 @@ shift 2
 
 # The targets that take longest start first, so that none of them runs alone at the end.
 real='SiteProcessTests FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests IntegrationTests BadInputTests GatewayTests'
-real+=' GPIOChipTests MQTTLinkTests ClusterLinkTests SinksTests'
+real+=' GPIOChipTests MQTTLinkTests ClusterLinkTests SinksTests StateRuntimeTests'
 long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests UploadsTests SharedFeedsTests'
 processors=$(nproc)
 

@@ -1,3 +1,4 @@
+import ClusterLink
 package import Model
 import Synchronization
 

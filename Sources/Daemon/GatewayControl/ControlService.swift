@@ -1,3 +1,4 @@
+import ClusterLink
 import Commands
 package import ControlAPI
 package import Devices

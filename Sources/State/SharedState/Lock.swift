@@ -52,6 +52,11 @@ public struct Lock: Sendable {
         return StateRequest(.delete, key, if: condition)
     }
 
+    /// The request that frees the lock if `entry`, which was just read, is this client's.
+    package func release(of entry: StateEntry) -> StateRequest? {
+        entry.text == value ? StateRequest(.delete, key, if: .revision(entry.revision)) : nil
+    }
+
     /// Processes the result of the latest ``request(now:)``.
     public mutating func receive(_ result: StateResult, now: Duration) {
         let wasWrite = condition != nil

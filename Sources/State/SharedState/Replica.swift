@@ -156,7 +156,7 @@ public struct Replica: Sendable {
             }
         }
         guard commit == nil, !context.writes.isEmpty else { return }
-        directives.append(.commit(context.writes.sortedByKey.map { StoreWrite(key: $0.key, record: $0.value) }))
+        directives.append(.commit(context.sortedWrites))
         commit = (context.now, context.afterCommit)
         (context.writes, context.afterCommit) = ([:], [])
     }

@@ -20,10 +20,19 @@ public struct ReplicaContext: Sendable {
     var writes: [BucketKey: [UInt8]?] = [:]
     var afterCommit: [Replica.Directive] = []
     var immediate: [Replica.Directive] = []
-    var nextTick: Duration?
+    /// The earliest time that was passed to ``wake(at:)`` since the last tick.
+    public internal(set) var nextTick: Duration?
 
-    init(name: String, seed: UInt64) {
+    /// Makes a context for a test that calls a model directly. `members` are the `peers` by default.
+    public init(
+        name: String, seed: UInt64, now: Duration = .zero, wallTime: Int64 = 0, peers: [String] = [],
+        members: [String]? = nil
+    ) {
         self.name = name
+        self.now = now
+        self.wallTime = wallTime
+        self.peers = peers.sorted()
+        self.members = (members ?? peers).sorted()
         generator = SeededRandom(seed: seed)
         run = generator.next()
     }
@@ -59,6 +68,24 @@ public struct ReplicaContext: Sendable {
 
     /// Asks for a tick at this time of ``now``, or earlier. Every tick clears the request.
     public mutating func wake(at time: Duration) { nextTick = min(nextTick ?? time, time) }
+
+    /// For tests: lets time pass on both clocks.
+    public mutating func advance(by time: Duration) {
+        now += time
+        wallTime += Int64(time / .milliseconds(1))
+    }
+
+    /// For tests: removes and returns what the model has done, in the order in which a replica would perform it. The
+    /// directives after a ``Replica/Directive/commit(_:)`` are those that wait for it.
+    public mutating func removeDirectives() -> [Replica.Directive] {
+        let directives = immediate + (writes.isEmpty ? [] : [.commit(sortedWrites)]) + afterCommit
+        immediate = []
+        writes = [:]
+        afterCommit = []
+        return directives
+    }
+
+    var sortedWrites: [StoreWrite] { writes.sortedByKey.map { StoreWrite(key: $0.key, record: $0.value) } }
 
     private mutating func add(_ directive: Replica.Directive, _ isImmediate: Bool) {
         if isImmediate { immediate.append(directive) } else { afterCommit.append(directive) }

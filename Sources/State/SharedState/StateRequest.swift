@@ -34,7 +34,7 @@ public struct StateRequest: Hashable, Sendable {
     /// The ``StateResponse/session`` of the client's previous response.
     public var session: String?
     /// Lets a client repeat a linearizable write whose outcome is unknown: a write is not applied again while it is
-    /// among the last eight of its key.
+    /// among the last eight of its key. Using it there for another value is ``StateError/Code/invalid``.
     public var idempotencyKey: String?
 
     /// Makes a request.
@@ -134,6 +134,11 @@ public struct StateError: Error, Hashable, Sendable, CustomStringConvertible {
         self.code = code
         self.description = description
     }
+
+    /// `true` if the request ended because its task was cancelled.
+    public var isCancellation: Bool { description == Self.cancellation }
+
+    package static let cancellation = "cancelled"
 }
 
 /// The outcome of a request.

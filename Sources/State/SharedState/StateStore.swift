@@ -4,11 +4,16 @@ public protocol StateStore: Sendable {
     func load() async throws -> [BucketKey: [UInt8]]
     /// Performs all writes or none. Once it has returned, they survive what the store is made to survive.
     func commit(_ writes: [StoreWrite]) async throws
+    /// Releases files and connections. A bucket calls it at the end of each run, and may load the store again later.
+    func unload() async
     /// The thread of a loaded store, if it has one. Calling it from there saves two changes of thread for each commit.
     var executor: (any TaskExecutor)? { get }
 }
 
 extension StateStore {
+    /// Does nothing.
+    public func unload() async {}
+
     /// No thread.
     public var executor: (any TaskExecutor)? { nil }
 }
@@ -19,6 +24,12 @@ public struct StoreWrite: Hashable, Sendable {
     public let key: BucketKey
     /// The new record; `nil` deletes it.
     public let record: [UInt8]?
+
+    /// Makes a change.
+    public init(key: BucketKey, record: [UInt8]?) {
+        self.key = key
+        self.record = record
+    }
 }
 
 /// The store `memory`. It keeps nothing, as a running model has all its state; after a restart, peers restore it.

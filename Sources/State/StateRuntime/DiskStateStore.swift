@@ -34,8 +34,8 @@ public final class DiskStateStore: StateStore {
         return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
     }
 
-    /// Lets another store open the file.
-    package func close() async { await loaded.withLock { $0.take() }?.close() }
+    /// Closes the file, so that another store can open it.
+    public func unload() async { await loaded.withLock { $0.take() }?.close() }
 
     /// One transaction, and one sync.
     public func commit(_ writes: [StoreWrite]) async throws {

@@ -17,8 +17,9 @@ public enum StateFault: String, CaseIterable, Sendable {
     case clockSkew
     /// A replica stands still for up to eight seconds.
     case pause
-    /// Two stores are lost at once, or an old one is used while a replica is away. If a model then reports a loss,
-    /// it only has to converge and be available again.
+    /// Two stores are lost at once, or an old one is used while a replica is away, possibly a backup of a running
+    /// replica. If a model then reports a loss, it only has to converge, be available again, and keep
+    /// ``StateProperty/uniqueRevisions``.
     case excessiveLoss
 }
 
@@ -92,7 +93,9 @@ package final class FaultInjector {
         case .clonedDisk: loseStores(of: [node], lagging: other) { other.records }
         case .oldDisk: rollBack(node, away: nil)
         case .excessiveLoss:
-            if cluster.store == .disk, scheduler.chance(percent: 50) { return rollBack(node, away: other) }
+            if cluster.store == .disk, scheduler.chance(percent: 65) {
+                return scheduler.chance(percent: 50) ? rollBack(node, away: other) : restoreBackup()
+            }
             loseStores(of: [node, other], lagging: scheduler.pick(cluster.nodes)) { [:] }
         case .partition: isolate(scheduler.chance(percent: 50) ? [node] : [node, other], for: length)
         case .oneWayPartition: cut(node, from: other, for: length)
@@ -145,6 +148,37 @@ package final class FaultInjector {
         loseStores(of: [node], lagging: nil) { image }
         rollbacks += 1
         if let away { isolate([away], for: .seconds(6)) }
+        scheduler.run(for: Self.recoveryTime + .seconds(3))
+    }
+
+    /// One replica is off while two write. One of these returns with a backup from before the writes, and the other,
+    /// the witness, returns only after the first two have answered requests.
+    private func restoreBackup() {
+        heal()
+        var trio = Array(cluster.nodes.prefix(3))
+        let restored = trio.remove(at: scheduler.pick([0, 1, 2]))
+        let lagging = trio.remove(at: scheduler.pick([0, 1]))
+        let witness = trio[0]
+        cluster.log("\(restored.name) is backed up, and \(witness.name) is the witness")
+        let image = restored.records
+        unreplicatedSince[restored.label] = scheduler.now
+        cluster.cutPower(of: lagging)
+        scheduler.run(for: scheduler.time(upTo: .seconds(3)))
+        // The witness learns of a write one message after the client does, so the very last write may go unnoticed.
+        cluster.holdsRequests = true
+        while cluster.hasOpenRequests { scheduler.run(for: .milliseconds(100)) }
+        scheduler.run(for: .milliseconds(500))
+        let absence = Duration.seconds(8)
+        let isPaused = scheduler.chance(percent: 50)
+        for node in isPaused ? [restored] : cluster.nodes { cluster.cutPower(of: node) }
+        if isPaused { witness.pausedUntil = scheduler.now + absence }
+        restored.records = image
+        restored.lostStores += 1
+        rollbacks += 1
+        for node in cluster.nodes where node !== witness { cluster.start(node) }
+        cluster.holdsRequests = false
+        scheduler.run(for: absence)
+        cluster.start(witness)
         scheduler.run(for: Self.recoveryTime + .seconds(3))
     }
 }

@@ -24,7 +24,7 @@ package enum ShippedModel: String, CaseIterable, Sendable {
         switch self {
         case .eventual: [.merging]
         case .causal: [.causality, .merging]
-        case .linearizable: [.linearizability, .growingRevisions, .fencing]
+        case .linearizable: [.linearizability, .growingRevisions, .uniqueRevisions, .fencing]
         }
     }
 

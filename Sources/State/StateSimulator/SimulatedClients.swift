@@ -43,6 +43,8 @@ final class SimulatedClients {
     private func run(_ workload: Workload, at node: SimulatedCluster.Node, rollbacks: Int) {
         scheduler.after(scheduler.time(upTo: scheduler.chance(percent: 30) ? .milliseconds(1) : thinkTime)) { [self] in
             guard isRunning else { return }
+            // A request that waited would carry its session over a rollback.
+            if cluster.holdsRequests { return run(workload, at: node, rollbacks: rollbacks) }
             var workload = workload
             // Sessions have no guarantee for the writes that an old store has undone.
             if rollbacks != faults.rollbacks { workload.beginSession() }

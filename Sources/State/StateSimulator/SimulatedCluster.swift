@@ -14,6 +14,8 @@ package final class SimulatedCluster {
         var pausedUntil = Duration.zero
         /// The names of the nodes that do not get this one's messages.
         var cutOff: Set<String> = []
+        /// The entries as a watcher has them.
+        fileprivate(set) var watched: [BucketKey: StateEntry] = [:]
         fileprivate var startedAt = Duration.zero
         fileprivate var unsynced: [StoreWrite] = []
         fileprivate var tickAt: Duration?
@@ -36,6 +38,8 @@ package final class SimulatedCluster {
     let store: Simulation.Store
     /// Percent of the messages that are lost, and as many that are late or repeated.
     var unreliability = 0
+    /// While it is set, new requests wait before they reach a replica.
+    var holdsRequests = false
     private(set) var reportedLosses: [String] = []
     /// Records and messages that a model could not read, although it wrote them.
     private(set) var unreadable: [String] = []
@@ -59,6 +63,8 @@ package final class SimulatedCluster {
 
     func log(_ text: @autoclosure () -> String) { trace?("\(scheduler.now.inSeconds) \(text())") }
 
+    var hasOpenRequests: Bool { nodes.contains { !$0.callers.isEmpty } }
+
     /// The monotonic clock of a node, which begins anew with each start.
     package func uptime(of node: Node) -> Duration { scheduler.now - node.startedAt }
 
@@ -74,6 +80,7 @@ package final class SimulatedCluster {
             return unreadable.append("\(node.name) cannot start: \(error)")
         }
         (node.run, node.startedAt, node.tickAt) = (node.run + 1, scheduler.now, nil)
+        node.watched = Dictionary((node.replica?.model.entries ?? []).map { ($0.key, $0) }) { $1 }
         let others = nodes.map(\.name).filter { $0 != node.name }
         step(node, .peers(alive: others, known: others))
         onStart(node)
@@ -101,6 +108,7 @@ package final class SimulatedCluster {
     }
 
     package func submit(_ request: StateRequest, to node: Node, then answer: @escaping (StateResult) -> Void) {
+        if holdsRequests { return scheduler.after(.milliseconds(100)) { self.submit(request, to: node, then: answer) } }
         guard node.isUp else {
             return scheduler.after(.zero) { answer(.failure(StateError(.unavailable, "not running"))) }
         }
@@ -134,7 +142,7 @@ package final class SimulatedCluster {
                     node.sync()
                     self.step(node, .committed)
                 }
-            case .changed: break
+            case .changed(let key, let entry): node.watched[key] = entry
             case .loss(let reason):
                 log("\(node.label) reports: \(reason)")
                 reportedLosses.append(reason)

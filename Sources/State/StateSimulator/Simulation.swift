@@ -3,7 +3,8 @@ public import SharedState
 /// Runs a model on three to five replicas in simulated time, with four clients and random faults, and checks the
 /// history. One seed gives one history, on every machine.
 ///
-/// Besides the given properties it checks that, once the faults have ended, all replicas answer and converge.
+/// Besides the given properties it checks that, once the faults have ended, all replicas answer and converge, and
+/// that reads agree with their entries.
 public struct Simulation: Sendable {
     /// The simulated store.
     public enum Store: String, CaseIterable, Sendable {
@@ -21,6 +22,13 @@ public struct Simulation: Sendable {
         public let property: String
         /// What happened.
         public let detail: String
+
+        /// Makes a violation.
+        public init(seed: UInt64, property: String, detail: String) {
+            self.seed = seed
+            self.property = property
+            self.detail = detail
+        }
 
         /// Seed, property and detail in one line.
         public var description: String { "seed \(seed) violates \(property): \(detail)" }
@@ -76,6 +84,7 @@ public struct Simulation: Sendable {
             }
         }
         scheduler.run(for: StateLimits.requestTime * 2)
+        let disagreement = readAll(cluster, clients)
 
         var history = clients.history
         history.final = cluster.nodes.map { $0.replica?.model.entries ?? [] }
@@ -84,17 +93,32 @@ public struct Simulation: Sendable {
                 injector.unreplicatedSince[operation.replica].map { $0 <= operation.time.upperBound } ?? false
         }
         let problem = cluster.unreadable.first ?? unavailable
-        for property in [StateProperty("availability") { _ in problem }] + required(cluster, injector) + [.convergence]
-        {
+        let atEnd = [.convergence, StateProperty("reads agree with entries") { _ in disagreement }]
+        for property in [StateProperty("availability") { _ in problem }] + required(cluster, injector) + atEnd {
             guard let detail = property.violation(history) else { continue }
             return (history, Violation(seed: seed, property: property.name, detail: detail))
         }
         return (history, nil)
     }
 
+    /// Reads each key at one replica, and describes a result that differs from the replica's entry.
+    private func readAll(_ cluster: SimulatedCluster, _ clients: SimulatedClients) -> String? {
+        var disagreement: String?
+        for (index, (key, node)) in zip(Workload.keys, cluster.nodes).enumerated() {
+            let listed = node.replica?.model.entries.first { $0.key == key }
+            clients.record(StateRequest(.get, key), session: Self.names.count + index, at: node) { result in
+                guard case .success(let response) = result, response.entry != listed else { return }
+                let texts = [response.entry, listed].map { $0.map { "\($0)" } ?? "no value" }
+                disagreement = "\(node.name) reads \(texts[0]), and lists \(texts[1])"
+            }
+        }
+        cluster.scheduler.run(for: .seconds(1))
+        return disagreement
+    }
+
     private func required(_ cluster: SimulatedCluster, _ injector: FaultInjector) -> [StateProperty] {
         guard let loss = cluster.reportedLosses.first else { return properties }
-        if injector.injected.contains(.excessiveLoss) { return [] }
+        if injector.injected.contains(.excessiveLoss) { return properties.filter(\.holdsAfterLoss) }
         // An old store cannot always tell whether it has done harm.
         return injector.injected.contains(.oldDisk)
             ? properties : properties + [StateProperty("no false alarm") { _ in loss }]

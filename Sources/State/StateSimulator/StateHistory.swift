@@ -12,7 +12,7 @@ public struct StateHistory: Sendable {
         public var request: StateRequest
         /// From the request to its result, on one clock for all clients.
         public var time: ClosedRange<Duration>
-        /// ``StateError/Code/unknown`` if there was no answer.
+        /// The error `unknown` if there was no answer.
         public var result: StateResult
         /// The replica lost its store before its peers were sure to have the write.
         public var mayBeLost = false
@@ -47,7 +47,7 @@ public struct StateHistory: Sendable {
     public var operations: [Operation] = []
     /// The entries of each replica, after all faults have ended and messages have arrived.
     public var final: [[StateEntry]] = []
-    /// The accesses that a resource behind a ``Lock`` allowed, in order. Each acquisition has its own number.
+    /// The accesses that a resource behind a `Lock` allowed, in order. Each acquisition has its own number.
     public var accesses: [Int] = []
 
     /// Makes an empty history.

@@ -6,13 +6,16 @@ public import SharedState
 public struct Workload: Sendable {
     /// Operations that only some models have.
     public enum Feature: Hashable, Sendable {
+        /// Conditions, and idempotency keys. Some of these are used again with another value.
         case compareAndSet
         case countersAndSets
-        /// Further clients compete for a ``Lock``. Only in simulations.
+        /// Further clients compete for a `Lock`. Only in simulations.
         case locks
         /// An operator adds and removes voters. Only in simulations.
         case voterChanges
     }
+
+    static let keys: [BucketKey] = ["x", "y", "z"]
 
     /// The client's present session. A new one begins when a replica lacks the data of the old one.
     public private(set) var session: Int
@@ -21,6 +24,7 @@ public struct Workload: Sendable {
     private var token: String?
     private var count = 0
     private var revisions: [BucketKey: String] = [:]
+    private var idempotencyKeys: [BucketKey: String] = [:]
     private var inserted: [String] = []
 
     /// Makes the client with this number.
@@ -33,9 +37,13 @@ public struct Workload: Sendable {
     /// The next request. No text is written twice.
     public mutating func next() -> StateRequest {
         count += 1
-        let (text, key) = ("\(session)-\(count)", ["x", "x", "x", "y", "y", "z"][Int(random.next() % 6)] as BucketKey)
+        let (text, key) = ("\(session)-\(count)", Self.keys[[0, 0, 0, 1, 1, 2][Int(random.next() % 6)]])
         var request = StateRequest(.get, key, session: token)
         switch random.next() % 16 {
+        case 0 where features.contains(.compareAndSet):
+            if idempotencyKeys[key] == nil || random.next() % 2 == 0 { idempotencyKeys[key] = text }
+            request.operation = .put(text)
+            request.idempotencyKey = idempotencyKeys[key]
         case 0..<3: request.operation = .put(text)
         case 3: request.operation = .delete
         case 4..<8 where features.contains(.compareAndSet):

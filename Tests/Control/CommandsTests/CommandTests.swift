@@ -1,3 +1,4 @@
+import ClusterLink
 import CommandSimulator
 import Commands
 import GatewayControl

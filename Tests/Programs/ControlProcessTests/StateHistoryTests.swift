@@ -70,6 +70,7 @@ private final class Recorder: Sendable {
             return .failure(StateError(.unavailable, "not running"))
         }
         var fields = request.session.map { ["Covey-Session: \($0)"] } ?? []
+        if let id = request.idempotencyKey { fields.append("Idempotency-Key: \(id)") }
         if request.condition == .absent { fields.append("If-None-Match: *") }
         if case .revision(let revision) = request.condition { fields.append("If-Match: \"\(revision)\"") }
         let (method, query, body) =

@@ -24,7 +24,7 @@ struct JoinTests {
 
         let refused = try one.runCommand(["join", "127.0.0.1:\(stranger.port)", "--timeout", "4 s"])
         #expect(await refused.waitForExit() == .exited(1))
-        #expect(refused.log.joined().contains("127.0.0.1:\(stranger.port): who answers there has another key"))
+        #expect(refused.log.joined().contains("127.0.0.1:\(stranger.port): the peer has a different key"))
         let free = try MosquittoBroker.freePort()
         let nobody = try one.runCommand(["join", "127.0.0.1:\(free)", "no-such-host.invalid:1", "--timeout", "4 s"])
         #expect(await nobody.waitForExit() == .exited(1))

@@ -25,6 +25,57 @@ import Testing
         #expect(site.ask("c", .get).entry?.text == "8")
     }
 
+    @Test func anIdempotencyKeyWithAnotherValueIsRefused() throws {
+        let first = try site.ask("a", .put("1")) { $0.idempotencyKey = "once" }.get()
+        #expect(site.ask("b", .put("2")) { $0.idempotencyKey = "once" }.code == .invalid)
+        site.ask("a", .put("3"))
+        site.stop("a", "b", "c")
+        site.heal()
+        for operation in [StateRequest.Operation.put("2"), .put("3"), .delete] {
+            #expect(site.ask("c", operation) { $0.idempotencyKey = "once" }.code == .invalid)
+        }
+        #expect(try site.ask("b", .put("1")) { $0.idempotencyKey = "once" }.get() == first)
+        #expect(site.ask("c", .get).entry?.text == "3")
+    }
+
+    @Test(arguments: ["a", "b"], [1, 5])
+    func aBackupOfARunningVoterIsReportedAfterAPowerCutOfAll(writer: String, writes: Int) {
+        site.ask("a", .put("old"))
+        site.heal()
+        let image = site["a"].records
+        site.stop("c")
+        for number in 1...writes { site.ask(writer, .put("lost \(number)")) }
+        site.scheduler.run(for: .milliseconds(300))
+        site.stop("a", "b")
+        site["a"].records = image
+        for name in ["a", "c"] { site.cluster.start(site[name]) }
+        #expect(site.ask("a", .get).entry?.text == "old")
+        site.heal()
+        #expect(site.cluster.reportedLosses.contains("a has voted with an old copy of its store while b was away"))
+    }
+
+    @Test(arguments: [false, true]) func afterALossListsAgreeWithReadsAndNoRevisionReturns(writesMeanwhile: Bool) throws
+    {
+        site.ask("a", .put("old"))
+        site.heal()
+        let image = site["a"].records
+        site.stop("c")
+        var revisions = try (1...5).map { try #require(site.ask("a", .put("lost \($0)")).entry).revision }
+        site.scheduler.run(for: .seconds(3))
+        site.stop("a")
+        site["a"].records = image
+        site["b"].pausedUntil = site.scheduler.now + .seconds(10)
+        for name in ["a", "c"] { site.cluster.start(site[name]) }
+        let old = try #require(site.ask("a", .get).entry)
+        let change = site.ask("a", .put("new")) { $0.condition = writesMeanwhile ? .revision(old.revision) : .absent }
+        if writesMeanwhile { revisions.append(try #require(change.entry).revision) }
+        site.heal()
+        #expect(site.cluster.reportedLosses.count == 3)
+        for name in ["a", "b", "c"] { #expect(site.ask(name, .list).entry == site.ask(name, .get).entry) }
+        revisions.append(try #require(site.ask("b", .put("last")).entry).revision)
+        #expect(zip(revisions, revisions.dropFirst()).allSatisfy { UInt64($0)! < UInt64($1)! })
+    }
+
     /// A register once remembered only its last eight writes, and a proposer that backed off lost track of its own.
     @Test func writesOfABusyKeyAllSucceed() {
         var results: [StateResult] = []
@@ -80,7 +131,7 @@ import Testing
         #expect(site.ask("a", .get).code == .unavailable)
         site.heal()
         #expect(site.ask("a", .get).entry?.text == "1")
-        #expect(site.cluster.reportedLosses.contains("a majority of the voters lost its stores"))
+        #expect(site.cluster.reportedLosses.contains { $0.hasPrefix("a majority of the voters lost its stores") })
     }
 
     @Test(arguments: [false, true]) func anOldImageIsHarmlessOrReported(witnessIsAway: Bool) {

@@ -60,7 +60,7 @@ final class HostedBucket: Sendable {
     }
 
     /// Call it once the bucket has stopped for good.
-    func close() async { await (store as? DiskStateStore)?.close() }
+    func close() async { await store.unload() }
 
     var name: String { configuration.name }
     /// Users may change only its voters.

@@ -46,6 +46,8 @@ struct Acceptor: Sendable {
 
     subscript(key: BucketKey) -> Slot { slots[key] ?? Slot(register: Register(revision: epoch.baseRevision)) }
 
+    var highestRevision: UInt64 { slots.values.reduce(epoch.baseRevision) { max($0, $1.register.revision) } }
+
     /// The lowest ballot that the key accepts.
     func promise(for key: BucketKey) -> Ballot { max(floor, slots[key]?.promised ?? floor) }
 

@@ -7,7 +7,7 @@ struct Epoch: Hashable, Sendable {
     var id: UInt64 = 0
     /// The id of the bucket's first epoch. It changes only if all voters lose their stores.
     var origin: UInt64 = 0
-    /// How often a majority of the voters has lost its stores.
+    /// How often the bucket has gone on after a loss.
     var recoveries: UInt64 = 0
     var number: UInt64 = 0
     /// The ``VoterIdentity/id`` of each voter, by its name.
@@ -27,6 +27,17 @@ struct Epoch: Hashable, Sendable {
         if origin == other.origin { return (recoveries, number, id) > (other.recoveries, other.number, other.id) }
         // Only the bucket whose voters still exist can go on.
         return hasVoter(sender) && (!other.hasVoter(own) || hasVoter(own) && origin > other.origin)
+    }
+}
+
+extension ReplicaContext {
+    /// A revision above those that may have followed `highest` and were lost, which may be in use as fencing tokens.
+    ///
+    /// With a correct clock it is higher than all of them. With a wrong one, the random part still keeps two recoveries
+    /// from the same backup apart.
+    mutating func unusedRevision(above highest: UInt64) -> UInt64 {
+        let gap: UInt64 = 1 << 20
+        return max(highest &+ gap, UInt64(clamping: wallTime) &* 1000) &+ nextRandom() % gap
     }
 }
 

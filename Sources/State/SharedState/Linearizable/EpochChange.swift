@@ -24,19 +24,24 @@ struct EpochChange: Sendable {
     /// For a new bucket, how many of the participants become voters.
     let founders: Int
     let edit: Edit?
+    /// Set for a recovery, see ``VoterIdentity/needsRecovery``: revisions just above it may have been used and lost.
+    let recoveryAbove: UInt64?
 
     private var proposal: Snapshot?
     /// The voter id of each participant that has answered in this phase.
     private var answers: [String: UInt64] = [:]
     private var slots: [BucketKey: Slot] = [:]
+    /// Of all answers, also of slots that lose against others.
+    private var highestRevision: UInt64 = 0
     private var latest: Seal?
 
-    init(epoch: Epoch, ballot: Ballot, participants: [String], founders: Int, edit: Edit?) {
+    init(epoch: Epoch, ballot: Ballot, participants: [String], founders: Int, edit: Edit?, recoveryAbove: UInt64?) {
         self.epoch = epoch
         self.ballot = ballot
         self.participants = participants
         self.founders = founders
         self.edit = edit
+        self.recoveryAbove = recoveryAbove
     }
 
     /// Sends the message of the present phase to those who have not answered it.
@@ -51,6 +56,7 @@ struct EpochChange: Sendable {
         switch vote {
         case .sealed(let voter, let seal, let theirs) where seal.promised == ballot && proposal == nil:
             answers[peer] = voter
+            highestRevision = theirs.values.reduce(highestRevision) { max($0, $1.register.revision) }
             slots.merge(theirs) { $0.accepted < $1.accepted ? $1 : $0 }
             if seal.accepted > latest?.accepted ?? Ballot.lowest { latest = seal }
             // A proposer that rejoins needs its own answer, which has its new id.
@@ -81,7 +87,7 @@ struct EpochChange: Sendable {
         var next = epoch
         next.id = context.nextRandom() | 1
         next.number &+= 1
-        next.baseRevision = slots.values.reduce(epoch.baseRevision) { max($0, $1.register.revision) }
+        next.baseRevision = max(epoch.baseRevision, highestRevision)
         for name in epoch.exists ? participants : Array(participants.prefix(founders)) {
             next.voters[name] = answers[name] ?? epoch.voters[name]
         }
@@ -95,10 +101,12 @@ struct EpochChange: Sendable {
             $0.value.register.value != nil || $0.value.accepted != .lowest && !$0.value.register.writes.isEmpty
         }
         var registers = kept.mapValues(\.register)
-        if !hasMajority {
+        if recoveryAbove != nil || !hasMajority {
             if epoch.exists { next.recoveries &+= 1 } else { next.origin = next.id }
-            // Lost revisions may be in use as fencing tokens. With a correct clock, new ones are higher.
-            next.baseRevision = max(next.baseRevision &+ 1 << 20, UInt64(clamping: context.wallTime) &* 1000)
+            next.baseRevision = context.unusedRevision(above: max(next.baseRevision, recoveryAbove ?? 0))
+        }
+        // With a majority, the registers keep their revisions: the old copy may have done no harm, and locks go on.
+        if !hasMajority {
             registers = registers.mapValues { Register(value: $0.value, revision: next.baseRevision) }
         }
         return Snapshot(epoch: next, slots: registers.mapValues { Slot(register: $0) })

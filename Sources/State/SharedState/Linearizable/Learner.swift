@@ -38,7 +38,11 @@ struct Learner: Sendable {
         for key in registers.keys.sorted() {
             let register = slots[key]?.register
             let wasCollected = register?.value == nil && register?.writes.isEmpty != false
-            if afterLoss || wasCollected || registers[key]?.value == nil { set(key, to: nil, in: &context) }
+            if wasCollected || registers[key]?.value == nil {
+                set(key, to: nil, in: &context)
+            } else if afterLoss {
+                set(key, to: slots[key]?.accepted == Ballot.lowest ? register : nil, in: &context)
+            }
         }
         for (key, slot) in slots.sortedByKey where slot.accepted == Ballot.lowest {
             learn(slot.register, of: key, in: &context)
@@ -51,6 +55,6 @@ struct Learner: Sendable {
         bytes += StateLimits.size(key, new?.value) - StateLimits.size(key, old?.value)
         if let old { revisionDigest &-= digest(hash, old.revision) }
         if let new { revisionDigest &+= digest(hash, new.revision) }
-        if old?.value != nil || new?.value != nil { context.changed(key, to: new?.entry(key)) }
+        if old?.entry(key) != new?.entry(key) { context.changed(key, to: new?.entry(key)) }
     }
 }

@@ -27,7 +27,8 @@ extension Linearizable {
             reconfiguration.change = EpochChange(
                 epoch: epoch, ballot: Ballot(counter: reconfiguration.counter, run: context.run),
                 participants: participants,
-                founders: initialVoters.isEmpty ? Self.defaultVoters : initialVoters.count, edit: edit)
+                founders: initialVoters.isEmpty ? Self.defaultVoters : initialVoters.count, edit: edit,
+                recoveryAbove: identity.needsRecovery ? identity.highestFloor : nil)
         }
         reconfiguration.change?.send(in: &context)
         reconfiguration.due = context.now + .seconds(1)
@@ -40,7 +41,7 @@ extension Linearizable {
             return founders(in: context).firstIndex(of: context.name).map { .milliseconds(500) * $0 }
         }
         let isNamed = epoch.voters[context.name] != nil
-        if hasEdit { return .zero }
+        if hasEdit || identity.needsRecovery { return .zero }
         guard isNamed, identity.isConfirmed else { return nil }
         if !isVoting { return .zero }
         // The proposer may have died, and keys have no votes until the change is complete.
@@ -117,7 +118,10 @@ extension Linearizable {
     mutating func install(_ snapshot: Snapshot, in context: inout ReplicaContext) {
         let isLoss =
             epoch.exists && (snapshot.epoch.origin != epoch.origin || snapshot.epoch.recoveries != epoch.recoveries)
-        if isLoss { context.reportLoss("a majority of the voters lost its stores") }
+        if isLoss, !identity.needsRecovery {
+            context.reportLoss("a majority of the voters lost its stores, or a voter has voted with an old copy")
+        }
+        identity.enterEpoch(afterLoss: isLoss, in: &context)
         acceptor.install(snapshot, in: &context)
         learner.enter(snapshot.slots, afterLoss: isLoss, in: &context)
         proposer.enter(epoch, in: &context)

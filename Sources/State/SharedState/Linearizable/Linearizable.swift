@@ -83,6 +83,11 @@ public struct Linearizable: ConsistencyModel {
     /// Votes, counts votes, and follows the epochs of peers.
     public mutating func receive(_ message: [UInt8], from peer: String, in context: inout ReplicaContext) throws {
         let message = try PaxosMessage(encoded: message)
+        // In a vote, the receipt is for the proposer, which may not need to pass it on.
+        switch message.body {
+        case .accept, .chosen: peerStarts.add(message.trailer.receipts, own: identity.id, in: epoch, &context)
+        default: break
+        }
         switch message.body {
         case .hello(let hello): receive(hello, from: peer, in: &context)
         case .fetch:
@@ -99,7 +104,7 @@ public struct Linearizable: ConsistencyModel {
             vote(on: message.body, of: peer, in: &context)
         case .read, .prepareEpoch, .acceptEpoch: vote(on: message.body, of: peer, in: &context)
         case .slot(let key, _, _), .accepted(let key, _), .refused(let key?, _, _):
-            guard let register = proposer.receive(message.body, for: key, from: peer, in: &context),
+            guard let register = proposer.receive(message, for: key, from: peer, in: &context),
                 learner.lacks(register, of: key)
             else { break }
             learner.learn(register, of: key, in: &context)
@@ -122,6 +127,8 @@ public struct Linearizable: ConsistencyModel {
         if isNewPeriod {
             peers = peers.filter { context.now - $0.value.receivedAt < Heartbeat.interval(in: context) * 2 }
             completeProposals(in: &context)
+            // Receipts may get lost, and older proposers send none. The counts of the hellos replace them.
+            if isVoting, !status(in: context).missingVoters.isEmpty { peerStarts.store(in: &context) }
         }
         proposer.tick(in: &context)
         learner.announce(in: epoch, &context)
@@ -148,7 +155,10 @@ public struct Linearizable: ConsistencyModel {
         guard identity.isConfirmed || !epoch.exists,
             let answer = acceptor.vote(on: proposal, as: identity.id, in: &context)
         else { return }
-        context.send(answer, in: epoch, to: [peer])
+        let trailer = Trailer(
+            receipts: identity.receipt(writeCount: acceptor.writeCount),
+            revisionFloor: identity.revisionFloor(above: acceptor.highestRevision, in: &context))
+        context.send(answer, with: trailer, in: epoch, to: [peer])
     }
 
     /// Reads keys whose accepted register is not known to be chosen: after a restart, or if its proposer has died.

@@ -30,6 +30,15 @@ struct PaxosMessage: Sendable {
     /// The ``Epoch/id`` of the sender.
     let epoch: UInt64
     let body: Body
+    var trailer = Trailer()
+}
+
+/// Optional fields after the body of a message. Replicas of version 0.1 neither send nor read them.
+struct Trailer: Hashable, Sendable {
+    /// How far the stores of voters have come, by their ids. See ``Receipts``.
+    var receipts: [UInt64: Start] = [:]
+    /// In a vote: new revisions must be above this. See ``VoterIdentity/revisionFloor(above:in:)``.
+    var revisionFloor: UInt64 = 0
 }
 
 /// The heartbeat of a replica.
@@ -46,9 +55,12 @@ struct Hello: Sendable {
 }
 
 extension ReplicaContext {
-    mutating func send(_ body: PaxosMessage.Body, in epoch: Epoch, to peers: [String], immediately: Bool = false) {
+    mutating func send(
+        _ body: PaxosMessage.Body, with trailer: Trailer = Trailer(), in epoch: Epoch, to peers: [String],
+        immediately: Bool = false
+    ) {
         guard !peers.isEmpty else { return }
-        let message = PaxosMessage(epoch: epoch.id, body: body).encoded
+        let message = PaxosMessage(epoch: epoch.id, body: body, trailer: trailer).encoded
         for peer in peers { send(message, to: peer, immediately: immediately) }
     }
 }
@@ -85,6 +97,7 @@ extension PaxosMessage: WireCodable {
         case 14: body = try .install(voter: reader.read(), reader.read())
         default: throw .invalid("kind of message")
         }
+        if !reader.isAtEnd { trailer = try Trailer(receipts: reader.read(), revisionFloor: reader.read()) }
     }
 
     func write(to bytes: inout [UInt8]) {
@@ -105,5 +118,6 @@ extension PaxosMessage: WireCodable {
         case .fetch: bytes.append(13)
         case .install(let voter, let snapshot): bytes.append(tag: 14, fields: voter, snapshot)
         }
+        if trailer != Trailer() { bytes.append(fields: trailer.receipts, trailer.revisionFloor) }
     }
 }

@@ -31,6 +31,7 @@ struct Proposer: Sendable {
         var ballot = Ballot()
         var answered: [String] = []
         var slots: [Slot] = []
+        var receipts: [UInt64: Start] = [:]
         var refusals = 0
         var began = Duration.zero
         /// When the round begins again, or its message is repeated.
@@ -44,6 +45,9 @@ struct Proposer: Sendable {
     private var rounds: [BucketKey: Round] = [:]
     /// The keys that this proposer wrote last, as far as it knows. See ``Ballot/step``.
     private var prepared: [BucketKey: (ballot: Ballot, register: Register)] = [:]
+    private var receipts = Receipts()
+    /// The highest ``Trailer/revisionFloor`` of the votes in this epoch.
+    private var revisionFloor: UInt64 = 0
 
     var activeKeys: Int { rounds.count }
     func isActive(_ key: BucketKey) -> Bool { rounds[key] != nil }
@@ -58,6 +62,8 @@ struct Proposer: Sendable {
 
     mutating func enter(_ epoch: Epoch, in context: inout ReplicaContext) {
         (self.epoch, prepared) = (epoch, [:])
+        // A register that has survived a loss may have had higher revisions.
+        revisionFloor = epoch.recoveries > 0 ? epoch.baseRevision : 0
         for key in rounds.keys.sorted() { begin(key, in: &context) }
     }
 
@@ -79,10 +85,13 @@ struct Proposer: Sendable {
 
     /// Counts a vote. Returns the key's register if it is now known to be chosen.
     mutating func receive(
-        _ vote: PaxosMessage.Body, for key: BucketKey, from voter: String, in context: inout ReplicaContext
+        _ vote: PaxosMessage, for key: BucketKey, from voter: String, in context: inout ReplicaContext
     ) -> Register? {
+        revisionFloor = max(revisionFloor, vote.trailer.revisionFloor)
+        if case .accepted(_, let ballot) = vote.body { receipts.confirm(ballot, for: key, by: voter) }
+        if case .slot(_, _, let slot) = vote.body { receipts.confirm(slot.accepted, for: key, by: voter) }
         guard var round = rounds[key], epoch.voters[voter] != nil, !round.answered.contains(voter) else { return nil }
-        switch (vote, round.phase) {
+        switch (vote.body, round.phase) {
         case (.refused(_, round.ballot, let promised), .preparing),
             (.refused(_, round.ballot, let promised), .accepting):
             observe(promised, for: key)
@@ -95,12 +104,14 @@ struct Proposer: Sendable {
         default: return nil
         }
         round.answered.append(voter)
+        round.receipts.merge(vote.trailer.receipts) { $1 }
         rounds[key] = round
         return round.answered.count >= epoch.majority ? advance(round, of: key, in: &context) : nil
     }
 
     mutating func tick(in context: inout ReplicaContext) {
         guard epoch.exists else { return }
+        receipts.tick(in: epoch, &context)
         for (key, round) in rounds.sortedByKey {
             if round.due > context.now {
                 context.wake(at: round.due)
@@ -143,17 +154,27 @@ struct Proposer: Sendable {
     private mutating func advance(_ round: Round, of key: BucketKey, in context: inout ReplicaContext) -> Register? {
         switch (round.phase, round.slots.max { $0.accepted < $1.accepted }) {
         case (.reading, let latest?) where round.slots.allSatisfy({ $0 == latest && $0.promised == $0.accepted }):
+            addReceipts(of: round, for: key, chosen: latest.accepted, in: &context)
             finish(key, with: .success(StateResponse(latest.register.entry(key))), in: &context)
             return latest.register
         case (.reading, _): start(.preparing, of: key, in: &context)
         case (.preparing, let latest?): propose(key, over: latest.register, ballot: round.ballot, in: &context)
         case (.accepting(let register, let result), _):
             prepared[key] = (round.ballot, register)
+            addReceipts(of: round, for: key, chosen: round.ballot, in: &context)
             finish(key, with: result, in: &context)
             return register
         default: break
         }
         return nil
+    }
+
+    private mutating func addReceipts(
+        of round: Round, for key: BucketKey, chosen ballot: Ballot, in context: inout ReplicaContext
+    ) {
+        receipts.add(
+            round.receipts, for: key, ballot: ballot, missing: epoch.names.filter { !round.answered.contains($0) },
+            roundTime: context.now - round.began, in: &context)
     }
 
     /// An unchanged register is proposed too: the answer rests on it, and it ends earlier attempts of the write.
@@ -164,7 +185,8 @@ struct Proposer: Sendable {
         // Two epochs later, the tombstone that listed the write may be gone.
         let attempted = epoch.number > (operation.attemptedIn ?? epoch.number) &+ 1 ? 0 : operation.attempted
         let (next, result) = register.applying(
-            operation.request, write: operation.write, proposer: context.run, attempted: attempted)
+            operation.request, write: operation.write, proposer: context.run, attempted: attempted,
+            above: revisionFloor)
         if next != register {
             rounds[key]?.queue[0].attempted = min(attempted ?? .max, next.revision)
             rounds[key]?.queue[0].attemptedIn = operation.attemptedIn ?? epoch.number
@@ -187,13 +209,18 @@ struct Proposer: Sendable {
     private mutating func send(_ key: BucketKey, in context: inout ReplicaContext) {
         guard let round = rounds[key] else { return }
         let body: PaxosMessage.Body
+        var trailer = Trailer()
         switch round.phase {
         case .waiting: return
         case .reading: body = .read(key, round.ballot)
         case .preparing: body = .prepare(key, round.ballot)
-        case .accepting(let register, _): body = .accept(key, round.ballot, register)
+        case .accepting(let register, _):
+            body = .accept(key, round.ballot, register)
+            // The voters store these receipts with the same sync as their vote.
+            if round.answered.isEmpty { trailer.receipts = receipts.removeAll() }
         }
-        context.send(body, in: epoch, to: epoch.names.filter { !round.answered.contains($0) }, immediately: true)
+        let voters = epoch.names.filter { !round.answered.contains($0) }
+        context.send(body, with: trailer, in: epoch, to: voters, immediately: true)
         rounds[key]?.due = context.now + Self.repeatInterval
         context.wake(at: context.now + Self.repeatInterval)
     }

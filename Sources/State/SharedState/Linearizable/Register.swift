@@ -24,6 +24,8 @@ package struct Register: Hashable, Sendable {
         /// The ``ReplicaContext/run`` of its proposer.
         let proposer: UInt64
         let revision: UInt64
+        /// A hash of the value, if the write has an idempotency key. Version 0.1 stored none.
+        var fingerprint: UInt64?
     }
 
     /// For clients that repeat a write.
@@ -33,7 +35,7 @@ package struct Register: Hashable, Sendable {
 
     /// `nil` for a tombstone.
     package var value: String?
-    /// Grows by one with each write.
+    /// Grows with each write, mostly by one.
     var revision: UInt64
     /// The oldest first.
     var writes: [Write] = []
@@ -48,12 +50,18 @@ package struct Register: Hashable, Sendable {
     ///
     /// - Parameter attempted: The lowest revision with which this write was proposed before. Another proposer may
     ///   have completed that proposal.
-    func applying(_ request: StateRequest, write: UInt64, proposer: UInt64, attempted: UInt64?) -> (
-        Register, StateResult
-    ) {
+    /// - Parameter floor: A new revision is higher than this.
+    func applying(
+        _ request: StateRequest, write: UInt64, proposer: UInt64, attempted: UInt64?, above floor: UInt64
+    ) -> (Register, StateResult) {
         guard request.isWrite else { return (self, .success(StateResponse(entry(request.key)))) }
         let text: String? = if case .put(let text) = request.operation { text } else { nil }
-        if let applied = writes.first(where: { $0.id == write }) {
+        let fingerprint = request.idempotencyKey.map { _ in (text.map { "put " + $0 } ?? "delete").stableHash }
+        let namesakes = writes.filter { $0.id == write }
+        let applied = namesakes.first { earlier in
+            earlier.fingerprint.map { $0 == fingerprint } ?? (earlier.revision != revision || value == text)
+        }
+        if let applied {
             let then = Register(value: text, revision: applied.revision)
             return (self, .success(StateResponse(then.entry(request.key))))
         }
@@ -62,6 +70,10 @@ package struct Register: Hashable, Sendable {
                 self,
                 .failure(StateError(.unknown, "other writes of the key overtook this one, which may have been applied"))
             )
+        }
+        guard namesakes.isEmpty else {
+            let reason = "the idempotency key was used for a write of another value: use a new one for each write"
+            return (self, .failure(StateError(.invalid, reason)))
         }
         if let condition = request.condition, condition != (value == nil ? .absent : .revision(String(revision))) {
             return (
@@ -72,7 +84,9 @@ package struct Register: Hashable, Sendable {
             )
         }
         var next = self
-        next.set(text, by: Write(id: write, proposer: proposer, revision: revision &+ 1))
+        next.set(
+            text,
+            by: Write(id: write, proposer: proposer, revision: max(revision, floor) &+ 1, fingerprint: fingerprint))
         return (next, .success(StateResponse(next.entry(request.key))))
     }
 
@@ -103,23 +117,30 @@ extension Ballot: WireCodable {
     package func write(to bytes: inout [UInt8]) { bytes.append(fields: counter, run, step) }
 }
 
+/// A fingerprint is encoded as the id of an additional write before its own, with the same revision. Version 0.1 can
+/// read that, whereas a register inside a message cannot get further fields.
 extension Register: WireCodable {
     package init(from reader: inout ByteReader) throws(FormatError) {
         try self.init(value: reader.read(), revision: reader.read(), forgotten: reader.read())
         for _ in 0..<(try reader.varint()) {
-            try writes.append(
-                Write(
-                    id: reader.fixed(UInt64.self), proposer: reader.fixed(UInt64.self),
-                    revision: revision &- reader.varint()))
+            var write = try Write(
+                id: reader.fixed(UInt64.self), proposer: reader.fixed(UInt64.self),
+                revision: revision &- reader.varint())
+            if writes.last?.revision == write.revision { write.fingerprint = writes.removeLast().id }
+            writes.append(write)
         }
     }
 
     package func write(to bytes: inout [UInt8]) {
-        bytes.append(fields: value, revision, forgotten, UInt64(writes.count))
+        bytes.append(fields: value, revision, forgotten, UInt64(writes.count + writes.count { $0.fingerprint != nil }))
         for write in writes {
-            bytes.append(fixed: write.id)
-            bytes.append(fixed: write.proposer)
-            bytes.append(varint: revision &- write.revision)
+            func append(id: UInt64) {
+                bytes.append(fixed: id)
+                bytes.append(fixed: write.proposer)
+                bytes.append(varint: revision &- write.revision)
+            }
+            if let fingerprint = write.fingerprint { append(id: fingerprint) }
+            append(id: write.id)
         }
     }
 }

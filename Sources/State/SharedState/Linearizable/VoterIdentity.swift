@@ -25,6 +25,9 @@ struct Verdict: Hashable, Sendable {
 /// | a peer has seen more of it | the same |
 /// | all other voters confirm it | it votes |
 /// | only a majority confirms it | it votes after ``grace``; if another peer objects later, a loss is reported |
+///
+/// After such a loss, replicas may have learned different registers under one revision. The replica then proposes an
+/// epoch that counts as a recovery, with which all of them start again from the voters' registers.
 struct VoterIdentity: Sendable {
     private static let grace = Duration.seconds(3)
     /// A peer that has missed more starts than these cannot object.
@@ -32,11 +35,17 @@ struct VoterIdentity: Sendable {
 
     private(set) var id: UInt64 = 0
     private(set) var isConfirmed = false
+    /// A loss was reported, and the epoch that recovers from it has not begun.
+    private(set) var needsRecovery = false
+    /// The highest ``revisionFloor(above:in:)`` of this run.
+    private(set) var highestFloor: UInt64 = 0
     private var starts: [Start] = []
     /// The store has voted since all voters last confirmed it.
     private var isUnverified = false
     private var confirmations: Set<String> = []
     private var graceEnd: Duration?
+    /// The ``revisionFloor(above:in:)`` of this epoch.
+    private var floor: UInt64?
 
     mutating func start(from records: [BucketKey: [UInt8]], writeCount: UInt64, in context: inout ReplicaContext)
         throws(FormatError)
@@ -45,6 +54,7 @@ struct VoterIdentity: Sendable {
         var reader = ByteReader(record, 0..<record.count)
         guard try String(from: &reader) == context.name else { return renew(in: &context) }
         (id, starts, isUnverified) = try (reader.read(), reader.read(), reader.read())
+        if !reader.isAtEnd { needsRecovery = try reader.read() }
         let next = Start(number: (starts.last?.number ?? 0) &+ 1, run: context.run, writeCount: writeCount)
         starts = (history(writeCount: writeCount) + [next]).suffix(Self.rememberedStarts)
         store(in: &context)
@@ -53,6 +63,28 @@ struct VoterIdentity: Sendable {
     /// The latest starts, with the present count in the last one.
     func history(writeCount: UInt64) -> [Start] {
         starts.dropLast() + starts.suffix(1).map { Start(number: $0.number, run: $0.run, writeCount: writeCount) }
+    }
+
+    /// The receipt for a vote, see ``Receipts``.
+    func receipt(writeCount: UInt64) -> [UInt64: Start] {
+        starts.last.map { [id: Start(number: $0.number, run: $0.run, writeCount: writeCount)] } ?? [:]
+    }
+
+    /// While the store may be an old copy, new revisions skip those that it may have forgotten. Otherwise 0.
+    mutating func revisionFloor(above highest: @autoclosure () -> UInt64, in context: inout ReplicaContext) -> UInt64 {
+        guard isUnverified else { return 0 }
+        let chosen = floor ?? context.unusedRevision(above: max(highest(), highestFloor))
+        floor = chosen
+        highestFloor = max(highestFloor, chosen)
+        return chosen
+    }
+
+    mutating func enterEpoch(afterLoss: Bool, in context: inout ReplicaContext) {
+        // The epoch may be a witness's, and lack the writes that have used the floor.
+        floor = nil
+        guard afterLoss, needsRecovery else { return }
+        needsRecovery = false
+        store(in: &context)
     }
 
     func isConfirmed(by peer: String) -> Bool { confirmations.contains(peer) }
@@ -65,6 +97,7 @@ struct VoterIdentity: Sendable {
         }
         if isConfirmed || isUnverified {
             context.reportLoss("\(context.name) has voted with an old copy of its store while \(peer) was away")
+            needsRecovery = true
         }
         renew(in: &context)
     }
@@ -84,45 +117,18 @@ struct VoterIdentity: Sendable {
     }
 
     private mutating func renew(in context: inout ReplicaContext) {
+        let old = self
         self = VoterIdentity()
+        needsRecovery = old.needsRecovery
+        highestFloor = old.highestFloor
         (id, isConfirmed, starts) = (context.nextRandom(), true, [Start(number: 1, run: context.run, writeCount: 0)])
         store(in: &context)
     }
 
     private func store(in context: inout ReplicaContext) {
         var record: [UInt8] = []
-        record.append(fields: context.name, id, starts, isUnverified)
+        record.append(fields: context.name, id, starts, isUnverified, needsRecovery)
         context.write(record, for: "voter")
-    }
-}
-
-/// The latest start that this replica has seen of each other one. Its record is `starts`.
-struct PeerStarts: Sendable {
-    /// Beyond this many, only the present voters are kept.
-    private static let limit = 128
-
-    private var latest: [UInt64: Start] = [:]
-
-    mutating func load(_ records: [BucketKey: [UInt8]]) throws(FormatError) {
-        if let record = records["starts"] { latest = try [UInt64: Start](encoded: record) }
-    }
-
-    mutating func check(_ hello: Hello, in epoch: Epoch, _ context: inout ReplicaContext) -> Verdict? {
-        guard let first = hello.starts.first, let current = hello.starts.last else { return nil }
-        let known = latest[hello.voter]
-        if let known, known.run == current.run {
-            // Not stored, which would write to the card with every heartbeat.
-            latest[hello.voter]?.writeCount = max(known.writeCount, current.writeCount)
-        } else if let known, known.number >= first.number,
-            !hello.starts.contains(where: { $0.run == known.run && $0.writeCount >= known.writeCount })
-        {
-            return Verdict(voter: hello.voter, run: current.run, isStale: true)
-        } else if epoch.hasVoter(hello.voter) || hello.epoch.hasVoter(hello.voter) {
-            if latest.count >= Self.limit { latest = latest.filter { epoch.hasVoter($0.key) } }
-            latest[hello.voter] = current
-            context.write(latest.encoded, for: "starts")
-        }
-        return Verdict(voter: hello.voter, run: current.run, isStale: false)
     }
 }
 

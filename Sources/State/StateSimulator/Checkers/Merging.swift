@@ -1,7 +1,7 @@
 import SharedState
 
 extension StateProperty {
-    /// Writes merge by the rules of ``Convergent``: only written texts are read, a text that a replica has replaced
+    /// Writes merge by the rules of `Convergent`: only written texts are read, a text that a replica has replaced
     /// does not return, sets keep every insertion that no removal has seen, and counters have the sum.
     ///
     /// A key must be used as only one kind of value, and only texts may be deleted.

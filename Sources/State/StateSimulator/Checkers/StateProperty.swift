@@ -6,6 +6,8 @@ public struct StateProperty: Sendable {
     public let name: String
     /// Describes a violation; returns `nil` if the history has none.
     public let violation: @Sendable (StateHistory) -> String?
+    /// `true` if it must hold even when a model has reported a loss.
+    private(set) var holdsAfterLoss = false
 
     /// Makes a property.
     public init(_ name: String, violation: @escaping @Sendable (StateHistory) -> String?) {
@@ -30,6 +32,24 @@ public struct StateProperty: Sendable {
         }
         return nil
     }
+
+    /// One revision of a key never stands for two values, not even after a reported loss.
+    public static let uniqueRevisions: StateProperty = {
+        var property = StateProperty("unique revisions") { history in
+            for (_, operations) in history.byKey {
+                var values: [String: StateValue] = [:]
+                for operation in operations {
+                    guard let entry = operation.response?.entry else { continue }
+                    if let other = values.updateValue(entry.value, forKey: entry.revision), other != entry.value {
+                        return "\(operation.summary) has revision \(entry.revision), as \(other) had"
+                    }
+                }
+            }
+            return nil
+        }
+        property.holdsAfterLoss = true
+        return property
+    }()
 
     /// A write has a higher revision than all that were returned for its key before it began.
     public static let growingRevisions = StateProperty("growing revisions") { history in

@@ -1,5 +1,6 @@
 import Environment
 import GatewayCore
+import KeySelection
 import Model
 
 /// Rotation of the cluster key while gateways start, crash and are partitioned. Nothing is encrypted: a message ends

@@ -1,6 +1,7 @@
 import Environment
 import GatewayCore
 import GatewaySetup
+import KeySelection
 import LogFormat
 import Model
 import RingLog

@@ -1,5 +1,6 @@
 import Environment
 import GatewayCore
+import KeySelection
 import LogFormat
 import Model
 import RingLog

@@ -1,5 +1,5 @@
 import Environment
-import GatewayCore
+import KeySelection
 import Model
 import Synchronization
 

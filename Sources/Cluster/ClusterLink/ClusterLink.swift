@@ -31,7 +31,7 @@ package final class ClusterLink: Sendable {
 
     private struct Running {
         let group: any EventLoopGroup
-        let datagrams: any Channel
+        let datagrams: (any Channel)?
     }
 
     private let running = Mutex<Running?>(nil)
@@ -160,8 +160,8 @@ package final class ClusterLink: Sendable {
     }
 
     private func serve(_ group: MultiThreadedEventLoopGroup, _ ready: @Sendable (Int) -> Void) async throws {
-        let datagrams = try await bind("UDP") { try await self.bindDatagrams(group) }
-        let port = datagrams.localAddress?.port ?? settings.port
+        let datagrams = settings.hasDatagrams ? try await bind("UDP") { try await self.bindDatagrams(group) } : nil
+        let port = datagrams?.localAddress?.port ?? settings.port
         let streams = try await bind("TCP") { try await self.bindStreams(group, port: port) }
         running.withLock { $0 = Running(group: group, datagrams: datagrams) }
         ready(port)
@@ -169,11 +169,12 @@ package final class ClusterLink: Sendable {
             self.outbound.endIdle()
         }
         defer { cleanup.cancel() }
+        // The link ends with its first socket.
+        let first = datagrams ?? streams
         try await withTaskCancellationHandler {
-            // The link ends with its datagram socket.
-            try await datagrams.closeFuture.get()
+            try await first.closeFuture.get()
         } onCancel: {
-            datagrams.close(promise: nil)
+            first.close(promise: nil)
         }
         streams.close(promise: nil)
         if !Task.isCancelled { throw LinkError("\(settings.host):\(port): the socket was closed") }
@@ -181,7 +182,7 @@ package final class ClusterLink: Sendable {
 
     private func bind(_ what: String, _ body: () async throws -> any Channel) async throws(LinkError) -> any Channel {
         do { return try await body() } catch {
-            throw LinkError("cluster.listen = \(settings.host):\(settings.port): \(what): \(error)")
+            throw LinkError("\(settings.listenSetting) = \(settings.host):\(settings.port): \(what): \(error)")
         }
     }
 

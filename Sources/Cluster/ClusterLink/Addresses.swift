@@ -11,7 +11,13 @@ extension PeerAddress {
     }
 
     /// Host and port of `HOST:PORT` or `[HOST]:PORT`.
-    package var parts: (host: String, port: Int)? {
+    package var parts: (host: String, port: Int)? { Self.parts(of: text) }
+
+    /// `nil` if `ip` is a name, not an address.
+    package init?(ip: String, port: Int) { self.init(try? SocketAddress(ipAddress: ip, port: port)) }
+
+    /// As ``parts``, for a text of any length.
+    package static func parts(of text: String) -> (host: String, port: Int)? {
         guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
             (1...65535).contains(port)
         else { return nil }

@@ -10,7 +10,7 @@ package import Model
 /// | three numbers | the message's number, the frame's index, and the number of frames |
 /// | the rest | a part of the message |
 package struct ControlFrames: Sendable {
-    static let marker: UInt8 = 0x17
+    package static let marker: UInt8 = 0x17
     /// Below the limit of a frame.
     private static let partBytes = 128 << 10
     /// A stream holds no more for one peer.

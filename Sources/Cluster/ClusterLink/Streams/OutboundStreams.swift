@@ -271,7 +271,7 @@ private final class OutboundEnd: ChannelInboundHandler {
     func channelActive(context: ChannelHandlerContext) {
         let channel = context.channel
         timeout = context.eventLoop.scheduleTask(in: OutboundStreams.handshakeTimeout) { [note] in
-            note("who answers there does not complete the TLS handshake")
+            note("the peer does not complete the TLS handshake")
             channel.close(promise: nil)
         }
         context.fireChannelActive()
@@ -296,15 +296,15 @@ private final class OutboundEnd: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
         // Streams of killed or restarted peers end in this way. This does not mean that they have another key.
-        case TLSError.uncleanShutdown(let isEarly): if isEarly { note("who answers there ended the handshake") }
+        case TLSError.uncleanShutdown(let isEarly): if isEarly { note("the peer ended the handshake") }
         case is TLSError where usesDerivedCertificates:
-            note("who answers there has another key, or speaks no TLS 1.3: both need the same cluster key")
+            note("the peer has a different key, or speaks no TLS 1.3: both need the same cluster key")
         case let error as TLSError:
             if let refusal = OwnCertificates.Refusal(error, now: wallSeconds()) {
                 counters.refuse(refusal, from: peer.text)
-                note("who answers there shows \(refusal.text)")
+                note("the peer shows \(refusal.text)")
             } else if isHandshakeComplete {
-                note("who answers there refuses this gateway's certificate")
+                note("the peer refuses this gateway's certificate")
             }
         default: break
         }

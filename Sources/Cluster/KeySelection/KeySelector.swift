@@ -1,6 +1,5 @@
 // Pure.
 package import Environment
-import Membership
 package import Model
 
 /// Selects the keys for each peer while this gateway has several. A peer may not have the first one yet, or may return with an old one.
@@ -20,7 +19,9 @@ package struct KeySelector: Sendable {
     /// The time between two attempts to reach a peer with the first key.
     package static let retryInterval = Duration.seconds(2)
     /// Peers whose keys are remembered. With more, all are forgotten, which costs some datagrams.
-    package static let maxPeers = MembershipLimits.members
+    package static let maxPeers = 4096
+    /// The keys that are remembered of one peer: as many as a gateway can have.
+    private static let maxKeys = 8
 
     /// The preferred key comes first. Never empty.
     private var keys: [UInt32]
@@ -50,7 +51,7 @@ package struct KeySelector: Sendable {
     package mutating func received(from peer: PeerAddress, under key: UInt32, now: MonotonicInstant) {
         if used.count >= Self.maxPeers, used[peer] == nil { used = [:] }
         // Forgets keys that no longer exist.
-        if used[peer]?.count ?? 0 >= KeyState.maxKeys { used[peer] = [:] }
+        if used[peer]?.count ?? 0 >= Self.maxKeys { used[peer] = [:] }
         used[peer, default: [:]][key] = now
     }
 

@@ -22,6 +22,10 @@ extension ClusterLink {
         package var start: StartID
         /// Configured certificates for streams; `nil`: certificates are derived from the keys.
         package var certificates: CertificateFiles?
+        /// `false`: the link has only streams, and opens no UDP socket.
+        package var hasDatagrams = true
+        /// The name of the setting with `host` and `port`, for errors.
+        package var listenSetting = "cluster.listen"
 
         package init(host: String, port: Int, address: PeerAddress, node: NodeID, start: StartID) {
             self.host = host

@@ -64,7 +64,7 @@ struct CertificateTests {
                     good.link.send(frame: [2], to: bad.address)
                     try await good.inbox.wait("the report that it is unreachable") { $0.unreachable == [bad.address] }
                     #expect(good.refused(kind) == 2)
-                    #expect(good.link.failure(to: bad.address)?.contains("who answers there shows \(words)") ?? false)
+                    #expect(good.link.failure(to: bad.address)?.contains("the peer shows \(words)") ?? false)
                     let named = good.link.counts.certificates
                     #expect(named.count == 2 && named.allSatisfy { $0.hasPrefix(words) }, "\(named)")
                     #expect(good.inbox.now.frames.isEmpty && bad.inbox.now.frames.isEmpty)
@@ -128,7 +128,7 @@ struct CertificateTests {
                 try await until("the count") { one.refused("a certificate that was revoked") == 1 }
                 one.link.send(frame: [3], to: stolen.address)
                 try await one.inbox.wait("the report that it is unreachable") { $0.unreachable == [stolen.address] }
-                #expect(one.link.failure(to: stolen.address) == "who answers there shows CN=client: revoked")
+                #expect(one.link.failure(to: stolen.address) == "the peer shows CN=client: revoked")
                 #expect(one.inbox.now.frames.count == 1 && stolen.inbox.now.frames.isEmpty)
             }
             // A revocation list of another authority is an error.

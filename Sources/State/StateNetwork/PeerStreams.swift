@@ -1,0 +1,168 @@
+import ClusterLink
+import Model
+import SharedState
+import StateRuntime
+import Synchronization
+
+/// The listening link of one replica, and the buckets that use it.
+///
+/// The hello of a stream has the sender's name in place of an address. The channel of a frame is the bucket's name.
+/// Each message begins with two texts, the receiver's name and the model's, which reveal mistakes in the settings.
+final class PeerStreams: Sendable {
+    private enum Phase {
+        case starting
+        case listening
+        case failed(TransportError)
+    }
+
+    private struct State {
+        var phase = Phase.starting
+        var link: ClusterLink?
+        /// By the name of the bucket.
+        var buckets: [String: (endpoint: StateEndpoint, failure: AsyncThrowingStream<Never, any Error>.Continuation)] =
+            [:]
+        var frames = ControlFrames()
+        var number = UInt64(UInt32.random(in: .min ... .max))
+    }
+
+    /// The limit of a frame's channel.
+    static let bucketNameBytes = 128
+
+    private let settings: TLSTransport.Settings
+    private let directory: PeerDirectory
+    private let state = Mutex(State())
+
+    init(_ settings: TLSTransport.Settings) {
+        self.settings = settings
+        directory = PeerDirectory(settings.peers)
+    }
+
+    /// Listens until the task is cancelled. An error goes to the buckets.
+    func run() async {
+        do {
+            let link = try makeLink()
+            state.withLock { $0.link = link }
+            let lookups = Task {
+                repeat { lookUpMissing() } while (try? await Task.sleep(for: PeerDirectory.lookupInterval)) != nil
+            }
+            defer { lookups.cancel() }
+            try await link.run { _ in
+                state.withLock { $0.phase = .listening }
+                publishPeers()
+            }
+        } catch {
+            let failure = TransportError("\(error)")
+            state.withLock { state in
+                state.phase = .failed(failure)
+                for bucket in state.buckets.values { bucket.failure.finish(throwing: failure) }
+            }
+        }
+        state.withLock { $0.link = nil }
+    }
+
+    private func makeLink() throws -> ClusterLink {
+        guard let name = PeerAddress(settings.replica) else { throw TransportError("the replica has no name") }
+        var own = ClusterLink.Settings(
+            host: settings.host, port: settings.port, address: name,
+            node: NodeID(high: .random(in: .min ... .max), low: .random(in: .min ... .max)),
+            start: StartID(.random(in: .min ... .max)))
+        own.hasDatagrams = false
+        own.listenSetting = "listen"
+        var receiver = ClusterLink.Receiver(datagram: { _, _ in }, frame: { _, _ in }, unreachable: { self.lost($0) })
+        receiver.intercept = { frame, sender in
+            self.receive(frame, from: sender.text)
+            return true
+        }
+        return try ClusterLink(own, keys: settings.key.ring, receiver: receiver)
+    }
+
+    /// Carries the messages of a bucket until the task is cancelled or the link fails.
+    func serve(_ endpoint: StateEndpoint) async throws {
+        let (failures, failure) = AsyncThrowingStream.makeStream(of: Never.self)
+        try state.withLock { state in
+            if case .failed(let error) = state.phase { throw error }
+            guard state.buckets[endpoint.bucket] == nil else {
+                throw TransportError("a bucket \(endpoint.bucket) runs on this transport already")
+            }
+            state.buckets[endpoint.bucket] = (endpoint, failure)
+        }
+        defer { state.withLock { $0.buckets[endpoint.bucket] = nil } }
+        publishPeers()
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { for try await _ in failures {} }
+            group.addTask {
+                for await (message, peer) in endpoint.outgoing { self.send(message, of: endpoint, to: peer) }
+            }
+        }
+    }
+
+    // MARK: Messages
+
+    private func send(_ message: [UInt8], of endpoint: StateEndpoint, to peer: String) {
+        let (link, number) = state.withLock { state in
+            state.number += 1
+            return (state.link, state.number)
+        }
+        guard let link, let address = directory.address(of: peer) else { return }
+        var bytes: [UInt8] = []
+        bytes.append(text: peer)
+        bytes.append(text: endpoint.model)
+        for frame in ControlFrames.frames(of: bytes + message, number: number, channel: endpoint.bucket) {
+            link.send(frame: frame, to: address)
+        }
+    }
+
+    private func receive(_ frame: [UInt8], from peer: String) {
+        guard settings.peers[peer] != nil else {
+            let problem =
+                peer == settings.replica ? "another replica has this name" : "it is not in this replica's addresses"
+            return setProblem(problem, with: peer)
+        }
+        directory.received(from: peer)
+        do throws(FormatError) {
+            guard frame.first == ControlFrames.marker else { throw .invalid("kind of frame") }
+            let joined = try state.withLock { state throws(FormatError) in try state.frames.receive(frame, from: peer) }
+            guard let (bucket, bytes) = joined else { return }
+            var reader = ByteReader(bytes)
+            let receiver = try reader.text(limit: PeerAddress.maxBytes, "receiver")
+            let model = try reader.text(limit: 256, "model")
+            guard receiver == settings.replica else {
+                return setProblem("it has this replica's address for \(receiver)", with: peer)
+            }
+            guard let endpoint = state.withLock({ $0.buckets[bucket]?.endpoint }) else { return }
+            if endpoint.accepts(model: model, of: peer) {
+                endpoint.receive(Array(bytes[reader.position...]), from: peer)
+            }
+        } catch {
+            setProblem("a message of it could not be read", with: peer)
+        }
+    }
+
+    // MARK: Peers
+
+    private func lost(_ address: PeerAddress) {
+        let reason = state.withLock { $0.link }?.failure(to: address) ?? "the connection has ended"
+        for peer in directory.lost(address) { setProblem("\(address): \(reason)", with: peer) }
+    }
+
+    private func lookUpMissing() {
+        directory.lookUpMissing { [weak self] peer, problem in
+            if let problem { self?.setProblem(problem, with: peer) }
+            self?.publishPeers()
+        }
+    }
+
+    /// There is no failure detection: every peer that has an address counts as alive.
+    private func publishPeers() {
+        state.withLock { state in
+            guard case .listening = state.phase else { return }
+            for bucket in state.buckets.values {
+                bucket.endpoint.setPeers(alive: directory.resolvedPeers, known: Array(settings.peers.keys))
+            }
+        }
+    }
+
+    private func setProblem(_ reason: String, with peer: String) {
+        state.withLock { for bucket in $0.buckets.values { bucket.endpoint.setProblem(reason, with: peer) } }
+    }
+}

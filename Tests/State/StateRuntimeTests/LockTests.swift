@@ -1,0 +1,94 @@
+import SharedState
+import StateRuntime
+import Synchronization
+import TestKit
+import Testing
+
+@Suite(.timeLimit(.minutes(2))) struct LockTests {
+    let network = InMemoryNetwork()
+
+    @Test func holdersTakeTurnsWithGrowingTokens() async throws {
+        let all = network.buckets(.linearizable())
+        let (tokens, holders) = AsyncStream.makeStream(of: UInt64.self)
+        try await Bucket.run(all) {
+            try await withThrowingDiscardingTaskGroup { group in
+                for bucket in all + all {
+                    group.addTask {
+                        try await bucket.withLock("lock", lease: .seconds(60)) { token in
+                            holders.yield(token)
+                            let count = try await bucket.get("count", as: Int.self)?.value ?? 0
+                            try await bucket.put("count", json: count + 1)
+                        }
+                    }
+                }
+            }
+            #expect(try await all[0].get("count", as: Int.self)?.value == 6)
+            #expect(try await all[0].get("lock") == nil)
+        }
+        holders.finish()
+        let order = await tokens.reduce([]) { $0 + [$1] }
+        #expect(order.count == 6 && order == Set(order).sorted())
+    }
+
+    @Test func anIsolatedHolderIsCancelledAndAnotherTakesOver() async throws {
+        let all = network.buckets(.linearizable())
+        try await Bucket.run(all) {
+            let first = Mutex<UInt64>(.max)
+            await #expect(throws: LockLostError(key: "lock")) {
+                try await all[0].withLock("lock", lease: .seconds(1)) { token in
+                    first.withLock { $0 = token }
+                    network.isolate("a")
+                    await waitForCancellation()
+                }
+            }
+            let second = try await all[1].withLock("lock") { $0 }
+            #expect(second > first.withLock { $0 })
+        }
+    }
+
+    @Test func aCancelledHolderRenewsUntilItsWorkHasEndedAndThenReleases() async throws {
+        let bucket = single(.linearizable(voters: ["a"]))
+        try await bucket.run {
+            let (began, mayEnd) = (Signal(), Signal())
+            let holder = Task {
+                try await bucket.withLock("lock", lease: .seconds(4)) { _ in
+                    began.send()
+                    await Task { await mayEnd.wait() }.value
+                    try Task.checkCancellation()
+                }
+            }
+            await began.wait()
+            holder.cancel()
+            let before = try await bucket.get("lock")
+            try await until("the lock is renewed") { try await bucket.get("lock") != before }
+            #expect(try await bucket.get("lock")?.text == before?.text)
+            mayEnd.send()
+            await #expect(throws: CancellationError.self) { try await holder.value }
+            #expect(try await bucket.get("lock") == nil)
+        }
+    }
+
+    @Test func aCancelledContenderLeavesTheLockAlone() async throws {
+        let bucket = single(.linearizable(voters: ["a"]))
+        try await bucket.run {
+            try await bucket.withLock("lock") { _ in
+                let contender = Task { try await bucket.withLock("lock") { _ in } }
+                contender.cancel()
+                await #expect(throws: CancellationError.self) { try await contender.value }
+                let entry = try await bucket.get("lock")
+                #expect(entry != nil)
+            }
+        }
+    }
+
+    @Test func aLockThatCannotWorkIsRefused() async throws {
+        let (eventual, linearizable) = (single(), single(.linearizable(voters: ["a"])))
+        try await Bucket.run([eventual, linearizable]) {
+            try await linearizable.put("text", "no lock")
+            #expect(await code { try await eventual.withLock("lock") { _ in } } == .invalid)
+            #expect(await code { try await linearizable.withLock("text") { _ in } } == .invalid)
+            #expect(await code { try await linearizable.withLock("lock", lease: .zero) { _ in } } == .invalid)
+        }
+        #expect(await code { try await linearizable.withLock("lock") { _ in } } == .unavailable)
+    }
+}
