@@ -44,7 +44,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: screenshots modbus-soak spreadsheets reference test-only test-program board-tree check-example lint-scripts
+.PHONY: screenshots modbus-soak spreadsheets reference test-only test-program board-tree check-example lint-scripts docs
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -64,6 +64,7 @@ help:
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
 	@echo "make reference  writes the pages of the configuration and the conditions from their declarations"
+	@echo "make docs     the DocC pages of the Swift libraries, in $(BUILD)/docs"
 	@echo "make format   formats all Swift sources"
 
 # Installs only what is missing, so that a machine without network can build again.
@@ -121,12 +122,18 @@ board-tree: setup-test
 check-example: setup-test
 	SWIFT="$(SWIFT)" Tests/check-example.sh
 
+docs: setup-build
+	$(COMPILE) $(WHOLE) --target StateNetwork $(QUIETLY)
+	$(COMPILE) $(WHOLE) --target StateSimulator $(QUIETLY)
+	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(TESTED)" $(BUILD)/docs
+
 # The preparations run side by side, as each leaves processors idle at times.
 # User-mode Linux slows down all that runs beside it, so the boards come last, one on each processor.
 test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
 test: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
 test: setup-test
 	@$(MAKE) --no-print-directory -j 2 lint test-program lint-scripts lab board-tree check-example
+	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(TESTED)" $(BUILD)/docs
 	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
 	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
 	printf '%s\n' power-cut outputs | xargs -n 1 -P $(JOBS) $(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs

@@ -7,5 +7,5 @@ set -eu
 folder=$(realpath --canonicalize-missing "${1:?usage: install-manual.sh FOLDER}")
 cd "$(dirname "$0")/.."
 
-find README.md CONTRIBUTING.md Config/covey.toml Config/site.toml Deploy/README.md Deploy/monitoring Documentation -type f ! -name '*.sh' \
-    -exec install -D -m 644 {} "$folder/{}" ';'
+find README.md CONTRIBUTING.md Config/covey.toml Config/site.toml Deploy/README.md Deploy/monitoring Documentation Sources/State/*/*.docc \
+    -type f ! -name '*.sh' -exec install -D -m 644 {} "$folder/{}" ';'

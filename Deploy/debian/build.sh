@@ -40,8 +40,8 @@ if [ -n "${VERSION:-}" ]; then
 elif git tag --points-at HEAD | grep -qxF "v$number" && git diff --quiet HEAD; then
     version=$number
 else
-    # apt upgrades only to higher versions.
-    version=$number+$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
+    # apt upgrades only to higher versions. The tilde sorts this one before the release of that number.
+    version=$number~$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
 fi
 
 case $(readelf -h "$program" | sed -n 's/^ *Machine: *//p') in
