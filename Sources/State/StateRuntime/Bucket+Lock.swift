@@ -32,7 +32,7 @@ extension Bucket {
     ///   - body: The work, which gets the fencing token. It must end soon when it is cancelled.
     /// - Returns: The result of `body`.
     /// - Throws: The error of `body`, or ``LockLostError``. Before `body` has begun: `CancellationError`, or a
-    ///   `StateError` if the bucket has stopped or cannot hold this lock.
+    ///   `StateError` if the bucket does not run or cannot hold this lock.
     public func withLock<Output: Sendable>(
         _ key: BucketKey, lease: Duration = .seconds(10),
         @_inheritActorContext _ body: @escaping @Sendable (_ token: UInt64) async throws -> Output
@@ -62,7 +62,7 @@ extension Bucket {
         var lock = contender()
         while !Task.isCancelled {
             let result = await perform(lock.request(now: Alarm.now))
-            if case .failure(let error) = result, error.code == .invalid || error.code == .limit || hasStopped {
+            if case .failure(let error) = result, error.code == .invalid || error.code == .limit || !isRunning {
                 throw error
             }
             lock.receive(result, now: Alarm.now)

@@ -215,13 +215,18 @@ public final class Bucket: Sendable {
     public var unreachablePeers: [String: String] { state.withLock { $0.endpoint }?.problems ?? [:] }
 
     /// Waits until requests can succeed, such as for a majority of the voters. Without a `timeout`, it throws only if
-    /// the task is cancelled or the bucket has stopped.
+    /// the task is cancelled or the bucket does not run.
     public func waitUntilAvailable(timeout: Duration? = nil) async throws(StateError) {
-        await wait(upTo: timeout) { $0.hasStopped || $0.hasStarted && $0.status.unavailable == nil }
+        let deadline = timeout.map { Alarm.now + $0 }
+        await wait(upTo: min(timeout ?? Self.startTime, Self.startTime)) { $0.isRunning || $0.failure != nil }
+        await wait(upTo: deadline.map { $0 - Alarm.now }) {
+            !$0.isRunning || $0.hasStarted && $0.status.unavailable == nil
+        }
         if Task.isCancelled { throw StateError(.unavailable, StateError.cancellation) }
         if let reason = status.unavailable { throw explained(StateError(.unavailable, reason)) }
     }
 
+    var isRunning: Bool { state.withLock { $0.isRunning } }
     var hasStopped: Bool { state.withLock { $0.hasStopped } }
 
     /// Returns when a run has started, or the task is cancelled.

@@ -81,6 +81,13 @@ import Testing
         }
     }
 
+    @Test func nothingWaitsForABucketThatWasNeverRun() async {
+        let bucket = single(.linearizable(voters: ["a"]))
+        async let lock = code { try await bucket.withLock("lock") { _ in } }
+        #expect(await code { try await bucket.waitUntilAvailable() } == .unavailable)
+        #expect(await lock == .unavailable)
+    }
+
     @Test func aLockThatCannotWorkIsRefused() async throws {
         let (eventual, linearizable) = (single(), single(.linearizable(voters: ["a"])))
         try await Bucket.run([eventual, linearizable]) {
