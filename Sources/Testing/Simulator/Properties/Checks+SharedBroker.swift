@@ -81,12 +81,25 @@ extension World {
         if mayBeUnreported(first, site) || first.isOverdue || second.isOverdue { return true }
         // The gateways could not reach each other, or one of them hung.
         let span = published - Self.recoveryTime...second.admittedAt + Self.recoveryTime
-        if record.isDisturbed(in: span) { return true }
+        if record.isDisturbed(in: span) || diedBehindAnother(second, site) { return true }
         // A gateway returned, and no other one had been reading all the time.
         return record.losses(in: 0...span.upperBound) > 0
             && !record.hasWitness(of: published...second.admittedAt, settling: 6 * SimulatedTime.second)
     }
 
+    /// `true` if the gateway died before it had read the message, and another one was behind with it, too. Reports tell
+    /// when a message reached its owner, so those of that one make the backlog seem to begin later than it does.
+    private func diedBehindAnother(_ copy: SharedSite.Copy, _ site: SharedSite) -> Bool {
+        let published = site.messages[copy.message].publishedAt
+        return site.record.receipts[copy.message].contains { gateway, received in
+            gateway != copy.gateway && received > published + Self.backlogAge
+                && received < copy.admittedAt
+                && site.record.losses(of: copy.gateway, in: received...copy.admittedAt) > 0
+        }
+    }
+
+    /// A message that arrives later than this has waited at the broker.
+    private static let backlogAge = 2 * SimulatedTime.second
     /// The interval of reports, and the longest delay of a slow network.
     private static let reportTime = 700 * SimulatedTime.millisecond
     /// The longest time from a start or the end of a partition until the gateways have handed over.
