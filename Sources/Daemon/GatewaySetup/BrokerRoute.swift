@@ -31,7 +31,8 @@ package final class BrokerRoute: Sendable, Equatable {
         // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are set, so that it stays equal.
         var parts = [
             topic.filter.text, topic.id, kind.name, decoding.metric ?? "", decoding.unit ?? "",
-            "\(decoding.paths)", "\(decoding.units.sorted { $0.key < $1.key })",
+            "[\(decoding.paths.map(\.fingerprint).joined(separator: ", "))]",
+            "\(decoding.units.sorted { $0.key < $1.key })",
             "\(decoding.zone.name == "local" ? 0 : decoding.zone.fixedOffset ?? 0)", decoding.baseTopic,
         ]
         if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
@@ -46,6 +47,18 @@ package final class BrokerRoute: Sendable, Equatable {
     /// Decoders need no comparison, as they are made from the device's configuration.
     package static func == (left: BrokerRoute, right: BrokerRoute) -> Bool {
         left.device == right.device && left.topic == right.topic && left.announced == right.announced
+    }
+}
+
+extension PathSetting {
+    /// The text that version 0.1 gets by reflection. It is spelled out, as reflection depends on the names of modules.
+    fileprivate var fingerprint: String {
+        func text(_ value: String?) -> String { value.map { "Optional(\($0))" } ?? "nil" }
+        let fields = [
+            "path: " + path.debugDescription, "metric: " + text(metric?.debugDescription),
+            "unit: " + text(unit?.debugDescription), "kind: " + text(kind.map { "Devices.ValueKind." + $0.rawValue }),
+        ]
+        return "Devices.PathSetting(\(fields.joined(separator: ", ")))"
     }
 }
 
