@@ -34,7 +34,9 @@ struct RotationTests {
         try await withPair(keys: Self.both, Known.ring) { one, late in
             one.link.send(frame: [1], to: late.address)
             try await one.inbox.wait("the report that it was not delivered") { !$0.unreachable.isEmpty }
-            try await until("the reason") { one.link.failure(to: late.address)?.contains("has another key") ?? false }
+            try await until("the reason") {
+                one.link.failure(to: late.address)?.contains("has a different key") ?? false
+            }
             one.link.send(frame: [2], to: late.address)
             try await late.inbox.wait("the second") { $0.frames.map(\.bytes) == [[2]] }
         }
@@ -117,7 +119,7 @@ struct RotationTests {
             #expect(one.link.failure(to: nobody) == "nobody listens there")
             // The end of a stream may be reported before its reason.
             try await until("the reason") {
-                one.link.failure(to: stranger.address)?.contains("has another key") ?? false
+                one.link.failure(to: stranger.address)?.contains("has a different key") ?? false
             }
             #expect(one.link.failure(to: one.address) == nil)
         }
