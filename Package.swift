@@ -186,7 +186,8 @@ addFolder(
         module("StateRuntime", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "SharedState"], small),
         module("StateNetwork", ["ClusterLink", "Model", "SharedState", "StateRuntime", "Threads"], small),
         module("StateSimulator", ["Environment", "Model", "SharedState"]),
-        tests("SharedStateTests", ["Environment", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
+        tests(
+            "SharedStateTests", ["Environment", "Model", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
         tests("StateRuntimeTests", ["SharedState", "StateNetwork", "StateRuntime", "TestKit"]),
     ])
 

@@ -55,27 +55,37 @@ package struct BucketDocument: Sendable {
     private let losses: Int
     /// By result.
     private let requests: [String: Int]
-    private let warnings: [String]
+    /// Why writes may have been lost lately.
+    private let recentLoss: String?
 
     package init(
         _ configuration: StateConfiguration, status: ModelStatus, keys: Int, losses: Int, requests: [String: Int],
-        warnings: [String]
+        recentLoss: String?
     ) {
         self.configuration = configuration
         self.status = status
         self.keys = keys
         self.losses = losses
         self.requests = requests
-        self.warnings = warnings
+        self.recentLoss = recentLoss
     }
 
-    var conditions: [Condition] { reasons.map { Condition(.bucketImpaired, configuration.name, $0) } }
-
-    private var reasons: [String] {
+    var conditions: [Condition] {
+        let name = configuration.name
+        func condition(_ ending: String, remedy: String? = nil) -> Condition {
+            Condition(.bucketImpaired, name, "bucket \(name)\(ending)", remedy: remedy)
+        }
         let missing =
             status.missingVoters.isEmpty ? [] : [" lacks the votes of " + status.missingVoters.joined(separator: ", ")]
-        let endings = (status.unavailable.map { [" is unavailable: \($0)"] } ?? missing) + warnings.map { ": \($0)" }
-        return endings.map { "bucket \(configuration.name)\($0)" }
+        var all = (status.unavailable.map { [" is unavailable: \($0)"] } ?? missing).map { condition($0) }
+        all += status.warnings.map {
+            condition(": \($0)", remedy: "compare [[state]] and covey state list on the gateways")
+        }
+        if let recentLoss {
+            let remedy = "check its values with covey state list \(name); this report ends after an hour"
+            all.append(condition(": writes may be lost, as \(recentLoss)", remedy: remedy))
+        }
+        return all
     }
 
     package func write(to json: inout JSONWriter) {
@@ -85,7 +95,7 @@ package struct BucketDocument: Sendable {
             json.member("store", configuration.store.rawValue)
             json.member("keys", keys)
             json.member("available", status.unavailable == nil)
-            json.list("reasons", reasons)
+            json.list("reasons", conditions.map(\.text))
             json.list("voters", status.voters)
             json.list("missing_voters", status.missingVoters)
             json.member("losses", losses)

@@ -41,6 +41,8 @@ public struct ModelStatus: Hashable, Sendable {
     public var voters: [String] = []
     /// Voters that do not answer, or have not rejoined yet.
     public var missingVoters: [String] = []
+    /// Faults that need an operator, although requests may succeed.
+    public var warnings: [String] = []
 
     /// Makes the status of an available bucket.
     public init() {}

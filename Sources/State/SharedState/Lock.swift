@@ -30,7 +30,8 @@ public struct Lock: Sendable {
     private let value: String
     /// The condition of the next write; `nil` if the key must be read first.
     private var condition: StateRequest.Condition? = .absent
-    private var watched: (revision: String, since: Duration)?
+    /// The holder's revision, and when it was first seen. A later contender with the same clock may go on from there.
+    package var watched: (revision: String, since: Duration)?
     private var sentAt = Duration.zero
 
     /// Makes a contender. `owner` must be unique among all clients and their restarts.
@@ -61,6 +62,7 @@ public struct Lock: Sendable {
     public mutating func receive(_ result: StateResult, now: Duration) {
         let wasWrite = condition != nil
         (condition, due) = (nil, now + min(lease / 10, .milliseconds(250)))
+        if case .failure(let error) = result, error.code == .conflict { due = now }
         guard case .success(let response) = result else { return }
         if let entry = response.entry, entry.text == value {
             condition = .revision(entry.revision)

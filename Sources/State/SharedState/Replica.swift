@@ -98,7 +98,7 @@ public struct Replica: Sendable {
         requests.append((id, context.now + StateLimits.requestTime, request.isWrite))
         do throws(StateError) {
             try StateLimits.check(request)
-            guard requests.count <= StateLimits.requests else {
+            guard requests.count <= StateLimits.requests * (request.isUrgent ? 2 : 1) else {
                 throw StateError(.unavailable, "\(StateLimits.requests) requests wait already: try again later")
             }
             if isStoreHung { throw StateError(.unavailable, Self.storeHangs) }

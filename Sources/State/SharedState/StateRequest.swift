@@ -3,7 +3,8 @@ public struct StateRequest: Hashable, Sendable {
     /// The action of a request. A model refuses those that it does not have with ``StateError/Code/invalid``.
     public enum Operation: Hashable, Sendable {
         case get
-        /// The entries of this replica whose keys begin with the request's key. It asks no other replica.
+        /// The entries of this replica whose keys begin with the request's key. It asks no other replica, but a
+        /// linearizable replica first catches up after its start.
         case list
         case put(String)
         case delete
@@ -36,6 +37,8 @@ public struct StateRequest: Hashable, Sendable {
     /// Lets a client repeat a linearizable write whose outcome is unknown: a write is not applied again while it is
     /// among the last eight of its key. Using it there for another value is ``StateError/Code/invalid``.
     public var idempotencyKey: String?
+    /// For the renewal of a lock: the request overtakes those that wait for its key, and has a limit of its own.
+    package var isUrgent = false
 
     /// Makes a request.
     public init(

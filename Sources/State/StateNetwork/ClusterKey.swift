@@ -1,4 +1,5 @@
 import ClusterLink
+public import FoundationEssentials
 import Glibc
 import Model
 
@@ -47,4 +48,9 @@ public struct TransportError: Error, Hashable, Sendable, CustomStringConvertible
     public let description: String
 
     init(_ description: String) { self.description = description }
+}
+
+extension TransportError: LocalizedError {
+    /// The description, for `localizedDescription`.
+    public var errorDescription: String? { description }
 }

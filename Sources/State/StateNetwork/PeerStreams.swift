@@ -7,7 +7,8 @@ import Synchronization
 /// The listening link of one replica, and the buckets that use it.
 ///
 /// The hello of a stream has the sender's name in place of an address. The channel of a frame is the bucket's name.
-/// Each message begins with two texts, the receiver's name and the model's, which reveal mistakes in the settings.
+/// Each message begins with two texts, the receiver's name and the model's, which reveal mistakes in the settings. A
+/// byte with its ``Kind`` follows.
 final class PeerStreams: Sendable {
     private enum Phase {
         case starting
@@ -15,12 +16,21 @@ final class PeerStreams: Sendable {
         case failed(TransportError)
     }
 
+    private enum Kind: UInt8 {
+        case message, ping, pong
+    }
+
+    private struct Served {
+        let endpoint: StateEndpoint
+        let failure: AsyncThrowingStream<Never, any Error>.Continuation
+        var pings = Pings()
+    }
+
     private struct State {
         var phase = Phase.starting
         var link: ClusterLink?
         /// By the name of the bucket.
-        var buckets: [String: (endpoint: StateEndpoint, failure: AsyncThrowingStream<Never, any Error>.Continuation)] =
-            [:]
+        var buckets: [String: Served] = [:]
         var frames = ControlFrames()
         var number = UInt64(UInt32.random(in: .min ... .max))
     }
@@ -84,21 +94,24 @@ final class PeerStreams: Sendable {
             guard state.buckets[endpoint.bucket] == nil else {
                 throw TransportError("a bucket \(endpoint.bucket) runs on this transport already")
             }
-            state.buckets[endpoint.bucket] = (endpoint, failure)
+            state.buckets[endpoint.bucket] = Served(endpoint: endpoint, failure: failure)
         }
         defer { state.withLock { $0.buckets[endpoint.bucket] = nil } }
         publishPeers()
         try await withThrowingDiscardingTaskGroup { group in
             group.addTask { for try await _ in failures {} }
             group.addTask {
-                for await (message, peer) in endpoint.outgoing { self.send(message, of: endpoint, to: peer) }
+                for await (message, peer) in endpoint.outgoing { self.send(.message, message, of: endpoint, to: peer) }
+            }
+            group.addTask {
+                repeat { self.ping(for: endpoint) } while (try? await Task.sleep(for: Pings.interval)) != nil
             }
         }
     }
 
     // MARK: Messages
 
-    private func send(_ message: [UInt8], of endpoint: StateEndpoint, to peer: String) {
+    private func send(_ kind: Kind, _ message: [UInt8] = [], of endpoint: StateEndpoint, to peer: String) {
         let (link, number) = state.withLock { state in
             state.number += 1
             return (state.link, state.number)
@@ -107,6 +120,7 @@ final class PeerStreams: Sendable {
         var bytes: [UInt8] = []
         bytes.append(text: peer)
         bytes.append(text: endpoint.model)
+        bytes.append(kind.rawValue)
         for frame in ControlFrames.frames(of: bytes + message, number: number, channel: endpoint.bucket) {
             link.send(frame: frame, to: address)
         }
@@ -130,8 +144,16 @@ final class PeerStreams: Sendable {
                 return setProblem("it has this replica's address for \(receiver)", with: peer)
             }
             guard let endpoint = state.withLock({ $0.buckets[bucket]?.endpoint }) else { return }
-            if endpoint.accepts(model: model, of: peer) {
-                endpoint.receive(Array(bytes[reader.position...]), from: peer)
+            guard endpoint.accepts(model: model, of: peer) else {
+                return state.withLock { $0.buckets[bucket]?.pings.reset(peer) }
+            }
+            switch Kind(rawValue: try reader.byte()) {
+            case .message: endpoint.receive(Array(bytes[reader.position...]), from: peer)
+            case .ping: send(.pong, of: endpoint, to: peer)
+            case .pong:
+                state.withLock { $0.buckets[bucket]?.pings.reset(peer) }
+                endpoint.setProblem(nil, with: peer)
+            case nil: throw .invalid("kind of message")
             }
         } catch {
             setProblem("a message of it could not be read", with: peer)
@@ -139,6 +161,20 @@ final class PeerStreams: Sendable {
     }
 
     // MARK: Peers
+
+    private func ping(for endpoint: StateEndpoint) {
+        for peer in settings.peers.keys {
+            let isSilent = state.withLock { state in
+                state.buckets[endpoint.bucket]?.pings.sent(to: peer)
+                return state.buckets[endpoint.bucket]?.pings.isSilent(peer) ?? false
+            }
+            if isSilent {
+                let causes = "it may be paused, may not run the bucket \(endpoint.bucket), or the addresses may differ"
+                endpoint.setProblem("it does not answer: " + causes, with: peer)
+            }
+            send(.ping, of: endpoint, to: peer)
+        }
+    }
 
     private func lost(_ address: PeerAddress) {
         let reason = state.withLock { $0.link }?.failure(to: address) ?? "the connection has ended"
@@ -152,7 +188,7 @@ final class PeerStreams: Sendable {
         }
     }
 
-    /// There is no failure detection: every peer that has an address counts as alive.
+    /// Every peer that has an address counts as alive, as models repeat their messages only to those.
     private func publishPeers() {
         state.withLock { state in
             guard case .listening = state.phase else { return }
@@ -163,6 +199,11 @@ final class PeerStreams: Sendable {
     }
 
     private func setProblem(_ reason: String, with peer: String) {
-        state.withLock { for bucket in $0.buckets.values { bucket.endpoint.setProblem(reason, with: peer) } }
+        state.withLock { state in
+            for (name, bucket) in state.buckets {
+                bucket.endpoint.setProblem(reason, with: peer)
+                state.buckets[name]?.pings.reset(peer)
+            }
+        }
     }
 }

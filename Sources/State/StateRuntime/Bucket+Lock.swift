@@ -1,4 +1,5 @@
 public import SharedState
+import Synchronization
 
 /// The error of ``Bucket/withLock(_:lease:_:)`` if the lock could not be renewed while its work ran.
 public struct LockLostError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -9,7 +10,23 @@ public struct LockLostError: Error, Hashable, Sendable, CustomStringConvertible 
     public init(key: BucketKey) { self.key = key }
 
     /// What happened.
-    public var description: String { "the lock \(key) could not be renewed in time, and another client may hold it" }
+    public var description: String { "the lock \(key) could not be renewed, and another client may hold it" }
+}
+
+/// What the contenders of one replica have seen of the holders, so that attempts shorter than a lease add up to one.
+final class LockHolders: Sendable {
+    private static let limit = 1024
+
+    private let seen = Mutex<[BucketKey: (revision: String, since: Duration)]>([:])
+
+    subscript(key: BucketKey) -> (revision: String, since: Duration)? { seen.withLock { $0[key] } }
+
+    func record(_ lock: Lock, at key: BucketKey) {
+        seen.withLock { seen in
+            if seen.count >= Self.limit, seen[key] == nil { seen = [:] }
+            if seen[key]?.revision != lock.watched?.revision, lock.watched != nil { seen[key] = lock.watched }
+        }
+    }
 }
 
 extension Bucket {
@@ -20,7 +37,8 @@ extension Bucket {
     ///
     /// It waits for the lock as long as it takes, also while there is no majority. It renews the lock while `body`
     /// runs. If that fails for nine tenths of the lease, it cancels `body`, waits for its end, and throws
-    /// ``LockLostError``. The lock is not reentrant, and waiting clients get it in no particular order.
+    /// ``LockLostError``. The lock is not reentrant. It is not fair either: a client that locks again at once may keep the
+    /// others waiting.
     ///
     /// A paused process may go on after its lease. So `body` gets a fencing token, which is higher for each new holder.
     /// The protected resource should refuse a token below the highest one that it has seen.
@@ -65,7 +83,9 @@ extension Bucket {
             if case .failure(let error) = result, error.code == .invalid || error.code == .limit || !isRunning {
                 throw error
             }
+            lock.watched = lockHolders[key] ?? lock.watched
             lock.receive(result, now: Alarm.now)
+            lockHolders.record(lock, at: key)
             switch lock.state {
             case .held(let token, let until): if Alarm.now < until { return (lock, token) }
             case .lost: lock = contender()
@@ -92,6 +112,7 @@ extension Bucket {
 
     /// Reads the key first, as the outcome of the last write may be unknown. It also works in a cancelled task.
     private func release(_ lock: Lock, at key: BucketKey) async {
+        guard isRunning else { return }
         let deadline = Alarm.now + Self.releaseTime
         await Task {
             let entry = try? await perform(StateRequest(.get, key), until: deadline).get().entry
@@ -99,8 +120,11 @@ extension Bucket {
         }.value
     }
 
+    /// Performs a request of the holder, which must not wait behind those of the application.
     private func perform(_ request: StateRequest, until deadline: Duration) async -> StateResult {
-        let attempt = Task { await perform(request) }
+        var urgent = request
+        urgent.isUrgent = true
+        let attempt = Task { [urgent] in await perform(urgent) }
         let timer = Task {
             try await Task.sleep(for: deadline - Alarm.now)
             attempt.cancel()

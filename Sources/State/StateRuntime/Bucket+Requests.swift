@@ -31,6 +31,8 @@ extension Bucket {
     }
 
     /// Returns the entries of this replica, sorted by key. In every model they may lag behind other replicas.
+    ///
+    /// After its start, a linearizable replica answers only when it has caught up with a majority.
     public func list(prefix: BucketKey = "", session: StateSession? = nil) async throws(StateError) -> [StateEntry] {
         try await send(StateRequest(.list, prefix), session).entries
     }
@@ -74,12 +76,11 @@ extension Bucket {
         return response
     }
 
-    /// Adds the problems of the transport to an error that they may have caused.
+    /// Adds the problems of the model and the transport to an error that they may have caused.
     func explained(_ error: StateError) -> StateError {
-        let problems = unreachablePeers.sortedByKey.map { "\($0.key): \($0.value)" }
-        guard [.unavailable, .unknown].contains(error.code), !error.isCancellation, !problems.isEmpty else {
-            return error
-        }
+        guard [.unavailable, .unknown].contains(error.code), !error.isCancellation else { return error }
+        let problems = status.warnings + unreachablePeers.sortedByKey.map { "\($0.key): \($0.value)" }
+        guard !problems.isEmpty else { return error }
         return StateError(error.code, "\(error) (\(problems.joined(separator: "; ")))")
     }
 }

@@ -14,6 +14,7 @@ extension Bucket {
     public static func run<Output: Sendable>(
         _ buckets: [Bucket], @_inheritActorContext _ body: @escaping @Sendable () async throws -> Output
     ) async throws -> Output {
+        try claim(buckets)
         let work = Task {
             for bucket in buckets { await bucket.waitUntilStarted() }
             try Task.checkCancellation()
@@ -22,7 +23,7 @@ extension Bucket {
         let runs = buckets.map { bucket in
             Task {
                 defer { work.cancel() }
-                try await bucket.run()
+                try await bucket.runClaimed()
             }
         }
         let result = await work.resultForwardingCancellation

@@ -17,17 +17,19 @@ public struct StateChange: Hashable, Sendable {
 extension Bucket {
     /// The entries of this replica whose keys begin with `prefix`, and then each change of them.
     ///
-    /// A watch shows this replica's copy, so it may lag and skip values, and after a start it may begin with old ones.
-    /// It always arrives at the latest value. A reader that is 4,096 changes behind gets only the latest change of each
-    /// key. The sequence ends when the bucket stops, or the reading task is cancelled.
+    /// A watch shows this replica's copy, so it may lag and skip values, but it always arrives at the latest value. A
+    /// reader that is 4,096 changes behind gets only the latest change of each key.
+    ///
+    /// The sequence begins when the bucket runs and, if it is linearizable, has caught up with a majority. It ends when
+    /// that run ends, or the reading task is cancelled.
     public func watch(prefix: BucketKey) -> AsyncStream<StateChange> {
-        let watch = watchers.add(.prefix(prefix), isOver: hasStopped)
+        let watch = watchers.add(.prefix(prefix))
         return AsyncStream { await watch.next() }
     }
 
     /// The key's present entry, and then each new one; `nil` while it has no value. See ``watch(prefix:)``.
     public func watch(_ key: BucketKey) -> AsyncStream<StateEntry?> {
-        let watch = watchers.add(.key(key), isOver: hasStopped)
+        let watch = watchers.add(.key(key))
         return AsyncStream { await watch.next().map(\.entry) }
     }
 
@@ -38,7 +40,7 @@ extension Bucket {
     public func watch<Value: Decodable & Sendable>(
         _ key: BucketKey, as type: Value.Type
     ) -> AsyncThrowingStream<Value?, any Error> {
-        let watch = watchers.add(.key(key), isOver: hasStopped)
+        let watch = watchers.add(.key(key))
         return AsyncThrowingStream { try await watch.next().map { try $0.entry?.decode(as: type) } }
     }
 }

@@ -1,3 +1,4 @@
+import Model
 public import SharedState
 import Synchronization
 
@@ -18,6 +19,13 @@ public final class Bucket: Sendable {
         case loss(String)
     }
 
+    /// Watches begin when the replica answers a list, as its entries may be incomplete until then.
+    private enum Opening: Equatable {
+        case due
+        case asked(RequestID)
+        case done
+    }
+
     private struct State {
         var isRunning = false
         var replica: Replica?
@@ -33,9 +41,9 @@ public final class Bucket: Sendable {
         var peers = Replica.Event.peers(alive: [], known: [])
         var losses: [String] = []
         var alarm = Alarm()
+        var opening = Opening.due
 
         var notReadyReason: String { failure ?? "the bucket is not running yet" }
-        var hasStopped: Bool { failure != nil && !isRunning }
 
         var status: ModelStatus {
             var status = replica?.status ?? ModelStatus()
@@ -46,10 +54,13 @@ public final class Bucket: Sendable {
 
     private static let keptLosses = 16
     private static let startTime = Duration.seconds(2)
+    /// A century. The clock cannot add much more.
+    private static let longestWait = Duration.seconds(100 * 365 * 86_400 as Int64)
 
     /// The name of this replica.
     public let replica: String
     let watchers = Watchers()
+    let lockHolders = LockHolders()
     private let model: any ConsistencyModel
     private let store: any StateStore
     private let connection: (bucket: String, transport: any StateTransport)?
@@ -85,9 +96,21 @@ public final class Bucket: Sendable {
     /// Runs until the task is cancelled, or throws the error of the store or the transport. Call it again to restart
     /// from the store.
     public func run() async throws {
-        guard !state.withLock({ exchange(&$0.isRunning, with: true) }) else {
+        try Self.claim([self])
+        try await runClaimed()
+    }
+
+    /// Marks all buckets as running, or throws and marks none.
+    static func claim(_ buckets: [Bucket]) throws(StateError) {
+        for (index, bucket) in buckets.enumerated()
+        where bucket.state.withLock({ exchange(&$0.isRunning, with: true) }) {
+            for earlier in buckets[..<index] { earlier.state.withLock { $0.isRunning = false } }
             throw StateError(.invalid, "the bucket is running already")
         }
+    }
+
+    /// As ``run()``, after ``claim(_:)``.
+    func runClaimed() async throws {
         do {
             try await serve()
             await stop(because: "the bucket was stopped")
@@ -105,8 +128,7 @@ public final class Bucket: Sendable {
     }
 
     private func serve() async throws {
-        let started = try Replica(
-            name: replica, model: model, records: try await store.load(), seed: .random(in: .min ... .max))
+        let started = try await loadReplica()
         let (commits, continuation) = AsyncStream.makeStream(
             of: [StoreWrite].self, bufferingPolicy: .bufferingOldest(1))
         let endpoint = connection.map { StateEndpoint(of: self, bucket: $0.bucket, model: model.name) }
@@ -119,6 +141,7 @@ public final class Bucket: Sendable {
             watchers.start(with: started.model.entries)
             events(.started(started.model.entries))
             step(state.peers, &state)
+            openWatches(&state)
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask(executorPreference: store.executor) { [self] in
@@ -132,6 +155,19 @@ public final class Bucket: Sendable {
             }
             defer { group.cancelAll() }
             try await group.next()
+        }
+    }
+
+    private func loadReplica() async throws -> Replica {
+        let records = try await store.load()
+        do {
+            return try Replica(name: replica, model: model, records: records, seed: .random(in: .min ... .max))
+        } catch let error as FormatError {
+            let place = (store as? DiskStateStore)?.path ?? "the store"
+            throw StateError(
+                .invalid,
+                "\(place) has records that the model \(model.name) cannot read (\(error)): each bucket and model needs its own store"
+            )
         }
     }
 
@@ -162,9 +198,10 @@ public final class Bucket: Sendable {
 
     // MARK: Requests and messages
 
-    /// Performs a request within `StateLimits.requestTime`. Before that, it waits up to two seconds for the first run.
+    /// Performs a request within `StateLimits.requestTime`. Before that, it waits up to two seconds for a run that is
+    /// about to start; without a transport, only for the first one.
     public func perform(_ request: StateRequest) async -> StateResult {
-        await wait(upTo: Self.startTime) { $0.replica != nil || $0.failure != nil }
+        await wait(upTo: Self.startTime) { $0.replica != nil || $0.failure != nil && connection == nil }
         let id = nextID.add(1, ordering: .relaxed).newValue
         return await withTaskCancellationHandler {
             await withCheckedContinuation { caller in
@@ -217,8 +254,9 @@ public final class Bucket: Sendable {
     /// Waits until requests can succeed, such as for a majority of the voters. Without a `timeout`, it throws only if
     /// the task is cancelled or the bucket does not run.
     public func waitUntilAvailable(timeout: Duration? = nil) async throws(StateError) {
+        let timeout = timeout.map { min(max($0, .zero), Self.longestWait) }
         let deadline = timeout.map { Alarm.now + $0 }
-        await wait(upTo: min(timeout ?? Self.startTime, Self.startTime)) { $0.isRunning || $0.failure != nil }
+        await wait(upTo: min(timeout ?? Self.startTime, Self.startTime)) { $0.isRunning }
         await wait(upTo: deadline.map { $0 - Alarm.now }) {
             !$0.isRunning || $0.hasStarted && $0.status.unavailable == nil
         }
@@ -227,7 +265,6 @@ public final class Bucket: Sendable {
     }
 
     var isRunning: Bool { state.withLock { $0.isRunning } }
-    var hasStopped: Bool { state.withLock { $0.hasStopped } }
 
     /// Returns when a run has started, or the task is cancelled.
     func waitUntilStarted() async { await wait(upTo: nil) { $0.hasStarted } }
@@ -258,6 +295,11 @@ public final class Bucket: Sendable {
             case .send(let message, let peer):
                 state.endpoint?.send(message, to: peer)
                 events(.send(message, to: peer))
+            case .respond(let id, let result) where state.opening == .asked(id):
+                // A model may have no list at all.
+                let isReady = if case .failure(let error) = result { error.code == .invalid } else { true }
+                state.opening = isReady ? .done : .due
+                if isReady { watchers.open() }
             case .respond(let id, let result): state.callers.removeValue(forKey: id)?.resume(returning: result)
             case .commit(let writes): state.commits?.yield(writes)
             case .changed(let key, let entry):
@@ -276,6 +318,14 @@ public final class Bucket: Sendable {
         state.withLock { state in
             state.alarm.clear()
             step(.tick, &state)
+            openWatches(&state)
         }
+    }
+
+    private func openWatches(_ state: inout State) {
+        guard state.opening == .due, state.replica != nil else { return }
+        let id = nextID.add(1, ordering: .relaxed).newValue
+        state.opening = .asked(id)
+        step(.request(id, StateRequest(.list)), &state)
     }
 }

@@ -5,11 +5,11 @@ public import SharedState
 import Synchronization
 
 /// The store `disk`: one SQLite file, synced with every commit. A damaged file is renamed to `NAME.damaged-N`, and the
-/// replica continues as after a lost disk.
+/// replica continues as after a lost disk. Its errors are of the type `StateError`.
 public final class DiskStateStore: StateStore {
     private static let space = KeySpace("state")
 
-    private let path: String
+    let path: String
     private let onDamage: @Sendable (String) -> Void
     private let loaded = Mutex<SQLiteStore?>(nil)
     private var file: SQLiteStore? { loaded.withLock { $0 } }
@@ -27,11 +27,15 @@ public final class DiskStateStore: StateStore {
     /// Opens the file anew, as the card may have been replaced.
     public func load() async throws -> [BucketKey: [UInt8]] {
         await file?.close()
-        if let slash = path.lastIndex(of: "/") { try File.makeDirectory(String(path[..<slash])) }
-        let opened = try await SQLiteStore.open(at: path)
-        loaded.withLock { $0 = opened }
-        for damaged in opened.setAside { onDamage("\(damaged)") }
-        return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
+        do {
+            if let slash = path.lastIndex(of: "/") { try File.makeDirectory(String(path[..<slash])) }
+            let opened = try await SQLiteStore.open(at: path)
+            loaded.withLock { $0 = opened }
+            for damaged in opened.setAside { onDamage("\(damaged)") }
+            return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
+        } catch {
+            throw failure(error, remedy: "its folder must be writable, and no other bucket may have it open")
+        }
     }
 
     /// Closes the file, so that another store can open it.
@@ -39,11 +43,20 @@ public final class DiskStateStore: StateStore {
 
     /// One transaction, and one sync.
     public func commit(_ writes: [StoreWrite]) async throws {
-        guard let file else { throw KeyValueError(.closed, "\(path) is not loaded") }
-        try await file.apply(
-            writes.map { write in
-                write.record.map { .put(Self.space, key: write.key.description, value: $0) }
-                    ?? .delete(Self.space, key: write.key.description)
-            })
+        guard let file else { throw StateError(.invalid, "\(path) is not loaded") }
+        do {
+            try await file.apply(
+                writes.map { write in
+                    write.record.map { .put(Self.space, key: write.key.description, value: $0) }
+                        ?? .delete(Self.space, key: write.key.description)
+                })
+        } catch {
+            throw failure(error, remedy: "check its disk")
+        }
+    }
+
+    private func failure(_ error: any Error, remedy: String) -> StateError {
+        let cause = "\(error)"
+        return StateError(.unavailable, (cause.contains(path) ? "" : "\(path): ") + "\(cause); \(remedy)")
     }
 }

@@ -8,37 +8,39 @@ final class Watchers: Sendable {
     }
 
     private struct State {
-        /// `nil` while the bucket does not run.
-        var entries: [BucketKey: StateEntry]?
+        var entries: [BucketKey: StateEntry] = [:]
+        /// `false` while the bucket does not run, or its entries are incomplete.
+        var isOpen = false
         var references: [Reference] = []
     }
 
     private let state = Mutex(State())
 
-    /// Makes a watch, which is removed when it is released. Before a run, it waits for the entries of that run.
-    func add(_ selection: Watch.Selection, isOver: Bool) -> Watch {
+    /// Makes a watch, which is removed when it is released. It begins with ``open()``, or at once after that.
+    func add(_ selection: Watch.Selection) -> Watch {
         let watch = Watch(selection)
         state.withLock { state in
-            if isOver { return watch.finish() }
             state.references.removeAll { $0.watch == nil }
             state.references.append(Reference(watch: watch))
-            if let entries = state.entries { watch.begin(with: entries) }
+            if state.isOpen { watch.begin(with: state.entries) }
         }
         return watch
     }
 
     func start(with entries: [StateEntry]) {
-        let byKey = Dictionary(entries.map { ($0.key, $0) }) { $1 }
+        state.withLock { $0.entries = Dictionary(entries.map { ($0.key, $0) }) { $1 } }
+    }
+
+    func open() {
         state.withLock { state in
-            state.entries = byKey
-            for reference in state.references { reference.watch?.begin(with: byKey) }
+            state.isOpen = true
+            for reference in state.references { reference.watch?.begin(with: state.entries) }
         }
     }
 
     func set(_ key: BucketKey, to entry: StateEntry?) {
         state.withLock { state in
-            guard state.entries?[key] != entry else { return }
-            state.entries?[key] = entry
+            guard exchange(&state.entries[key], with: entry) != entry, state.isOpen else { return }
             for reference in state.references { reference.watch?.append(StateChange(key: key, entry: entry)) }
         }
     }

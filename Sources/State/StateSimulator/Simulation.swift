@@ -82,6 +82,9 @@ public struct Simulation: Sendable {
             clients.record(StateRequest(.put(node.name), "last"), session: index, at: node) { result in
                 if case .failure(let error) = result { unavailable = "\(node.name): \(error)" }
             }
+            cluster.submit(StateRequest(.list), to: node) { result in
+                if case .failure(let error) = result, error.code != .invalid { unavailable = "\(node.name): \(error)" }
+            }
         }
         scheduler.run(for: StateLimits.requestTime * 2)
         let disagreement = readAll(cluster, clients)

@@ -1,3 +1,4 @@
+import Model
 import SharedState
 import Testing
 
@@ -23,6 +24,62 @@ import Testing
         for number in 2...8 { site.ask("a", .put("\(number)")) }
         #expect(try site.ask("b", .put("1")) { $0.idempotencyKey = "once" }.get() == first)
         #expect(site.ask("c", .get).entry?.text == "8")
+    }
+
+    @Test func fingerprintsComeBeforeTheWritesThatVersionOneKeeps() throws {
+        for number in 1...8 { site.ask("a", .put("\(number)")) { $0.idempotencyKey = "id \(number)" } }
+        site.heal()
+        let record = try #require(site["a"].records["k/k"])
+        let encoded = try AcceptorRecord<Slot>(encoded: record).content.register.encoded
+        // A write has an id, a proposer, and one byte for its age.
+        let ids = (1...8).map { Array(encoded.suffix(17 * (9 - $0)).prefix(8)) }
+        #expect(ids == (1...8).map { withUnsafeBytes(of: "id \($0)".stableHash.littleEndian, Array.init) })
+    }
+
+    @Test(arguments: [["a"], ["d"], ["a", "b", "c", "d"]], [false, true])
+    func theFirstListAfterAStartHasAllEntries(restarted: [String], losesStore: Bool) throws {
+        let site = Script(.linearizable(voters: ["a", "b", "c"]), names: ["a", "b", "c", "d"])
+        for number in 0..<100 { site.ask("b", .put("1"), BucketKey("k\(number)")) }
+        site.stop(restarted[0])
+        site.ask("b", .put("1"), "missed")
+        site.ask("b", .delete, "k0")
+        for name in restarted.dropFirst() { site.stop(name) }
+        if losesStore { site[restarted[0]].records = [:] }
+        for name in restarted { site.cluster.start(site[name]) }
+        var result = site.ask(restarted[0], .list, "")
+        if result.code == .unavailable { result = site.ask(restarted[0], .list, "") }
+        let keys = try result.get().entries.map(\.key)
+        #expect(keys.count == 100 && keys.contains("missed") && !keys.contains("k0"))
+    }
+
+    @Test func aReplicaThatStartsAloneRefusesAListAndOneThatIsLeftAloneDoesNot() {
+        site.ask("a", .put("1"))
+        site.stop("b", "c")
+        #expect(site.ask("a", .list).entry?.text == "1")
+        site.stop("a")
+        site.cluster.start(site["a"])
+        #expect(site.ask("a", .list).error?.description.hasPrefix("a has not caught up since its start: no") == true)
+    }
+
+    @Test func aSeparatelyCreatedBucketIsAWarningOnBothSides() {
+        site.ask("a", .put("1"))
+        site.stop("c")
+        site["c"].records = ScriptedCluster(model: .linearizable(voters: ["c"]), seed: 2)[storeOf: "c"]
+        site.heal()
+        #expect(site.ask("a", .get).entry?.text == "1")
+        #expect(site["a"].replica?.status.unavailable == nil)
+        for (name, other) in [("a", "c"), ("c", "a")] {
+            #expect(site[name].replica?.status.warnings.first?.hasPrefix("\(other) has a separately created") == true)
+        }
+    }
+
+    @Test func anUrgentRequestOvertakesAFullQueue() {
+        var answered = 0
+        for _ in 0..<300 {
+            site.cluster.submit(StateRequest(.get, "k"), to: site["a"]) { if $0.code == nil { answered += 1 } }
+        }
+        #expect(site.ask("a", .put("1")) { $0.isUrgent = true }.code == nil)
+        #expect(answered <= 1)
     }
 
     @Test func anIdempotencyKeyWithAnotherValueIsRefused() throws {
@@ -131,7 +188,7 @@ import Testing
         #expect(site.ask("a", .get).code == .unavailable)
         site.heal()
         #expect(site.ask("a", .get).entry?.text == "1")
-        #expect(site.cluster.reportedLosses.contains { $0.hasPrefix("a majority of the voters lost its stores") })
+        #expect(site.cluster.reportedLosses.contains { $0.hasSuffix("most voters lost their stores") })
     }
 
     @Test(arguments: [false, true]) func anOldImageIsHarmlessOrReported(witnessIsAway: Bool) {

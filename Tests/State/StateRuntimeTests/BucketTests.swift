@@ -86,7 +86,41 @@ import Testing
         }
         #expect(await early.reduce([]) { $0 + [$1?.text] } == [nil, "one", nil])
         #expect(await late.reduce([]) { $0 + ["\($1.key)=\($1.entry?.text ?? "")"] } == ["p/1=one", "p/2=two", "p/1="])
-        #expect(await bucket.watch(prefix: "").first { _ in true } == nil)
+    }
+
+    @Test func aWatchAfterARestartBeginsWithTheStoredValue() async throws {
+        let folder = Folder()
+        let all = ["a", "b", "c"].map {
+            Bucket(
+                "test", model: .linearizable(), store: DiskStateStore(path: "\(folder.path)/\($0).db"),
+                transport: network.transport(for: $0))
+        }
+        try await Bucket.run(all) { _ = try await all[0].put("k", "1") }
+        // These calls come before the second run has started.
+        let watch = all[1].watch("k")
+        async let read = all[2].get("k")
+        let running = Task { try await Bucket.run(all) { await waitForCancellation() } }
+        #expect(await watch.first { _ in true }??.text == "1")
+        #expect(try await read?.text == "1")
+        try await all[0].waitUntilAvailable(timeout: .seconds(Int64.max))
+        running.cancel()
+        try await running.value
+    }
+
+    @Test func errorsOfAFileNameIt() async throws {
+        let folder = Folder()
+        let path = folder.path + "/a.db"
+        let (first, second) = (
+            single(.linearizable(voters: ["a"]), store: DiskStateStore(path: path)),
+            single(store: DiskStateStore(path: path))
+        )
+        try await first.run {
+            try await first.put("k", "1")
+            let error = await #expect(throws: StateError.self) { try await second.run {} }
+            #expect(error?.description.contains(path) == true && error?.code == .unavailable)
+        }
+        let error = await #expect(throws: StateError.self) { try await second.run {} }
+        #expect(error?.description.hasPrefix(path + " has records that the model eventual cannot read") == true)
     }
 
     @Test func aSlowWatcherSkipsChangesAndArrivesAtTheLatestEntries() async throws {
@@ -118,6 +152,8 @@ import Testing
         let buckets = (0..<2).map { _ in single(store: DiskStateStore(path: folder.path + "/a.db")) }
         try await buckets[0].run {
             #expect(await code { try await buckets[0].run() } == .invalid)
+            #expect(
+                await code { try await Bucket.run(buckets.reversed()) { _ = Issue.record("it began") } } == .invalid)
             try await buckets[0].put("k", "1")
         }
         #expect(try await buckets[1].run { try await buckets[1].get("k")?.text } == "1")

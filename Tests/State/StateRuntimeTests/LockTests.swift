@@ -81,6 +81,19 @@ import Testing
         }
     }
 
+    @Test func attemptsShorterThanALeaseGetTheLockOfADeadHolder() async throws {
+        let bucket = single(.linearizable(voters: ["a"]))
+        try await bucket.run {
+            try await bucket.put("lock", "lock 2000 ms dead")
+            try await until("an attempt has the lock") {
+                let attempt = Task { try await bucket.withLock("lock") { _ in true } }
+                try await Task.sleep(for: .milliseconds(100))
+                attempt.cancel()
+                return (try? await attempt.value) ?? false
+            }
+        }
+    }
+
     @Test func nothingWaitsForABucketThatWasNeverRun() async {
         let bucket = single(.linearizable(voters: ["a"]))
         async let lock = code { try await bucket.withLock("lock") { _ in } }

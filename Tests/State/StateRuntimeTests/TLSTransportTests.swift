@@ -64,6 +64,21 @@ import Testing
         }
     }
 
+    @Test func aPeerThatDropsTheMessagesIsNamedAtTheSender() async throws {
+        var swapped = addresses
+        (swapped["a"], swapped["c"]) = (swapped["c"], swapped["a"])
+        let transport = try TLSTransport(replica: "c", addresses: addresses, key: key)
+        let c = Bucket("misspelled", model: .eventual, store: MemoryStateStore(), transport: transport)
+        let (a, b) = try (bucket("a"), bucket("b", addresses: swapped))
+        try await Bucket.run([a, b, c]) {
+            for (bucket, peer) in [(b, "a"), (c, "a"), (a, "c")] {
+                try await until("\(bucket.replica) names \(peer)") {
+                    bucket.unreachablePeers[peer]?.hasPrefix("it does not answer") == true
+                }
+            }
+        }
+    }
+
     @Test func aPortInUseIsThrownBeforeTheWorkBegins() async throws {
         let (first, second) = try (bucket("a"), bucket("a"))
         try await first.run {

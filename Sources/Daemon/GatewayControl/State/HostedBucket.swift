@@ -90,14 +90,13 @@ final class HostedBucket: Sendable {
 
     var document: BucketDocument {
         let (count, latest) = losses.state.withLock { $0 }
-        var warnings = replicas.sortedByKey.filter { $0.value != configuration.model.rawValue }.map {
+        var status = bucket.status
+        status.warnings += replicas.sortedByKey.filter { $0.value != configuration.model.rawValue }.map {
             "\($0.key) has it with model = \"\($0.value)\", so the two share nothing"
         }
-        if let latest, Alarm.now - latest.at < Self.lossTime {
-            warnings.append("writes may be lost, as \(latest.reason)")
-        }
         return BucketDocument(
-            configuration, status: bucket.status, keys: view.entries.count, losses: count,
-            requests: results.withLock { $0 }, warnings: warnings)
+            configuration, status: status, keys: view.entries.count, losses: count,
+            requests: results.withLock { $0 },
+            recentLoss: latest.flatMap { Alarm.now - $0.at < Self.lossTime ? $0.reason : nil })
     }
 }

@@ -11,7 +11,8 @@ import Model
 /// | two texts | the later one by hybrid time; a causal bucket lists the other in ``StateEntry/conflicts`` |
 /// | a write and a deletion | the write; for a counter, all that its writer had added |
 /// | insertion and removal of an element | the insertion |
-/// | additions to a counter | their sum |
+/// | additions to a counter | their sum, which wraps around if it exceeds 64 bits |
+/// | different kinds of value | the kind of the later one |
 public struct Convergent: ConsistencyModel {
     private var map: DottedMap
     private var writer = WriterIdentity()

@@ -119,11 +119,12 @@ extension Linearizable {
         let isLoss =
             epoch.exists && (snapshot.epoch.origin != epoch.origin || snapshot.epoch.recoveries != epoch.recoveries)
         if isLoss, !identity.needsRecovery {
-            context.reportLoss("a majority of the voters lost its stores, or a voter has voted with an old copy")
+            context.reportLoss("a voter has voted with an old copy of its store, or most voters lost their stores")
         }
         identity.enterEpoch(afterLoss: isLoss, in: &context)
         acceptor.install(snapshot, in: &context)
         learner.enter(snapshot.slots, afterLoss: isLoss, in: &context)
+        catchUp.enterEpoch()
         proposer.enter(epoch, in: &context)
         reconfiguration = Reconfiguration(requests: reconfiguration.requests, counter: reconfiguration.counter)
         for peer in context.peers { sendHello(to: peer, wantsReply: !identity.isConfirmed(by: peer), in: &context) }

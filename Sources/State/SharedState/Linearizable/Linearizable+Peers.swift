@@ -19,7 +19,8 @@ extension Linearizable {
             hello: hello, receivedAt: context.now, verdict: peerStarts.check(hello, in: epoch, &context),
             differences: differences)
         // While keys are written, digests differ although nothing is lost.
-        if differs, before?.hello.digest ?? hello.digest == hello.digest || differences.isMultiple(of: 4) {
+        let isNew = before?.hello.starts.last?.run != hello.starts.last?.run || before?.hello.epoch.id != hello.epoch.id
+        if differs, isNew || before?.hello.digest == hello.digest || differences.isMultiple(of: 4) {
             context.send(.chosen(learner.registers), in: epoch, to: [peer])
         }
         let (wasVoting, isBehind) = (isVoting, hello.epoch.supersedes(epoch, at: identity.id, sender: hello.voter))
@@ -47,12 +48,19 @@ extension Linearizable {
         if !epoch.exists {
             status.unavailable = "the bucket is not created yet: " + awaitedFounders(missing: status.missingVoters)
         } else if status.voters.count - status.missingVoters.count < epoch.majority {
-            status.unavailable = noMajority(missing: status.missingVoters)
-        } else if let other = peers.sortedByKey.first(where: {
-            $0.value.hello.isVoting && $0.value.hello.epoch.origin != epoch.origin
-        }) {
+            let isWaiting = status.missingVoters.contains(context.name)
             status.unavailable =
-                "\(other.key) has a separately created bucket of this name: remove the stores of one of the two"
+                noMajority(missing: status.missingVoters)
+                + (isWaiting ? "; \(context.name) votes again once other voters have checked its store" : "")
+        }
+        for (name, peer) in peers.sortedByKey where peer.hello.epoch.exists && peer.hello.epoch.origin != epoch.origin {
+            // If one of the two buckets has lost its voters, the other replaces it.
+            let other = peer.hello.epoch
+            guard !other.supersedes(epoch, at: identity.id, sender: peer.hello.voter),
+                !epoch.supersedes(other, at: peer.hello.voter, sender: identity.id)
+            else { continue }
+            status.warnings.append(
+                "\(name) has a separately created bucket of this name: remove the stores of one of the two")
         }
         return status
     }

@@ -22,6 +22,7 @@ public struct Linearizable: ConsistencyModel {
     var acceptor = Acceptor()
     var proposer = Proposer()
     var learner = Learner()
+    var catchUp = CatchUp()
     var identity = VoterIdentity()
     var reconfiguration = Reconfiguration()
     var peerStarts = PeerStarts()
@@ -41,11 +42,12 @@ public struct Linearizable: ConsistencyModel {
 
     /// `linearizable`.
     public var name: String { "linearizable" }
-    /// The latest entries that this replica has learned. They may lag behind the voters.
+    /// The latest entries that this replica has learned. They may lag behind the voters, and are incomplete after a start.
     public var entries: [StateEntry] { learner.registers.sortedByKey.compactMap { $0.value.entry($0.key) } }
 
     /// Restores the votes. They count once peers have confirmed that the store is not an old copy.
     public mutating func start(from records: [BucketKey: [UInt8]], in context: inout ReplicaContext) throws {
+        guard !initialVoters.contains("") else { throw StateError(.invalid, "the name of a voter must not be empty") }
         try acceptor.load(records)
         try peerStarts.load(records)
         try identity.start(from: records, writeCount: acceptor.writeCount, in: &context)
@@ -58,8 +60,7 @@ public struct Linearizable: ConsistencyModel {
     public mutating func handle(_ request: StateRequest, id: RequestID, in context: inout ReplicaContext) {
         let key = request.key
         switch request.operation {
-        case .list:
-            context.respond(to: id, with: .success(StateResponse(entries: entries.filter { $0.key.hasPrefix(key) })))
+        case .list: list(key, id: id, in: &context)
         case .add, .insert, .remove:
             let error = StateError(
                 .invalid, "counters and sets need an eventual or causal bucket; use compare-and-set here")
@@ -95,6 +96,7 @@ public struct Linearizable: ConsistencyModel {
                 .install(voter: identity.id, Snapshot(epoch: epoch, slots: acceptor.slots)), in: epoch, to: [peer])
         case .install(let voter, let snapshot):
             if snapshot.epoch.supersedes(epoch, at: identity.id, sender: voter) { install(snapshot, in: &context) }
+            catchUp(with: snapshot, of: peer, voter: voter)
         case _ where message.epoch != epoch.id:
             if peer != context.name, hellos.allows(peer, now: context.now) {
                 sendHello(to: peer, wantsReply: true, in: &context)
@@ -104,9 +106,9 @@ public struct Linearizable: ConsistencyModel {
             vote(on: message.body, of: peer, in: &context)
         case .read, .prepareEpoch, .acceptEpoch: vote(on: message.body, of: peer, in: &context)
         case .slot(let key, _, _), .accepted(let key, _), .refused(let key?, _, _):
-            guard let register = proposer.receive(message, for: key, from: peer, in: &context),
-                learner.lacks(register, of: key)
-            else { break }
+            guard let register = proposer.receive(message, for: key, from: peer, in: &context) else { break }
+            catchUp.finishRead(of: key)
+            guard learner.lacks(register, of: key) else { break }
             learner.learn(register, of: key, in: &context)
             learner.announce(key, in: epoch, &context)
         case .chosen(let registers):
@@ -117,6 +119,7 @@ public struct Linearizable: ConsistencyModel {
         case .sealed, .acceptedEpoch, .refused(nil, _, _): countEpochVote(message.body, from: peer, in: &context)
         }
         reconfigure(in: &context)
+        continueCatchUp(in: &context)
     }
 
     /// Sends heartbeats, and repeats unanswered proposals.
@@ -133,10 +136,16 @@ public struct Linearizable: ConsistencyModel {
         proposer.tick(in: &context)
         learner.announce(in: epoch, &context)
         reconfigure(in: &context)
+        continueCatchUp(in: &context)
     }
 
     /// Names the voters that did not answer. The outcome is unknown if the write has been sent to any voter.
     public mutating func expire(_ id: RequestID, in context: inout ReplicaContext) -> StateError {
+        if let index = catchUp.lists.firstIndex(where: { $0.id == id }) {
+            catchUp.lists.remove(at: index)
+            let cause = status(in: context).unavailable ?? "try again"
+            return StateError(.unavailable, "\(context.name) has not caught up since its start: \(cause)")
+        }
         reconfiguration.requests.removeAll { $0.id == id }
         let (wasAttempted, silent) = proposer.cancel(id, in: &context)
         let reason =

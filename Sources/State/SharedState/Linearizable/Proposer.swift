@@ -69,8 +69,10 @@ struct Proposer: Sendable {
 
     mutating func add(_ operation: Operation, in context: inout ReplicaContext) {
         let key = operation.request.key
-        rounds[key, default: Round(queue: [])].queue.append(operation)
-        if rounds[key]?.queue.count == 1 { begin(key, in: &context) }
+        let waiting = rounds[key]?.queue.count ?? 0
+        rounds[key, default: Round(queue: [])].queue.insert(
+            operation, at: operation.request.isUrgent ? min(1, waiting) : waiting)
+        if waiting == 0 { begin(key, in: &context) }
     }
 
     /// Takes note of a ballot, so that the next own one is higher.

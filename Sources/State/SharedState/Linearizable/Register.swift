@@ -117,8 +117,8 @@ extension Ballot: WireCodable {
     package func write(to bytes: inout [UInt8]) { bytes.append(fields: counter, run, step) }
 }
 
-/// A fingerprint is encoded as the id of an additional write before its own, with the same revision. Version 0.1 can
-/// read that, whereas a register inside a message cannot get further fields.
+/// A register inside a message cannot get further fields, as version 0.1 must read it. So a fingerprint is encoded as a
+/// copy of its write with the fingerprint for an id. These copies come first, so that version 0.1 forgets them first.
 extension Register: WireCodable {
     package init(from reader: inout ByteReader) throws(FormatError) {
         try self.init(value: reader.read(), revision: reader.read(), forgotten: reader.read())
@@ -126,21 +126,22 @@ extension Register: WireCodable {
             var write = try Write(
                 id: reader.fixed(UInt64.self), proposer: reader.fixed(UInt64.self),
                 revision: revision &- reader.varint())
-            if writes.last?.revision == write.revision { write.fingerprint = writes.removeLast().id }
+            if let copy = writes.firstIndex(where: { $0.revision == write.revision }) {
+                write.fingerprint = writes.remove(at: copy).id
+            }
             writes.append(write)
         }
     }
 
     package func write(to bytes: inout [UInt8]) {
-        bytes.append(fields: value, revision, forgotten, UInt64(writes.count + writes.count { $0.fingerprint != nil }))
-        for write in writes {
-            func append(id: UInt64) {
-                bytes.append(fixed: id)
-                bytes.append(fixed: write.proposer)
-                bytes.append(varint: revision &- write.revision)
-            }
-            if let fingerprint = write.fingerprint { append(id: fingerprint) }
-            append(id: write.id)
+        let copies = writes.compactMap { write in
+            write.fingerprint.map { Write(id: $0, proposer: write.proposer, revision: write.revision) }
+        }
+        bytes.append(fields: value, revision, forgotten, UInt64(copies.count + writes.count))
+        for write in copies + writes {
+            bytes.append(fixed: write.id)
+            bytes.append(fixed: write.proposer)
+            bytes.append(varint: revision &- write.revision)
         }
     }
 }

@@ -62,6 +62,10 @@ public final class InMemoryNetwork: Sendable {
             try body(&state)
             for replicas in state.endpoints.values {
                 for (name, endpoint) in replicas {
+                    for peer in state.names where peer != name {
+                        let absence = replicas[peer] == nil ? "it does not run this bucket" : nil
+                        endpoint.setProblem(state.connects(name, peer) ? absence : "it is cut off", with: peer)
+                    }
                     endpoint.setPeers(
                         alive: replicas.keys.filter { $0 != name && state.connects(name, $0) },
                         known: state.names.filter { $0 != name })

@@ -5,6 +5,9 @@ public enum ModelContract {
     /// Checks each rule on a new ``ScriptedCluster`` with the replicas `a`, `b` and `c`, and returns those that are not
     /// kept. A model may refuse all operations but get, put and delete with the error `invalid`.
     public static func violations(of model: any ConsistencyModel) -> [ContractViolation] {
+        if let problem = ScriptedCluster(model: model).heal() {
+            return [ContractViolation(rule: "a bucket with the replicas a, b and c becomes available", detail: problem)]
+        }
         let rules: KeyValuePairs<String, (ScriptedCluster) throws -> Void> = [
             "a replica reads its own writes and deletions": readsOwnWrites,
             "all replicas get the entries, sorted by the bytes of their keys": replicates,

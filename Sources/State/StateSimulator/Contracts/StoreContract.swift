@@ -50,8 +50,9 @@ public enum StoreContract {
         var states: [Records] = [[:]]
         func compare(_ found: Records, _ subject: String) throws {
             guard isDurable || !states.contains(found), let expected = states.last else { return }
+            let hint = states.dropLast().contains(found) ? " (pass isDurable: false if it may lose commits)" : ""
             for key in Set(found.keys).union(expected.keys).sorted() {
-                try require(found[key], is: expected[key], "\(subject), the record \"\(key)\"")
+                try require(found[key], is: expected[key], "\(subject)\(hint), the record \"\(key)\"")
             }
         }
         var store = try await makeStore()
