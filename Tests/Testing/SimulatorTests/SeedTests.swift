@@ -2,18 +2,18 @@ import Glibc
 import Simulator
 import Testing
 
+@discardableResult
+private func expectPass(_ seed: UInt64, _ options: RunOptions = RunOptions()) -> History {
+    let history = History.run(seed: seed, options: options)
+    let words = ["covey-sim replay \(seed)"] + options.arguments
+    #expect(history.failures.isEmpty, "\(words.joined(separator: " "))")
+    return history
+}
+
 @Suite("Simulated sites")
 struct SeedTests {
     /// Number of seeds. To set it: `COVEY_SEEDS=5000`; `covey-sim run` is faster.
     private static let seeds = getenv("COVEY_SEEDS").flatMap { UInt64(String(cString: $0)) } ?? 60
-
-    @discardableResult
-    private func expectPass(_ seed: UInt64, _ options: RunOptions = RunOptions()) -> History {
-        let history = History.run(seed: seed, options: options)
-        let words = ["covey-sim replay \(seed)"] + options.arguments
-        #expect(history.failures.isEmpty, "\(words.joined(separator: " "))")
-        return history
-    }
 
     @Test("No history of a cluster breaks a property, and together they have every kind of fault")
     func clusters() {
@@ -43,7 +43,10 @@ struct SeedTests {
         options.only = FaultSet([.sharedBroker, .routeChange, .announcement])
         expectPass(seed, options)
     }
+}
 
+@Suite("Seeds that once failed")
+struct FailedSeedTests {
     @Test(
         "Seeds that once failed break no property, with all faults that they draw",
         arguments: [
@@ -51,7 +54,7 @@ struct SeedTests {
             771_002_533, 771_002_806, 771_002_986, 771_003_022, 771_004_532, 771_006_091, 771_006_387, 771_006_490,
             771_006_794, 771_007_726, 771_007_784, 771_008_055, 771_008_280, 771_008_769, 771_008_856, 771_009_267,
             883_000_004, 883_000_118, 883_000_186, 940_000_203, 941_000_197, 940_000_221, 940_000_309, 970_010_101,
-            970_010_160, 984_000_114, 988_000_496, 1_054_392_474,
+            970_010_160, 984_000_114, 988_000_496, 989_001_236, 1_054_392_474,
         ]
             as [UInt64])
     func onceFailedAsDrawn(seed: UInt64) { expectPass(seed) }

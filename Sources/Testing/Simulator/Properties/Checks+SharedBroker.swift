@@ -120,7 +120,9 @@ extension World {
     /// `true` if the broker kept the message for all gateways, or if one of them received it and went on reading.
     private func mustBeStored(_ number: Int, _ site: SharedSite) -> Bool {
         let (message, record) = (site.messages[number], site.record)
-        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record) {
+        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record),
+            !isLostInHandOver(number, record)
+        {
             return true
         }
         return record.receipts[number].contains { gateway, received in
@@ -145,6 +147,19 @@ extension World {
             gateways.contains { $0.history.wasRolledBack || !record.wasReading($0.index, at: first.at) }
         return haveRanksChanged && gateways.allSatisfy { record.losses(of: $0.index, in: outage) > 0 }
             && record.losses(of: last.gateway, in: last.at...last.at + Self.rescueTime) > 0
+    }
+
+    /// A gateway that only listens acknowledges a message that it will own once it reads. If the present owner decides
+    /// about the message after that change, all have acknowledged it, and it is only in their memories.
+    private func isLostInHandOver(_ number: Int, _ record: SiteRecord) -> Bool {
+        let receipts = record.receipts[number]
+        guard let first = receipts.first, let last = receipts.last, last.at <= first.at + Self.recoveryTime,
+            receipts.contains(where: { !record.wasReading($0.gateway, at: $0.at) })
+        else { return false }
+        return gateways.allSatisfy { gateway in
+            guard let receipt = receipts.first(where: { $0.gateway == gateway.index }) else { return false }
+            return record.losses(of: gateway.index, in: receipt.at...first.at + Self.recoveryTime) > 0
+        }
     }
 
     /// The last of nine gateways processes a message that nobody has reported after 140 s.
