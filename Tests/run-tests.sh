@@ -4,7 +4,8 @@
 #   run-tests.sh TEST-PROGRAM LOG-FOLDER [NAME…]      NAME: a target, or a suite of it, such as GatewayTests.CrashTests
 #
 # Two lanes run side by side. Tests with real programs and networks mostly wait: each of their suites is a job, at normal priority, so
-# that gateways answer in time. All others compute: each target is a job, at low priority, one for each processor.
+# that gateways answer in time. All others compute: each target is a job, at low priority, one for each processor. Only the
+# simulator's tests are split into suites, as together they come near a job's limit on a slow machine.
 set -euo pipefail
 
 usage="usage: run-tests.sh TEST-PROGRAM LOG-FOLDER [NAME…]"
@@ -15,7 +16,7 @@ shift 2
 # The targets that take longest start first, so that none of them runs alone at the end.
 real='SiteProcessTests FieldCaseTests CoveyNetworkTests CoveyProcessTests ControlProcessTests IntegrationTests BadInputTests GatewayTests'
 real+=' GPIOChipTests MQTTLinkTests ClusterLinkTests SinksTests StateRuntimeTests'
-long='GatewayCoreTests SimulatorTests ReplicationTests RingLogTests SharedStateTests UploadsTests SharedFeedsTests'
+long='SimulatorTests.FailedSeedTests GatewayCoreTests SimulatorTests.SeedTests ReplicationTests RingLogTests SharedStateTests UploadsTests SharedFeedsTests'
 processors=$(nproc)
 
 # Without this the library records the stack for each thrown error, which takes up to half of the time in tests of bad input.
@@ -63,7 +64,7 @@ if [ $# -gt 0 ]; then
 else
     expected=$(wc -l <"$logs/tests")
     waiting=$(for target in $real; do grep "^$target\." <<<"$suites"; done)
-    computing=$({ printf '%s\n' $long; cut -d . -f 1 <<<"$suites"; } | awk -v real="$real" \
+    computing=$({ printf '%s\n' $long; sed -E '/^SimulatorTests\./!s/\..*//' <<<"$suites"; } | awk -v real="$real" \
         'BEGIN { split(real, names, " "); for (i in names) seen[names[i]] = 1 } !seen[$0]++')
     lane $((processors + 3)) $waiting &
     nice -n 10 bash -c 'lane "$@"' lane "$processors" $computing &
