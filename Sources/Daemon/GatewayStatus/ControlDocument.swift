@@ -79,7 +79,7 @@ package struct BucketDocument: Sendable {
             status.missingVoters.isEmpty ? [] : [" lacks the votes of " + status.missingVoters.joined(separator: ", ")]
         var all = (status.unavailable.map { [" is unavailable: \($0)"] } ?? missing).map { condition($0) }
         all += status.warnings.map {
-            condition(": \($0)", remedy: "compare [[state]] and covey state list on the gateways")
+            condition(": \($0)", remedy: "give all gateways the same [[state]]; its stores are in DATA_DIR/state")
         }
         if let recentLoss {
             let remedy = "check its values with covey state list \(name); this report ends after an hour"

@@ -1,7 +1,7 @@
 import Model
-import SharedState
 import Testing
 
+@testable import SharedState
 @testable import StateSimulator
 
 @Suite struct LinearizableTests {
@@ -50,6 +50,19 @@ import Testing
         if result.code == .unavailable { result = site.ask(restarted[0], .list, "") }
         let keys = try result.get().entries.map(\.key)
         #expect(keys.count == 100 && keys.contains("missed") && !keys.contains("k0"))
+    }
+
+    @Test func afterAPowerCutOnlyAFewKeysAreReadAtATime() throws {
+        for number in 0..<300 { site.ask("a", .put("1"), BucketKey("k\(number)")) }
+        site.stop("a", "b", "c")
+        for node in site.cluster.nodes { site.cluster.start(node) }
+        var most = 0
+        for _ in 0..<1000 {
+            site.scheduler.run(for: .milliseconds(10))
+            most = max(most, try #require(site["a"].replica?.model as? Linearizable).proposer.activeKeys)
+        }
+        #expect((1...16).contains(most))
+        #expect(try site.ask("a", .list, "").get().entries.count == 300)
     }
 
     @Test func aReplicaThatStartsAloneRefusesAListAndOneThatIsLeftAloneDoesNot() {
@@ -109,6 +122,26 @@ import Testing
         #expect(site.ask("a", .get).entry?.text == "old")
         site.heal()
         #expect(site.cluster.reportedLosses.contains("a has voted with an old copy of its store while b was away"))
+    }
+
+    @Test(arguments: [false, true]) func noRevisionReturnsWhileTheRestoredVoterIsAwayAgain(changesEpoch: Bool) throws {
+        let site = Script(.linearizable(voters: ["a", "b", "c"]), names: ["a", "b", "c", "d"])
+        site.ask("a", .put("old"))
+        site.heal()
+        let image = site["a"].records
+        site.stop("c")
+        let lost = try #require(site.ask("a", .put("lost")).entry?.revision)
+        site.stop("a")
+        site["a"].records = image
+        site["b"].pausedUntil = site.scheduler.now + .seconds(10)
+        for name in ["a", "c"] { site.cluster.start(site[name]) }
+        // A write that fails makes the old register chosen again.
+        #expect(site.ask("a", .put("x")) { $0.condition = .absent }.code == .conflict)
+        if changesEpoch { _ = try site.ask("a", .addVoter("d")).get() }
+        site.stop("a")
+        site.scheduler.run(for: .seconds(15))
+        let new = try #require(site.ask("b", .put("new")).entry?.revision)
+        #expect(new != lost)
     }
 
     @Test(arguments: [false, true]) func afterALossListsAgreeWithReadsAndNoRevisionReturns(writesMeanwhile: Bool) throws

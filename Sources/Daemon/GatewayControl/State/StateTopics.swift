@@ -88,8 +88,11 @@ final class StateTopics: Sendable {
             group.addTask { try await self.publishChanges() }
             while true {
                 try await Task.sleep(for: Self.repairInterval)
-                // A bucket without its store or its voters may lack values that the broker still has.
-                guard bucket.bucket.status.unavailable == nil else { continue }
+                // A bucket without its store or its voters may lack values that the broker still has. So may one that has
+                // just started, until it answers a list.
+                guard bucket.bucket.status.unavailable == nil,
+                    case .success = await bucket.bucket.perform(StateRequest(.list))
+                else { continue }
                 publish(Array(bucket.view.entries.keys) + state.withLock { Array($0.retained.keys) })
             }
         }

@@ -12,7 +12,7 @@ struct Epoch: Hashable, Sendable {
     var number: UInt64 = 0
     /// The ``VoterIdentity/id`` of each voter, by its name.
     var voters: [String: UInt64] = [:]
-    /// The revision of keys without a register: at least that of every collected tombstone, so revisions only grow.
+    /// New revisions are above this. It is at least that of every collected tombstone, so revisions only grow.
     var baseRevision: UInt64 = 0
 
     var exists: Bool { id != 0 }

@@ -50,6 +50,9 @@ struct EpochChange: Sendable {
         context.send(body, in: epoch, to: participants.filter { answers[$0] == nil }, immediately: true)
     }
 
+    /// Makes the ``Epoch/baseRevision`` of the proposal at least `floor`.
+    mutating func observe(revisionFloor floor: UInt64) { highestRevision = max(highestRevision, floor) }
+
     /// Counts a vote. Returns the next epoch once it is chosen.
     mutating func receive(_ vote: PaxosMessage.Body, from peer: String, in context: inout ReplicaContext) -> Snapshot? {
         guard participants.contains(peer) else { return nil }

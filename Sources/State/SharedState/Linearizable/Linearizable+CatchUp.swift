@@ -12,15 +12,11 @@ struct CatchUp: Sendable {
     /// The voters whose slots have arrived in this epoch.
     fileprivate var sources: Set<String> = []
     fileprivate var nextFetch: [String: Duration] = [:]
-    /// The highest register of each key in those slots, until its read begins.
+    /// The highest register of each key in those slots, until the reads begin.
     fileprivate var unread: [BucketKey: Register] = [:]
-    fileprivate var reading: Set<BucketKey> = []
 
     /// Begins anew with the voters of another epoch.
     mutating func enterEpoch() { self = CatchUp(isComplete: isComplete, lists: lists) }
-
-    /// Notes that a round of this replica has found the key's chosen register.
-    mutating func finishRead(of key: BucketKey) { reading.remove(key) }
 
     fileprivate mutating func add(_ slots: [BucketKey: Slot], of voter: String) {
         guard sources.insert(voter).inserted else { return }
@@ -29,7 +25,6 @@ struct CatchUp: Sendable {
 }
 
 extension Linearizable {
-    private static let concurrentReads = 64
     /// A whole bucket may take this long on a slow link.
     private static let fetchInterval = Duration.seconds(2)
 
@@ -50,16 +45,14 @@ extension Linearizable {
     /// Takes the next steps, if this replica has not caught up yet.
     mutating func continueCatchUp(in context: inout ReplicaContext) {
         guard !catchUp.isComplete, epoch.exists else { return }
-        if isVoting { catchUp.add(acceptor.slots, of: context.name) }
+        if isVoting, catchUp.sources.count < epoch.majority { catchUp.add(acceptor.slots, of: context.name) }
         guard catchUp.sources.count >= epoch.majority else { return fetchSlots(in: &context) }
-        guard catchUp.reading.isEmpty else { return }
-        catchUp.unread = catchUp.unread.filter { learner.lacks($0.value, of: $0.key) }
-        for key in catchUp.unread.keys.sorted().prefix(Self.concurrentReads) {
-            catchUp.unread[key] = nil
-            catchUp.reading.insert(key)
-            proposer.add(Proposer.Operation(id: nil, request: StateRequest(.get, key)), in: &context)
+        if !catchUp.unread.isEmpty {
+            backgroundReads.begin(catchUp.unread, in: &context)
+            catchUp.unread = [:]
+            backgroundReads.proceed(with: &proposer, learner, in: &context)
         }
-        guard catchUp.reading.isEmpty else { return }
+        guard backgroundReads.isIdle else { return }
         let lists = catchUp.lists
         catchUp = CatchUp(isComplete: true)
         for (id, prefix) in lists { list(prefix, id: id, in: &context) }

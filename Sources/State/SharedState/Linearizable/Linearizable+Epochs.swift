@@ -104,6 +104,7 @@ extension Linearizable {
     }
 
     mutating func countEpochVote(_ vote: PaxosMessage.Body, from peer: String, in context: inout ReplicaContext) {
+        reconfiguration.change?.observe(revisionFloor: proposer.revisionFloor)
         if case .refused(_, let ballot, let promised) = vote, ballot == reconfiguration.change?.ballot {
             reconfiguration.counter = max(reconfiguration.counter, promised.counter)
             reconfiguration.change = nil

@@ -23,6 +23,7 @@ public struct Linearizable: ConsistencyModel {
     var proposer = Proposer()
     var learner = Learner()
     var catchUp = CatchUp()
+    var backgroundReads = BackgroundReads()
     var identity = VoterIdentity()
     var reconfiguration = Reconfiguration()
     var peerStarts = PeerStarts()
@@ -84,6 +85,7 @@ public struct Linearizable: ConsistencyModel {
     /// Votes, counts votes, and follows the epochs of peers.
     public mutating func receive(_ message: [UInt8], from peer: String, in context: inout ReplicaContext) throws {
         let message = try PaxosMessage(encoded: message)
+        if message.epoch == epoch.id { proposer.observe(revisionFloor: message.trailer.revisionFloor) }
         // In a vote, the receipt is for the proposer, which may not need to pass it on.
         switch message.body {
         case .accept, .chosen: peerStarts.add(message.trailer.receipts, own: identity.id, in: epoch, &context)
@@ -107,7 +109,7 @@ public struct Linearizable: ConsistencyModel {
         case .read, .prepareEpoch, .acceptEpoch: vote(on: message.body, of: peer, in: &context)
         case .slot(let key, _, _), .accepted(let key, _), .refused(let key?, _, _):
             guard let register = proposer.receive(message, for: key, from: peer, in: &context) else { break }
-            catchUp.finishRead(of: key)
+            backgroundReads.finish(key)
             guard learner.lacks(register, of: key) else { break }
             learner.learn(register, of: key, in: &context)
             learner.announce(key, in: epoch, &context)
@@ -119,6 +121,7 @@ public struct Linearizable: ConsistencyModel {
         case .sealed, .acceptedEpoch, .refused(nil, _, _): countEpochVote(message.body, from: peer, in: &context)
         }
         reconfigure(in: &context)
+        backgroundReads.proceed(with: &proposer, learner, in: &context)
         continueCatchUp(in: &context)
     }
 
@@ -136,6 +139,7 @@ public struct Linearizable: ConsistencyModel {
         proposer.tick(in: &context)
         learner.announce(in: epoch, &context)
         reconfigure(in: &context)
+        backgroundReads.proceed(with: &proposer, learner, in: &context)
         continueCatchUp(in: &context)
     }
 
@@ -164,19 +168,19 @@ public struct Linearizable: ConsistencyModel {
         guard identity.isConfirmed || !epoch.exists,
             let answer = acceptor.vote(on: proposal, as: identity.id, in: &context)
         else { return }
+        proposer.observe(revisionFloor: identity.revisionFloor(above: acceptor.highestRevision, in: &context))
         let trailer = Trailer(
-            receipts: identity.receipt(writeCount: acceptor.writeCount),
-            revisionFloor: identity.revisionFloor(above: acceptor.highestRevision, in: &context))
+            receipts: identity.receipt(writeCount: acceptor.writeCount), revisionFloor: proposer.revisionFloor)
         context.send(answer, with: trailer, in: epoch, to: [peer])
     }
 
-    /// Reads keys whose accepted register is not known to be chosen: after a restart, or if its proposer has died.
+    /// Reads keys whose accepted register is not known to be chosen, as its proposer may have died.
     private mutating func completeProposals(in context: inout ReplicaContext) {
-        guard isVoting, status(in: context).unavailable == nil else { return }
-        let open = acceptor.slots.filter { learner.lacks($0.value.register, of: $0.key) && !proposer.isActive($0.key) }
-        for key in open.keys.sorted().prefix(max(0, StateLimits.requests - proposer.activeKeys)) {
-            proposer.add(Proposer.Operation(id: nil, request: StateRequest(.get, key)), in: &context)
+        guard isVoting, catchUp.isComplete, backgroundReads.isIdle, status(in: context).unavailable == nil else {
+            return
         }
+        let open = acceptor.slots.filter { learner.lacks($0.value.register, of: $0.key) && !proposer.isActive($0.key) }
+        backgroundReads.begin(open.mapValues(\.register), in: &context)
     }
 }
 

@@ -46,8 +46,8 @@ struct Proposer: Sendable {
     /// The keys that this proposer wrote last, as far as it knows. See ``Ballot/step``.
     private var prepared: [BucketKey: (ballot: Ballot, register: Register)] = [:]
     private var receipts = Receipts()
-    /// The highest ``Trailer/revisionFloor`` of the votes in this epoch.
-    private var revisionFloor: UInt64 = 0
+    /// The highest ``Trailer/revisionFloor`` of the messages in this epoch.
+    private(set) var revisionFloor: UInt64 = 0
 
     var activeKeys: Int { rounds.count }
     func isActive(_ key: BucketKey) -> Bool { rounds[key] != nil }
@@ -61,9 +61,7 @@ struct Proposer: Sendable {
     }
 
     mutating func enter(_ epoch: Epoch, in context: inout ReplicaContext) {
-        (self.epoch, prepared) = (epoch, [:])
-        // A register that has survived a loss may have had higher revisions.
-        revisionFloor = epoch.recoveries > 0 ? epoch.baseRevision : 0
+        (self.epoch, prepared, revisionFloor) = (epoch, [:], 0)
         for key in rounds.keys.sorted() { begin(key, in: &context) }
     }
 
@@ -81,6 +79,8 @@ struct Proposer: Sendable {
         if let own = prepared[key], own.ballot < ballot { prepared[key] = nil }
     }
 
+    mutating func observe(revisionFloor floor: UInt64) { revisionFloor = max(revisionFloor, floor) }
+
     mutating func observe(chosen register: Register, for key: BucketKey) {
         if let own = prepared[key], own.register.revision < register.revision { prepared[key] = nil }
     }
@@ -89,7 +89,6 @@ struct Proposer: Sendable {
     mutating func receive(
         _ vote: PaxosMessage, for key: BucketKey, from voter: String, in context: inout ReplicaContext
     ) -> Register? {
-        revisionFloor = max(revisionFloor, vote.trailer.revisionFloor)
         if case .accepted(_, let ballot) = vote.body { receipts.confirm(ballot, for: key, by: voter) }
         if case .slot(_, _, let slot) = vote.body { receipts.confirm(slot.accepted, for: key, by: voter) }
         guard var round = rounds[key], epoch.voters[voter] != nil, !round.answered.contains(voter) else { return nil }
@@ -186,9 +185,10 @@ struct Proposer: Sendable {
         guard let operation = rounds[key]?.queue.first else { return }
         // Two epochs later, the tombstone that listed the write may be gone.
         let attempted = epoch.number > (operation.attemptedIn ?? epoch.number) &+ 1 ? 0 : operation.attempted
+        // A register from an earlier epoch may be an old copy, and have had higher revisions.
         let (next, result) = register.applying(
             operation.request, write: operation.write, proposer: context.run, attempted: attempted,
-            above: revisionFloor)
+            above: max(revisionFloor, epoch.baseRevision))
         if next != register {
             rounds[key]?.queue[0].attempted = min(attempted ?? .max, next.revision)
             rounds[key]?.queue[0].attemptedIn = operation.attemptedIn ?? epoch.number
@@ -218,6 +218,7 @@ struct Proposer: Sendable {
         case .preparing: body = .prepare(key, round.ballot)
         case .accepting(let register, _):
             body = .accept(key, round.ballot, register)
+            trailer.revisionFloor = revisionFloor
             // The voters store these receipts with the same sync as their vote.
             if round.answered.isEmpty { trailer.receipts = receipts.removeAll() }
         }
