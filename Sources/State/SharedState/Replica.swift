@@ -86,6 +86,14 @@ public struct Replica: Sendable {
         return directives
     }
 
+    /// Lets a request expire with the next ``Event/tick``, as its client has gone.
+    package mutating func abandon(_ id: RequestID) {
+        guard let index = requests.firstIndex(where: { $0.id == id }) else { return }
+        var request = requests.remove(at: index)
+        request.deadline = .zero
+        requests.insert(request, at: 0)
+    }
+
     private static let storeHangs = "the store does not answer"
 
     private var isStoreHung: Bool {

@@ -31,6 +31,8 @@ final class PeerStreams: Sendable {
         var link: ClusterLink?
         /// By the name of the bucket.
         var buckets: [String: Served] = [:]
+        /// When each sender that is not in the addresses was last heard.
+        var strangers: [String: Duration] = [:]
         var frames = ControlFrames()
         var number = UInt64(UInt32.random(in: .min ... .max))
     }
@@ -104,7 +106,10 @@ final class PeerStreams: Sendable {
                 for await (message, peer) in endpoint.outgoing { self.send(.message, message, of: endpoint, to: peer) }
             }
             group.addTask {
-                repeat { self.ping(for: endpoint) } while (try? await Task.sleep(for: Pings.interval)) != nil
+                repeat {
+                    self.ping(for: endpoint)
+                    self.forgetStrangers()
+                } while (try? await Task.sleep(for: Pings.interval)) != nil
             }
         }
     }
@@ -130,6 +135,11 @@ final class PeerStreams: Sendable {
         guard settings.peers[peer] != nil else {
             let problem =
                 peer == settings.replica ? "another replica has this name" : "it is not in this replica's addresses"
+            state.withLock { state in
+                if state.strangers[peer] != nil || state.strangers.count < StateEndpoint.problemLimit {
+                    state.strangers[peer] = Alarm.now
+                }
+            }
             return setProblem(problem, with: peer)
         }
         directory.received(from: peer)
@@ -173,6 +183,15 @@ final class PeerStreams: Sendable {
                 endpoint.setProblem("it does not answer: " + causes, with: peer)
             }
             send(.ping, of: endpoint, to: peer)
+        }
+    }
+
+    private func forgetStrangers() {
+        state.withLock { state in
+            for (name, heardAt) in state.strangers where Alarm.now - heardAt > Pings.interval * 2 {
+                state.strangers[name] = nil
+                for bucket in state.buckets.values { bucket.endpoint.setProblem(nil, with: name) }
+            }
         }
     }
 

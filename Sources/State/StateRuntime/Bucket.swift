@@ -162,11 +162,11 @@ public final class Bucket: Sendable {
         let records = try await store.load()
         do {
             return try Replica(name: replica, model: model, records: records, seed: .random(in: .min ... .max))
-        } catch let error as FormatError {
+        } catch is FormatError {
             let place = (store as? DiskStateStore)?.path ?? "the store"
             throw StateError(
                 .invalid,
-                "\(place) has records that the model \(model.name) cannot read (\(error)): each bucket and model needs its own store"
+                "\(place) has records that the model \(model.name) cannot read: each bucket and model needs its own store"
             )
         }
     }
@@ -217,9 +217,19 @@ public final class Bucket: Sendable {
         } onCancel: {
             // In a task of its own: callers are resumed under the lock, which a cancellation handler must not wait for.
             Task.detached {
-                self.state.withLock { $0.callers.removeValue(forKey: id) }?.resume(
+                self.abandon(id)?.resume(
                     returning: .failure(StateError(request.isWrite ? .unknown : .unavailable, StateError.cancellation)))
             }
+        }
+    }
+
+    /// Ends a request, and returns its caller unless that has its answer.
+    private func abandon(_ id: RequestID) -> CheckedContinuation<StateResult, Never>? {
+        state.withLock { state in
+            guard let caller = state.callers.removeValue(forKey: id) else { return nil }
+            state.replica?.abandon(id)
+            step(.tick, &state)
+            return caller
         }
     }
 

@@ -86,6 +86,25 @@ import Testing
         }
     }
 
+    @Test func waitingReadsShareARoundThatBeganAfterThem() {
+        site.ask("a", .put("1"))
+        site.heal()
+        var times: [Duration] = []
+        for _ in 0..<200 {
+            site.cluster.submit(StateRequest(.get, "k"), to: site["a"]) { [scheduler = site.scheduler] result in
+                if result.entry?.text == "1" { times.append(scheduler.now) }
+            }
+        }
+        site.scheduler.run(for: .seconds(6))
+        #expect(times.count == 200 && Set(times).count == 2)
+    }
+
+    @Test func aVoterThatNobodyHearsIsUnavailable() {
+        site["c"].cutOff = ["a", "b"]
+        site.scheduler.run(for: .seconds(10))
+        #expect(site["c"].replica?.status.missingVoters == ["a", "b"])
+    }
+
     @Test func anUrgentRequestOvertakesAFullQueue() {
         var answered = 0
         for _ in 0..<300 {

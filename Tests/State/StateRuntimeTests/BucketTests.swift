@@ -147,6 +147,21 @@ import Testing
         }
     }
 
+    @Test func aCancelledWriteThatHasNotBeenSentIsDropped() async throws {
+        let all = network.buckets(.linearizable())
+        network.isolate("a")
+        try await Bucket.run(all) {
+            let write = Task { try await all[0].put("k", "1") }
+            // This takes its time, as the bucket cannot be created.
+            #expect(await code { try await all[0].waitUntilAvailable(timeout: .milliseconds(200)) } == .unavailable)
+            write.cancel()
+            _ = await write.result
+            network.heal()
+            try await all[0].waitUntilAvailable()
+            #expect(try await all[0].get("k") == nil)
+        }
+    }
+
     @Test func aRunReleasesItsFileAndASecondOneIsRefused() async throws {
         let folder = Folder()
         let buckets = (0..<2).map { _ in single(store: DiskStateStore(path: folder.path + "/a.db")) }

@@ -64,6 +64,14 @@ import Testing
         }
     }
 
+    @Test func anUnlistedReplicaIsForgottenWhenItStops() async throws {
+        let (a, b) = try (bucket("a", addresses: addresses.filter { $0.key != "b" }), bucket("b"))
+        try await a.run {
+            try await b.run { try await until("b is named") { a.unreachablePeers["b"] != nil } }
+            try await until("b is forgotten") { a.unreachablePeers["b"] == nil }
+        }
+    }
+
     @Test func aPeerThatDropsTheMessagesIsNamedAtTheSender() async throws {
         var swapped = addresses
         (swapped["a"], swapped["c"]) = (swapped["c"], swapped["a"])

@@ -43,7 +43,8 @@ extension Linearizable {
         status.missingVoters = status.voters.filter { name in
             if name == context.name { return epoch.exists && !isVoting }
             guard let hello = peers[name]?.hello else { return true }
-            return epoch.exists && !(hello.isVoting && epoch.hasVoter(hello.voter))
+            // Without a verdict on this run, the peer does not get this replica's messages.
+            return epoch.exists && !(hello.isVoting && epoch.hasVoter(hello.voter) && hello.verdict?.run == context.run)
         }
         if !epoch.exists {
             status.unavailable = "the bucket is not created yet: " + awaitedFounders(missing: status.missingVoters)

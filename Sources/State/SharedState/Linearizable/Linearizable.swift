@@ -127,9 +127,12 @@ public struct Linearizable: ConsistencyModel {
 
     /// Sends heartbeats, and repeats unanswered proposals.
     public mutating func tick(in context: inout ReplicaContext) {
+        let wasVoting = isVoting
         identity.confirm(in: epoch, &context)
         let (due, isNewPeriod) = heartbeat.tick(in: &context)
-        for peer in due { sendHello(to: peer, wantsReply: !identity.isConfirmed(by: peer), in: &context) }
+        for peer in isVoting == wasVoting ? due : context.peers {
+            sendHello(to: peer, wantsReply: !identity.isConfirmed(by: peer), in: &context)
+        }
         if isNewPeriod {
             peers = peers.filter { context.now - $0.value.receivedAt < Heartbeat.interval(in: context) * 2 }
             completeProposals(in: &context)

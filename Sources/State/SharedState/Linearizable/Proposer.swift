@@ -1,7 +1,7 @@
 // Pure.
 import Model
 
-/// Runs the rounds of CASPaxos for the requests of one replica: one request at a time for each key.
+/// Runs the rounds of CASPaxos for the requests of one replica: one round at a time for each key.
 ///
 /// Its messages and answers do not wait for the local store, as they rest on the durable votes of a majority.
 struct Proposer: Sendable {
@@ -14,6 +14,8 @@ struct Proposer: Sendable {
         var attempted: UInt64?
         /// The ``Epoch/number`` of its first attempt.
         var attemptedIn: UInt64?
+        /// A read that was waiting when the round of an earlier read began, and so may have its answer.
+        var sharesRead = false
     }
 
     private enum Phase: Sendable {
@@ -142,6 +144,8 @@ struct Proposer: Sendable {
     private mutating func begin(_ key: BucketKey, in context: inout ReplicaContext) {
         guard epoch.exists, let operation = rounds[key]?.queue.first else { return }
         if !operation.request.isWrite {
+            let reads = rounds[key]?.queue.prefix { !$0.request.isWrite }.indices ?? 0..<0
+            for index in reads.dropFirst() { rounds[key]?.queue[index].sharesRead = true }
             start(.reading, of: key, in: &context)
         } else if var last = prepared.removeValue(forKey: key) {
             last.ballot.step += 1
@@ -238,7 +242,10 @@ struct Proposer: Sendable {
     }
 
     private mutating func finish(_ key: BucketKey, with result: StateResult, in context: inout ReplicaContext) {
-        if let id = rounds[key]?.queue.first?.id { context.respond(to: id, with: result, immediately: true) }
+        guard let queue = rounds[key]?.queue, let first = queue.first else { return }
+        let sharing = first.request.isWrite ? [] : queue.dropFirst().filter(\.sharesRead)
+        for id in ([first] + sharing).compactMap(\.id) { context.respond(to: id, with: result, immediately: true) }
+        if !sharing.isEmpty { rounds[key]?.queue = [first] + queue.dropFirst().filter { !$0.sharesRead } }
         dequeue(key, in: &context)
     }
 

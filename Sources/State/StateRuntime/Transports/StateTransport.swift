@@ -19,7 +19,7 @@ public protocol StateTransport: Sendable {
 public final class StateEndpoint: Sendable {
     /// The waiting requests of a replica, each with a message to all voters, twice.
     private static let outgoingLimit = 4096
-    private static let problemLimit = 64
+    package static let problemLimit = 64
 
     /// The name of the bucket. Messages are for the bucket of this name at the peer.
     public let bucket: String
