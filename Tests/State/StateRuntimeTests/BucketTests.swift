@@ -96,13 +96,19 @@ import Testing
                 transport: network.transport(for: $0))
         }
         try await Bucket.run(all) { _ = try await all[0].put("k", "1") }
-        // These calls come before the second run has started.
         let watch = all[1].watch("k")
-        async let read = all[2].get("k")
         let running = Task { try await Bucket.run(all) { await waitForCancellation() } }
         #expect(await watch.first { _ in true }??.text == "1")
-        #expect(try await read?.text == "1")
         try await all[0].waitUntilAvailable(timeout: .seconds(Int64.max))
+        running.cancel()
+        try await running.value
+    }
+
+    @Test func aRequestWaitsForASecondRunThatIsAboutToStart() async throws {
+        let bucket = single()
+        try await bucket.run {}
+        let running = Task { try await bucket.run() }
+        #expect(try await bucket.put("k", "1").text == "1")
         running.cancel()
         try await running.value
     }
