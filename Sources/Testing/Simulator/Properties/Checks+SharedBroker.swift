@@ -81,25 +81,12 @@ extension World {
         if mayBeUnreported(first, site) || first.isOverdue || second.isOverdue { return true }
         // The gateways could not reach each other, or one of them hung.
         let span = published - Self.recoveryTime...second.admittedAt + Self.recoveryTime
-        if record.isDisturbed(in: span) || diedBehindAnother(second, site) { return true }
+        if record.isDisturbed(in: span) { return true }
         // A gateway returned, and no other one had been reading all the time.
         return record.losses(in: 0...span.upperBound) > 0
             && !record.hasWitness(of: published...second.admittedAt, settling: 6 * SimulatedTime.second)
     }
 
-    /// `true` if the gateway died before it had read the message, and another one was behind with it, too. Reports tell
-    /// when a message reached its owner, so those of that one make the backlog seem to begin later than it does.
-    private func diedBehindAnother(_ copy: SharedSite.Copy, _ site: SharedSite) -> Bool {
-        let published = site.messages[copy.message].publishedAt
-        return site.record.receipts[copy.message].contains { gateway, received in
-            gateway != copy.gateway && received > published + Self.backlogAge
-                && received < copy.admittedAt
-                && site.record.losses(of: copy.gateway, in: received...copy.admittedAt) > 0
-        }
-    }
-
-    /// A message that arrives later than this has waited at the broker.
-    private static let backlogAge = 2 * SimulatedTime.second
     /// The interval of reports, and the longest delay of a slow network.
     private static let reportTime = 700 * SimulatedTime.millisecond
     /// The longest time from a start or the end of a partition until the gateways have handed over.
@@ -120,9 +107,7 @@ extension World {
     /// `true` if the broker kept the message for all gateways, or if one of them received it and went on reading.
     private func mustBeStored(_ number: Int, _ site: SharedSite) -> Bool {
         let (message, record) = (site.messages[number], site.record)
-        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record),
-            !isLostInHandOver(number, record)
-        {
+        if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record) {
             return true
         }
         return record.receipts[number].contains { gateway, received in
@@ -147,19 +132,6 @@ extension World {
             gateways.contains { $0.history.wasRolledBack || !record.wasReading($0.index, at: first.at) }
         return haveRanksChanged && gateways.allSatisfy { record.losses(of: $0.index, in: outage) > 0 }
             && record.losses(of: last.gateway, in: last.at...last.at + Self.rescueTime) > 0
-    }
-
-    /// A gateway that only listens acknowledges a message that it will own once it reads. If the present owner decides
-    /// about the message after that change, all have acknowledged it, and it is only in their memories.
-    private func isLostInHandOver(_ number: Int, _ record: SiteRecord) -> Bool {
-        let receipts = record.receipts[number]
-        guard let first = receipts.first, let last = receipts.last, last.at <= first.at + Self.recoveryTime,
-            receipts.contains(where: { !record.wasReading($0.gateway, at: $0.at) })
-        else { return false }
-        return gateways.allSatisfy { gateway in
-            guard let receipt = receipts.first(where: { $0.gateway == gateway.index }) else { return false }
-            return record.losses(of: gateway.index, in: receipt.at...first.at + Self.recoveryTime) > 0
-        }
     }
 
     /// The last of nine gateways processes a message that nobody has reported after 140 s.
