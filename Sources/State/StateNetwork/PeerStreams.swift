@@ -20,7 +20,7 @@ final class PeerStreams: Sendable {
         case message, ping, pong
     }
 
-    private struct Served {
+    private struct ServedBucket {
         let endpoint: StateEndpoint
         let failure: AsyncThrowingStream<Never, any Error>.Continuation
         var pings = Pings()
@@ -30,7 +30,7 @@ final class PeerStreams: Sendable {
         var phase = Phase.starting
         var link: ClusterLink?
         /// By the name of the bucket.
-        var buckets: [String: Served] = [:]
+        var buckets: [String: ServedBucket] = [:]
         /// When each sender that is not in the addresses was last heard.
         var strangers: [String: Duration] = [:]
         var frames = ControlFrames()
@@ -96,7 +96,7 @@ final class PeerStreams: Sendable {
             guard state.buckets[endpoint.bucket] == nil else {
                 throw TransportError("a bucket \(endpoint.bucket) runs on this transport already")
             }
-            state.buckets[endpoint.bucket] = Served(endpoint: endpoint, failure: failure)
+            state.buckets[endpoint.bucket] = ServedBucket(endpoint: endpoint, failure: failure)
         }
         defer { state.withLock { $0.buckets[endpoint.bucket] = nil } }
         publishPeers()

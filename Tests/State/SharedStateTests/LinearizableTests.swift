@@ -59,7 +59,8 @@ import Testing
         var most = 0
         for _ in 0..<1000 {
             site.scheduler.run(for: .milliseconds(10))
-            most = max(most, try #require(site["a"].replica?.model as? Linearizable).proposer.activeKeys)
+            let proposer = try #require(site["a"].replica?.model as? Linearizable).proposer
+            most = max(most, (0..<300).count { proposer.isActive(BucketKey("k\($0)")) })
         }
         #expect((1...16).contains(most))
         #expect(try site.ask("a", .list, "").get().entries.count == 300)
@@ -240,7 +241,7 @@ import Testing
         #expect(site.ask("a", .get).code == .unavailable)
         site.heal()
         #expect(site.ask("a", .get).entry?.text == "1")
-        #expect(site.cluster.reportedLosses.contains { $0.hasSuffix("most voters lost their stores") })
+        #expect(site.cluster.reportedLosses.contains { $0.hasSuffix("a majority of the voters lost their stores") })
     }
 
     @Test(arguments: [false, true]) func anOldImageIsHarmlessOrReported(witnessIsAway: Bool) {

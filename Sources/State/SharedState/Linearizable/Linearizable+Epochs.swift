@@ -120,7 +120,8 @@ extension Linearizable {
         let isLoss =
             epoch.exists && (snapshot.epoch.origin != epoch.origin || snapshot.epoch.recoveries != epoch.recoveries)
         if isLoss, !identity.needsRecovery {
-            context.reportLoss("a voter has voted with an old copy of its store, or most voters lost their stores")
+            context.reportLoss(
+                "a voter has voted with an old copy of its store, or a majority of the voters lost their stores")
         }
         identity.enterEpoch(afterLoss: isLoss, in: &context)
         acceptor.install(snapshot, in: &context)

@@ -18,8 +18,9 @@ extension Linearizable {
         peers[peer] = Peer(
             hello: hello, receivedAt: context.now, verdict: peerStarts.check(hello, in: epoch, &context),
             differences: differences)
-        // While keys are written, digests differ although nothing is lost.
+        // A peer that has just started, or entered an epoch, would otherwise read each key itself.
         let isNew = before?.hello.starts.last?.run != hello.starts.last?.run || before?.hello.epoch.id != hello.epoch.id
+        // While keys are written, digests differ although nothing is lost.
         if differs, isNew || before?.hello.digest == hello.digest || differences.isMultiple(of: 4) {
             context.send(.chosen(learner.registers), in: epoch, to: [peer])
         }

@@ -51,7 +51,6 @@ struct Proposer: Sendable {
     /// The highest ``Trailer/revisionFloor`` of the messages in this epoch.
     private(set) var revisionFloor: UInt64 = 0
 
-    var activeKeys: Int { rounds.count }
     func isActive(_ key: BucketKey) -> Bool { rounds[key] != nil }
 
     /// The size of the values that wait to be written.

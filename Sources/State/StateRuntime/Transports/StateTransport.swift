@@ -53,7 +53,9 @@ public final class StateEndpoint: Sendable {
 
     /// Returns `true` if the peer's model is this bucket's, and otherwise records that as a problem.
     package func accepts(model other: String, of peer: String) -> Bool {
-        if other != model { setProblem("its bucket \(bucket) is \(other), and this one is \(model)", with: peer) }
+        if other != model {
+            setProblem("its model of \(bucket) is \(other), and this replica's is \(model)", with: peer)
+        }
         return other == model
     }
 
