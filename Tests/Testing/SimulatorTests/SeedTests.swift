@@ -1,6 +1,7 @@
 import Glibc
-import Simulator
 import Testing
+
+@testable import Simulator
 
 @discardableResult
 private func expectPass(_ seed: UInt64, _ options: RunOptions = RunOptions()) -> History {
