@@ -32,6 +32,9 @@ struct RotationTests {
         for member in cluster {
             try await until("\(member.name) knows the others") { try await member.status().alivePeers.count == 2 }
         }
+        // While gateways meet, a message may overtake the news of its sender, and is ignored.
+        var ignored: [String: [String: Int]] = [:]
+        for member in cluster { ignored[member.name] = try #require(try await member.status().covey).ignored }
         let old = try #require(try await cluster[0].status().covey?.key?.id)
         let begun = ContinuousClock.now
         let loading = Task {
@@ -52,7 +55,7 @@ struct RotationTests {
             // A member that was suspected for a moment would have been alive for a shorter time.
             #expect(status.alivePeers.count == 2 && status.alivePeers.allSatisfy { $0.since >= seconds - 1 })
             #expect(status.covey?.link?.refused == [:], "\(member.name)")
-            #expect(status.covey?.ignored == [:])
+            #expect(status.covey?.ignored == ignored[member.name])
             #expect(mode(member.keyCopy) == 0o600)
         }
         try await loading.value

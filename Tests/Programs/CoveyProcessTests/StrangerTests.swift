@@ -52,6 +52,9 @@ struct StrangerTests {
         try await fleet.openSink()
         try await fleet.start()
         let (one, two) = (fleet.members[0], fleet.members[1])
+        // While gateways meet, a message may overtake the news of its sender, and is ignored.
+        var ignored: [String: [String: Int]] = [:]
+        for member in fleet.members { ignored[member.name] = try #require(try await member.status().covey).ignored }
         let loading = Task { try await one.publish(900, rate: 300) }
         let socket = RawSocket.datagramSocket()
         var random = SeededRandom(seed: 9)
@@ -74,7 +77,7 @@ struct StrangerTests {
             let refused = status.covey?.link?.refused ?? [:]
             // Fewer than were sent, as the kernel drops some when the socket's buffer is full.
             #expect(refused.values.reduce(0, +) > 200, "\(refused)")
-            #expect(status.covey?.ignored == [:])
+            #expect(status.covey?.ignored == ignored[member.name])
             #expect(status.alivePeers.count == 1)
             #expect(status.health == "ok", "\(status.reasons)")
             #expect(status.ledger.balances)
