@@ -62,8 +62,8 @@ struct EarlyReports: Sendable {
     }
 }
 
-/// Messages for which this gateway stood by. The broker sends them again if it did not get the acknowledgement.
-/// Bounded.
+/// Messages that this gateway acknowledged without processing them. The broker sends them again if it did not get the
+/// acknowledgement. Bounded.
 struct SeenMessages: Sendable {
     private struct Mark: Hashable {
         let messageID: UInt16

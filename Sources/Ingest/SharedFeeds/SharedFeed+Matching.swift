@@ -11,7 +11,10 @@ extension SharedFeed {
     mutating func consumeReport(_ message: SharedMessage<Payload>) -> Bool {
         // Brokers always queue QoS 1, so each of these reports has its message, however live the messages seem.
         let isInBacklog = isFromQueue(message) || (message.messageID > 0 && mayBeQueued(message))
-        if isInBacklog, backlogReports.use(message) != nil { return true }
+        if isInBacklog, let arrival = backlogReports.use(message) {
+            noteMatch(message, arrivalAtOwner: arrival)
+            return true
+        }
         if message.wasInFlight, let arrival = redeliveryReports.use(message) {
             unacknowledgedSince = max(unacknowledgedSince ?? arrival, arrival)
             return true
@@ -41,9 +44,15 @@ extension SharedFeed {
     private mutating func noteMatch(_ message: SharedMessage<Payload>, arrivalAtOwner: MonotonicInstant) {
         let skew = settings.simultaneousArrivalSkew
         // The owner may have read a message from just before the connection a little later.
-        guard let settled = connectedAt?.advanced(by: skew), arrivalAtOwner >= settled else { return }
-        guard message.arrival >= settled, arrivalAtOwner.advanced(by: skew) >= message.arrival else { return }
-        if message.messageID > 0 { isLive.atLeastOnce = true } else { isLive.atMostOnce = true }
+        guard let settled = connectedAt?.advanced(by: skew) else { return }
+        let isSimultaneous =
+            min(arrivalAtOwner, message.arrival) >= settled && arrivalAtOwner.advanced(by: skew) >= message.arrival
+        if message.messageID > 0 {
+            simultaneousMatches = isSimultaneous ? simultaneousMatches + 1 : 0
+            if simultaneousMatches >= SharedFeedLimits.simultaneousMatches { isLive.atLeastOnce = true }
+        } else if isSimultaneous {
+            isLive.atMostOnce = true
+        }
     }
 
     /// Removes a message that is durable elsewhere from the memory, or keeps the report until the message arrives. Of

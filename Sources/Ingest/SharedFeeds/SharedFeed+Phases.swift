@@ -85,6 +85,7 @@ extension SharedFeed {
         absenceReports = 0
         queuedAt = hasSession ? now : nil
         isLive = (false, false)
+        simultaneousMatches = 0
         addedAt = [:]
         // Reports from before the connection are discarded: peers send them again.
         earlyReports = EarlyReports()
@@ -135,14 +136,14 @@ extension SharedFeed {
 
     /// A gateway begins to read once it has caught up, or earlier if it has messages that others may lack.
     private func mayAnnounce(now: MonotonicInstant) -> Bool {
-        if !hasReadingPeers || isCaughtUp(now: now) { return true }
+        if !hasReadingPeers || (isCaughtUp(now: now) && awaitsReportsUntil == nil) { return true }
         // A peer may be about to announce a route that both have just added.
         let hasUnowned = unownedSince.map { $0.advanced(by: settings.askEvery) <= now } ?? false
         return hasAllReports && (!isBackedByPeers || hasUnowned)
     }
 
     /// `true` once the broker has delivered all queued messages, and the peers have had the time to receive them, too.
-    private func isCaughtUp(now: MonotonicInstant) -> Bool {
+    func isCaughtUp(now: MonotonicInstant) -> Bool {
         queuedAt.map { $0.advanced(by: settings.handOverOverlap) <= now } ?? true
     }
 

@@ -18,11 +18,21 @@ extension SharedFeed {
         let verdict = verdict(message.route, message.topic)
         guard verdict == .standBy, !seen.contains(message) else { return verdict }
         if isConfirmed { return mayBeUnread(message) ? .process : .standBy }
-        guard hasAllReports else { return .wait }
+        guard hasAllReports, !isDueToOwn(message) else { return .wait }
         // The message came here before and was not acknowledged. If this gateway was its owner, others may have
         // forgotten the message.
         if message.isRedelivery, !hasCoveringPeer(message.route), !isKeptForBetterRank(message) { return .process }
         return isBackedByPeers ? .standBy : .wait
+    }
+
+    /// `true` if this gateway only listens, but is about to own the message's topic. The present owner may decide about the
+    /// message after that change, and stand by. One of the two must leave it unacknowledged.
+    func isDueToOwn(_ message: SharedMessage<Payload>) -> Bool {
+        guard case .joining = phase, message.messageID > 0, let steppedAt, isCaughtUp(now: steppedAt) else {
+            return false
+        }
+        let own = rank(of: node, .primary, message.route, message.topic)
+        return ranks(message.route, message.topic).allSatisfy { own > $0 }
     }
 
     /// `true` if the message is from this gateway's absence, and perhaps no other gateway has it.

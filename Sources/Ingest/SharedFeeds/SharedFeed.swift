@@ -201,9 +201,11 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var absenceReports: Int?
     /// Arrival of the last queued message, or the time of the connection.
     var queuedAt: MonotonicInstant?
-    /// A message reached this gateway and its owner at the same time, so the broker has delivered all queued messages.
+    /// Messages reach this gateway and their owners at the same time, so the broker has delivered all queued messages.
     /// One flag for each QoS, as QoS 0 overtakes the queue of QoS 1.
     var isLive = (atMostOnce: false, atLeastOnce: false)
+    /// Number of such messages with QoS 1 since the last one that reached its owner earlier.
+    var simultaneousMatches = 0
     /// A peer knows until when this gateway read before, so not all gateways were down at the same time.
     var isRememberedByPeers = false
     /// The time since which a batch waits while this gateway listens, as no peer reads one of its routes.
@@ -292,7 +294,11 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
                 decisions.append(.duplicate)
             } else if verdict == .process {
                 let isKnown = consumeReport(message)
-                if isKnown { counts.known += 1 }
+                if isKnown {
+                    counts.known += 1
+                    // Its report is used up, and its acknowledgement may be lost.
+                    seen.note(message)
+                }
                 decisions.append(isKnown ? .duplicate : .process)
                 if !isKnown { taken.append(message.report) }
             } else {

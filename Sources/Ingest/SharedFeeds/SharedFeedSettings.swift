@@ -10,12 +10,15 @@ package enum SharedFeedLimits {
     /// Reports that are kept for returning gateways: 512 KiB. More than most brokers queue for an absent client
     /// (mosquitto: 1,000 messages).
     package static let reports = 16_384
-    /// Ids of messages that may be sent again after this gateway stood by for them: as many as a broker may have
+    /// Ids of messages that may be sent again after this gateway left them to others: as many as a broker may have
     /// unacknowledged by default.
     package static let seen = 4096
     /// Number of new reports that are sent without waiting for the interval. A gateway that has just begun to read may
     /// process the messages of many seconds at once, and die then.
     static let unreported: UInt64 = 64
+    /// Messages with QoS 1 that must reach this gateway and their owners at the same time, one after the other, to show that
+    /// the backlog is over. A single one may be an old message that matches the report about a repeat of its payload.
+    static let simultaneousMatches = 16
     /// Reports in one frame: 52 KiB at most, well below the limit of the cluster's frames.
     static let frameReports = 2048
     /// Gateways whose progress is in one frame.
@@ -45,6 +48,8 @@ package struct SharedFeedSettings: Sendable {
     package var activationDelay: Duration = .seconds(2)
     /// Longest wait until the present gateways have handed over.
     package var handOverTimeout: Duration = .seconds(10)
+    /// Longest time for which a message that a listening gateway has acknowledged delays its announcement.
+    package var reportTimeout: Duration { max(handOverTimeout, overdueAge) }
     /// Longest loss of the connection to the broker before others take over.
     package var linger: Duration = .seconds(1)
     /// Interval between reports. After a death the messages of this interval and of the last commit are duplicated.

@@ -18,6 +18,8 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
 
     var oldest: SharedMessage<Payload>? { head < slots.count ? slots[head] : nil }
 
+    var newestFirst: some Sequence<SharedMessage<Payload>> { slots[head...].reversed().lazy.compactMap { $0 } }
+
     /// `true` if messages may have been removed lately to make room.
     var isFull: Bool { count >= SharedFeedLimits.messages / 8 * 7 || bytes >= SharedFeedLimits.bytes / 8 * 7 }
 

@@ -374,6 +374,9 @@ struct FeedWorld {
         messages.map(\.number).filter { number in !gateways.contains { $0.durable[number] != nil } }
     }
 
+    /// Messages that are on no disk, and in no session at the broker.
+    var onlyInMemory: [Int] { missing.filter { number in !gateways.contains { $0.session.contains(number) } } }
+
     /// Number of copies on all disks beyond the first of each message.
     var doubled: Int {
         messages.reduce(0) { sum, message in

@@ -125,6 +125,26 @@ struct SharedFeedTests {
         #expect(world.gateways[1].feed?.status.waiting == 0)
     }
 
+    @Test("A message stays at the broker until it is durable, while a slow owner hands over", arguments: 1...3)
+    func slowOwner(seed: Int) {
+        var world = world(2, seed: UInt64(seed))
+        world.later(0, .kill(1))
+        world.run(20_000)
+        world.later(0, .start(1))
+        world.load(every: 300, for: 20_000)
+        var endangered: Set<Int> = []
+        for _ in 0..<250 {
+            world.gateways[0].nextArrival = world.time + 3000 * FeedWorld.millisecond
+            world.run(100)
+            endangered.formUnion(world.onlyInMemory)
+        }
+        world.run(30_000)
+        #expect(endangered.isEmpty)
+        #expect(world.gateways[1].durable.count > 5)
+        #expect(world.missing.isEmpty)
+        #expect(world.doubled == 0)
+    }
+
     @Test("A board with a new card leaves its backlog to peers that know it by name and address")
     func newCard() {
         func doubled(isRecognized: Bool) -> Int {

@@ -55,18 +55,10 @@ struct FailedSeedTests {
             771_002_533, 771_002_806, 771_002_986, 771_003_022, 771_004_532, 771_006_091, 771_006_387, 771_006_490,
             771_006_794, 771_007_726, 771_007_784, 771_008_055, 771_008_280, 771_008_769, 771_008_856, 771_009_267,
             883_000_004, 883_000_118, 883_000_186, 940_000_203, 941_000_197, 940_000_221, 940_000_309, 970_010_101,
-            970_010_160, 984_000_114, 1_054_392_474,
+            970_010_160, 984_000_114, 988_000_496, 989_001_236, 1_054_392_474,
         ]
             as [UInt64])
     func onceFailedAsDrawn(seed: UInt64) { expectPass(seed) }
-
-    /// SharedBrokers.md states both faults. The checks do not excuse them, as that would hide other faults at such moments.
-    @Test(
-        "The two known faults of the shared broker are detected",
-        arguments: [(988_000_496, .sharedOnce), (989_001_236, .sharedComplete)] as [(UInt64, Property)])
-    func knownFaults(seed: UInt64, property: Property) {
-        #expect(History.run(seed: seed, options: RunOptions()).failures.map(\.property) == [property])
-    }
 
     /// These failed before the simulator had shared brokers.
     @Test(
