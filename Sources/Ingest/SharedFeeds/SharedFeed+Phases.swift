@@ -40,7 +40,8 @@ extension SharedFeed {
             }
         }
         needsReview = true
-        completeReporters.removeAll { $0 == node }
+        // A peer answers only once. After a start, that answer may overtake the peer's announcement.
+        if known != nil || isDiscoveryComplete { completeReporters.removeAll { $0 == node } }
         // An answer of a legacy gateway does not say in which epoch it was sent.
         if entry == nil || answers[node]?.revisions == nil { answers[node] = nil }
         guard let entry else {

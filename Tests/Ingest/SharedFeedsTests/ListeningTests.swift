@@ -13,15 +13,17 @@ struct ListeningTests {
         var now = MonotonicInstant(nanoseconds: 100_000_000_000)
         var reported: UInt64 = 0
 
-        init() {
+        /// - Parameter answersFirst: The peer's answer arrives before its announcement.
+        init(answersFirst: Bool = false) {
             let route = FeedWorld.route
             let entry = SharedFeedEntry(epoch: 3, fingerprints: [route.fingerprint], routes: .init(primary: [route.id]))
             _ = feed.step(.routes([route]), now: now)
             _ = feed.step(.members(own: feed.node, present: [Self.peer]), now: now)
-            _ = feed.step(.entry(entry, of: Self.peer), now: now)
             _ = feed.step(.linkUp(epoch: 2, hasSession: true), now: now)
+            if answersFirst { report([]) }
+            _ = feed.step(.entry(entry, of: Self.peer), now: now)
             wait(.seconds(3))
-            report([])
+            if !answersFirst { report([]) }
         }
 
         var listens: Bool { feed.stage == .listens }
@@ -59,6 +61,12 @@ struct ListeningTests {
             reported += UInt64(messages.count)
             _ = feed.step(.frame(frame.bytes, from: Self.peer), now: now)
         }
+    }
+
+    @Test("It reads its backlog at once, also if a peer's answer has overtaken that peer's announcement")
+    func earlyAnswer() {
+        var listener = Listener(answersFirst: true)
+        #expect(listener.admit(listener.message(1, isQueued: true)) == .standBy)
     }
 
     @Test("It waits for the report of a message that it has acknowledged, and acknowledges no further one")
