@@ -41,15 +41,15 @@ extension SharedFeed {
 
     /// The time until which this gateway delays its announcement, as it has acknowledged messages of its future topics that
     /// nobody has reported yet; `nil` if there are none.
-    var awaitsReportsUntil: MonotonicInstant? {
+    var announcementDelayedUntil: MonotonicInstant? {
         guard case .joining = phase, let steppedAt, isCaughtUp(now: steppedAt) else { return nil }
         // Earlier versions send no reports to a listening gateway.
         guard peers.allSatisfy({ $0.entry.answers || !readsSameRoutes($0) }) else { return nil }
-        lazy var reportedAt = latestReports()
+        lazy var reportedAt = latestReportedArrivals()
         for message in memory.newestFirst {
             guard let end = message.keptAt?.advanced(by: settings.reportTimeout), steppedAt < end else { break }
             // The reports about a long backlog may be gone.
-            guard !isFromQueue(message), isDueToOwn(message) else { continue }
+            guard !isFromQueue(message), isAboutToOwn(message) else { continue }
             // Its report may have been applied to an equal message of that backlog.
             let latest = reportedAt[message.key]?.advanced(by: settings.simultaneousArrivalSkew)
             if latest.map({ $0 < message.earliestArrival }) ?? true { return end }
@@ -58,7 +58,7 @@ extension SharedFeed {
     }
 
     /// For each content, when its last reported message reached the owner.
-    private func latestReports() -> [MessageKey: MonotonicInstant] {
+    private func latestReportedArrivals() -> [MessageKey: MonotonicInstant] {
         var arrivals: [MessageKey: MonotonicInstant] = [:]
         for report in forwardedReports.lazy.flatMap(\.reports) {
             guard let key = report.key else { continue }

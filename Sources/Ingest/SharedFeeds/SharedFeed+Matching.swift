@@ -49,7 +49,7 @@ extension SharedFeed {
             min(arrivalAtOwner, message.arrival) >= settled && arrivalAtOwner.advanced(by: skew) >= message.arrival
         if message.messageID > 0 {
             simultaneousMatches = isSimultaneous ? simultaneousMatches + 1 : 0
-            if simultaneousMatches >= SharedFeedLimits.simultaneousMatches { isLive.atLeastOnce = true }
+            if simultaneousMatches >= SharedFeedLimits.matchesToEndBacklog { isLive.atLeastOnce = true }
         } else if isSimultaneous {
             isLive.atMostOnce = true
         }

@@ -137,7 +137,7 @@ extension SharedFeed {
 
     /// A gateway begins to read once it has caught up, or earlier if it has messages that others may lack.
     private func mayAnnounce(now: MonotonicInstant) -> Bool {
-        if !hasReadingPeers || (isCaughtUp(now: now) && awaitsReportsUntil == nil) { return true }
+        if !hasReadingPeers || (isCaughtUp(now: now) && announcementDelayedUntil == nil) { return true }
         // A peer may be about to announce a route that both have just added.
         let hasUnowned = unownedSince.map { $0.advanced(by: settings.askEvery) <= now } ?? false
         return hasAllReports && (!isBackedByPeers || hasUnowned)

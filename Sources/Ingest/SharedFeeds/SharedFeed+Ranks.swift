@@ -18,16 +18,16 @@ extension SharedFeed {
         let verdict = verdict(message.route, message.topic)
         guard verdict == .standBy, !seen.contains(message) else { return verdict }
         if isConfirmed { return mayBeUnread(message) ? .process : .standBy }
-        guard hasAllReports, !isDueToOwn(message) else { return .wait }
+        guard hasAllReports, !isAboutToOwn(message) else { return .wait }
         // The message came here before and was not acknowledged. If this gateway was its owner, others may have
         // forgotten the message.
         if message.isRedelivery, !hasCoveringPeer(message.route), !isKeptForBetterRank(message) { return .process }
         return isBackedByPeers ? .standBy : .wait
     }
 
-    /// `true` if this gateway only listens, but is about to own the message's topic. The present owner may decide about the
-    /// message after that change, and stand by. One of the two must leave it unacknowledged.
-    func isDueToOwn(_ message: SharedMessage<Payload>) -> Bool {
+    /// `true` if this gateway only listens, but is about to own the topic of a message with QoS 1. The present owner may
+    /// decide about the message after that change, and stand by. One of the two must leave it unacknowledged.
+    func isAboutToOwn(_ message: SharedMessage<Payload>) -> Bool {
         guard case .joining = phase, message.messageID > 0, let steppedAt, isCaughtUp(now: steppedAt) else {
             return false
         }

@@ -19,7 +19,7 @@ extension SharedFeed {
         case .disconnected: break
         case .joining(let since):
             want(queuedAt?.advanced(by: settings.handOverOverlap))
-            want(awaitsReportsUntil)
+            want(announcementDelayedUntil)
             want(since.advanced(by: settings.discoveryTimeout))
             if !present.isEmpty { want(askedAt?.advanced(by: settings.askEvery)) }
         case .serving(let since):

@@ -18,7 +18,7 @@ package enum SharedFeedLimits {
     static let unreported: UInt64 = 64
     /// Messages with QoS 1 that must reach this gateway and their owners at the same time, one after the other, to show that
     /// the backlog is over. A single one may be an old message that matches the report about a repeat of its payload.
-    static let simultaneousMatches = 16
+    static let matchesToEndBacklog = 16
     /// Reports in one frame: 52 KiB at most, well below the limit of the cluster's frames.
     static let frameReports = 2048
     /// Gateways whose progress is in one frame.
