@@ -86,7 +86,7 @@ package struct GatewayCore: Sendable {
     /// Handles one event. The directives are to be performed in order.
     package mutating func step(_ event: GatewayEvent, now: MonotonicInstant) -> [GatewayDirective] {
         process(event, now: now)
-        endFormerLog(now: now)
+        endLogIfDue(now: now)
         extendCurrentLog(now: now)
         updateCluster(now: now)
         finishDownsampling(now: now)

@@ -71,7 +71,7 @@ extension ModelNetwork {
             publish(holdings, log, from: site)
         case .withdraw(let log): publish(nil, log, from: site)
         case .release(let log, let ranges): evict(log, ranges, at: site)
-        case .retain: break
+        case .retain, .end: break
         case .keepHold(let id, _, _): post(.kept(id), to: site, after: .milliseconds(30))
         case .wake(let moment):
             if moment <= now { faults.append("\(site) wants a tick in the past") }

@@ -127,6 +127,29 @@ import Testing
         #expect(cluster.boxes[2].settled == tickets)
     }
 
+    /// Seed 995001078: the clone could store nothing of the open log, so sources waited for ever.
+    @Test(
+        "If the only peer has a clone of the card, it gets new readings, and sources are answered", arguments: [1, 2])
+    func cloneAsOnlyPeer(acks: Int) throws {
+        let cluster = try ClusterBench(gateways: 2, acks: acks)
+        cluster.reachesSink = []
+        cluster.run(seconds: 10)
+        var tickets = [cluster.feed(0, 30)]
+        cluster.run(seconds: 5)
+        cluster.kill(1)
+        cluster.boxes[1].disk = cluster.boxes[0].disk.afterKill()
+        try cluster.start(1, as: ClusterBench.node(0))
+        for _ in 0..<40 {
+            tickets.append(cluster.feed(0, 5))
+            cluster.run(seconds: 1)
+        }
+        #expect(cluster.boxes[0].settled.sorted() == tickets)
+        let ring = cluster.core(0).ring
+        let log = try #require(ring.currentLog)
+        #expect(cluster.core(1).ring.ranges(of: log) == [.zero..<ring.durableEnd])
+        #expect(ring.logs.count == 2)
+    }
+
     @Test("Every gateway shows the devices and newest values of all")
     func bulletin() throws {
         let cluster = try ClusterBench(gateways: 3)

@@ -86,6 +86,8 @@ package enum ReplicationDirective: Hashable, Sendable {
     /// Publish what this gateway holds of the log. Replaces its earlier claim.
     case publish(LogName, Holdings)
     case withdraw(LogName)
+    /// End this open log and begin another: a gateway that should hold it is a clone (``Holdings/isClone``).
+    case end(LogName)
     /// Surplus copies: the ring may evict them before all readings that wait for an upload.
     case release(LogName, OffsetRanges)
     /// Cancels every ``release(_:_:)`` of the log: the rest of it is needed here again.

@@ -86,6 +86,10 @@ extension Replicator {
             let claim = PeerClaim(node: peer, holdings: holdings, ranges: holdings.ranges)
             let (index, isThere) = state.claimIndex(of: peer)
             if isThere { state.claims[index] = claim } else { state.claims.insert(claim, at: index) }
+            if state.origin == .open {
+                state.clones.removeAll { $0 == peer }
+                if holdings.isClone { state.clones.append(peer) }
+            }
             // Only this process moves the end of its open log.
             if state.origin != .open { state.end = max(state.end, holdings.end) }
             // An own log that exists only as a copy was written by an earlier installation, which has ended.

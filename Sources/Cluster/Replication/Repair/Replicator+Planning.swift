@@ -36,6 +36,7 @@ extension Replicator {
             state.holds.releasable = OffsetRanges()
             directives.append(.retain(log))
         }
+        if state.origin == .open, state.clones.contains(where: state.targets.contains) { directives.append(.end(log)) }
         updateSurplus(&state, log)
         logs[log] = state
     }

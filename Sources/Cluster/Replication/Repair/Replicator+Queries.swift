@@ -56,11 +56,13 @@ extension Replicator {
 
     /// End of the run from `start` on that at least `copies` live gateways hold; `start` if fewer hold the first
     /// reading. Uploaded readings count as held. If fewer gateways should hold the log, or are alive, that number is
-    /// enough. Without `start`: from the end of the uploaded prefix.
+    /// enough. A log that has ended does not wait for clones, which can never store its rest. Without `start`: from the end
+    /// of the uploaded prefix.
     package func replicatedEnd(of log: LogName, copies: Int, from start: Offset? = nil) -> Offset {
         guard let state = logs[log] else { return start ?? .zero }
         let start = start ?? state.uploaded.prefixEnd
-        let needed = min(copies, state.targets.count)
+        let unable = state.isClosed ? state.clones.count(where: state.targets.contains) : 0
+        let needed = min(copies, state.targets.count - unable)
         guard needed > 0 else { return max(start, state.end) }
         let ends = liveHoldings(of: log).map { state.end(of: start, in: $0.ranges) }.sorted(by: >)
         return ends.count >= needed ? ends[needed - 1] : start

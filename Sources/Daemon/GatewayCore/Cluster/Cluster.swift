@@ -53,6 +53,8 @@ package struct Cluster: Sendable {
 
     // Logs
     var formerNodes = FormerNodes()
+    /// The current log if it must end: it has a former node id, or a clone that should hold it cannot.
+    var logToEnd: LogID?
     /// The current log, and its durable end as announced to the machines.
     var announcedLog: (name: LogName, end: Offset)?
     /// Up to where sources were answered at the last look, if they wait for several disks.
@@ -103,6 +105,7 @@ package struct Cluster: Sendable {
         guard let former else { return }
         keyRotation = former.keyRotation
         formerNodes = former.formerNodes
+        logToEnd = former.logToEnd
         servedBrokers = former.servedBrokers
         configurations = former.configurations
     }

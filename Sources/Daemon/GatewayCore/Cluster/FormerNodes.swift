@@ -3,8 +3,6 @@ import Model
 /// The former node ids of a gateway whose card was cloned, by the logs that it wrote under them. These logs keep their names.
 struct FormerNodes: Sendable {
     private var nodes: [LogID: NodeID] = [:]
-    /// The current log has the former id, so it must end.
-    private(set) var mustEndCurrentLog = false
 
     subscript(log: LogID) -> NodeID? { nodes[log] }
 
@@ -15,11 +13,8 @@ struct FormerNodes: Sendable {
 
     /// The gateway gets another node id. Returns those of its logs that keep `node`, to be recorded in the ring.
     mutating func leave(_ node: NodeID, logs: [LogID]) -> [LogID] {
-        mustEndCurrentLog = true
         let new = logs.filter { nodes[$0] == nil }
         for log in new { nodes[log] = node }
         return new
     }
-
-    mutating func endedCurrentLog() { mustEndCurrentLog = false }
 }

@@ -22,6 +22,7 @@ extension GatewayCore {
             case .withdraw(let log):
                 cluster?.withheldClaims[log] = nil
                 withdraw(StateName(ClusterSpace.holdings, log.key), now: now)
+            case .end(let log): cluster?.logToEnd = log.log
             case .release(let log, let ranges):
                 guard let start = ring.ranges(of: log.log).first?.lowerBound else { break }
                 // Uploaded readings need no hold, so the granted ranges may begin behind them.

@@ -142,6 +142,7 @@ extension GatewayCore {
         for log in cluster?.formerNodes.leave(former, logs: ring.logs.map(\.log)) ?? [] {
             putState(StateKey(StateKind.formerNode, log.description), former.record)
         }
+        cluster?.logToEnd = ring.currentLog
         setup.node = NodeID(using: &random)
         storeIdentity(setup.node, name: setup.name)
         let text =
@@ -167,16 +168,15 @@ extension GatewayCore {
         joinCluster(setup, now: now)
     }
 
-    /// Ends the log that was written under the former node id, once nothing of it is on its way to the disk. The next log gets the new id.
-    mutating func endFormerLog(now: MonotonicInstant) {
-        guard cluster?.formerNodes.mustEndCurrentLog ?? false, intake.pending.isEmpty, !commits.isWriting,
-            let log = ring.currentLog
+    /// Ends ``Cluster/logToEnd`` once nothing of it is on its way to the disk. The next reading begins a log with the present node id.
+    mutating func endLogIfDue(now: MonotonicInstant) {
+        guard let log = cluster?.logToEnd, log == ring.currentLog, intake.pending.isEmpty, !commits.isWriting
         else { return }
         // Its last commit may be of this very step.
         extendCurrentLog(now: now)
         let end = ring.durableEnd
         guard ring.closeCurrentLog() else { return }
-        cluster?.formerNodes.endedCurrentLog()
+        cluster?.logToEnd = nil
         // Offsets begin anew. Sources that wait for copies of this log go on waiting.
         intake.tickets.endLog(name(of: log))
         // Undated readings go on waiting, as in any older log.
