@@ -264,7 +264,7 @@ actor BrokerFeed {
         let (broker, found) = (broker, suspects)
         let answer = await gateway.read { core in
             found.find(
-                redeliveries: { core.redeliveries(broker: broker, $0) },
+                redeliveries: { core.redeliveries(broker: broker, $0, areLast: $1) },
                 replays: { core.replays(broker: broker, $0, evidence: $1) })
         }
         if !answer.doubtful.isEmpty { possibleDuplicates.add(answer.doubtful.count, ordering: .relaxed) }

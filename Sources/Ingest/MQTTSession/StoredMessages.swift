@@ -17,6 +17,8 @@ package struct StoredMessages: Sendable {
     /// are to be expected, and a short run such as `OPEN`, `CLOSED` recurs by chance.
     private var evidence: Int { hasRestartedIDs ? 8 : 2 }
     private var hasRestartedIDs = false
+    /// Redeliveries come before all other messages, so a batch that ends with another one has the last of them.
+    private var endsWithRedelivery = false
 
     package init() {}
 
@@ -26,6 +28,7 @@ package struct StoredMessages: Sendable {
         at place: Int, messageID: UInt16, qos: UInt8, isRedelivery: Bool, isQueued: Bool, hasRestartedID: Bool,
         hash: () -> UInt64
     ) {
+        if qos > 0 { endsWithRedelivery = isRedelivery }
         if isRedelivery {
             resent.append(Suspect(place: place, name: (messageID, hash())))
         } else if isQueued, qos > 0 {
@@ -46,12 +49,14 @@ package struct StoredMessages: Sendable {
 
     /// - Parameters:
     ///   - redeliveries: For each redelivered message, whether it is stored or being written; `nil` if this is unknown.
+    ///     `areLast` is `true` if no further ones follow.
     ///   - replays: The same for unmarked messages, in the order of their arrival.
     package func find(
-        redeliveries: ([MessageIdentity]) -> [Bool?], replays: ([MessageIdentity], _ evidence: Int) -> [Bool?]
+        redeliveries: ([MessageIdentity], _ areLast: Bool) -> [Bool?],
+        replays: ([MessageIdentity], _ evidence: Int) -> [Bool?]
     ) -> Answer {
         var answer = Answer()
-        let results = redeliveries(resent.map(\.name)) + replays(queued.map(\.name), evidence)
+        let results = redeliveries(resent.map(\.name), !endsWithRedelivery) + replays(queued.map(\.name), evidence)
         for (suspect, isStored) in zip(resent + queued, results) {
             switch isStored {
             case true?: answer.stored.append(suspect.place)

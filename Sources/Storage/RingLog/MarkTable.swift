@@ -50,6 +50,14 @@ struct MarkTable: Sendable {
         return !ids.isEmpty && order.contains { ids.contains($0 >> 32) }
     }
 
+    /// `true` if the newest mark of their session is one of `marks`, which all belong to one session.
+    func containsNewest(_ marks: [DeliveryMark]) -> Bool {
+        guard let slot = marks.first.flatMap({ sessions.firstIndex(of: $0.session) }),
+            let newest = order.last(where: { $0 >> 48 == UInt64(slot) })
+        else { return false }
+        return marks.contains { Self.packed($0, slot) == newest }
+    }
+
     /// Returns `true` if the mark is new.
     mutating func append(_ mark: DeliveryMark) -> Bool {
         let packed = Self.packed(mark, slot(of: mark.session))

@@ -110,6 +110,9 @@ extension RingLog {
     /// `true` if a durable message of the same session had the id of one of these, and another content.
     package func conflicts(with marks: [DeliveryMark]) -> Bool { records.marks.conflicts(with: marks) }
 
+    /// `true` if one of these messages of a session is its newest on the disk.
+    package func containsNewest(_ marks: [DeliveryMark]) -> Bool { records.marks.containsNewest(marks) }
+
     /// `true` if the readings of the message are on the disk.
     package func isDurable(_ mark: DeliveryMark) -> Bool { records.marks.contains(mark) }
 

@@ -17,11 +17,36 @@ struct RedeliveryTests {
         return bench
     }
 
+    private func find(_ messages: StoredMessages, in core: GatewayCore) -> StoredMessages.Answer {
+        messages.find(
+            redeliveries: { core.redeliveries(broker: "b", $0, areLast: $1) },
+            replays: { core.replays(broker: "b", $0, evidence: $1) })
+    }
+
+    /// Seed 995001357: an old image had the marks of a lost session, and new messages matched two of them.
+    @Test(
+        "A common content is in doubt if the redeliveries end without the newest stored message",
+        arguments: [([1, 2], true, false), ([1, 2], false, true), ([3, 4], true, true)] as [([UInt16], Bool, Bool)])
+    func newestIsMissing(ids: [UInt16], isFollowedByNew: Bool, isStored: Bool) throws {
+        let core = try bench([7, 7, 7, 7]).core
+        var messages = StoredMessages()
+        for (place, id) in (ids + (isFollowedByNew ? [9] : [])).enumerated() {
+            messages.add(
+                at: place, messageID: id, qos: 1, isRedelivery: ids.contains(id), isQueued: false,
+                hasRestartedID: false, hash: { 7 })
+        }
+        let answer = find(messages, in: core)
+        #expect((isStored ? answer.stored : answer.doubtful) == [0, 1])
+    }
+
     @Test("A common content is in doubt if another redelivery has the id of a different message")
     func reusedIDs() throws {
         let core = try bench([7, 7, 8, 9]).core
-        #expect(core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 9), (5, 7)]) == [true, true, true, false])
-        #expect(core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 7)]) == [nil, true, false])
+        #expect(
+            core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 9), (5, 7)], areLast: true) == [
+                true, true, true, false,
+            ])
+        #expect(core.redeliveries(broker: "b", [(2, 7), (3, 8), (4, 7)], areLast: false) == [nil, true, false])
     }
 
     @Test(
@@ -35,9 +60,7 @@ struct RedeliveryTests {
                 at: place, messageID: UInt16(place + 1), qos: 1, isRedelivery: false, isQueued: true,
                 hasRestartedID: hasRestarted, hash: { UInt64(place) })
         }
-        let answer = messages.find(
-            redeliveries: { core.redeliveries(broker: "b", $0) },
-            replays: { core.replays(broker: "b", $0, evidence: $1) })
+        let answer = find(messages, in: core)
         #expect((isStored ? answer.stored : answer.doubtful) == Array(0..<count))
     }
 }

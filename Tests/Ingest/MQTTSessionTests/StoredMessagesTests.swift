@@ -14,7 +14,7 @@ struct StoredMessagesTests {
                 isQueued: kind.isQueued, hasRestartedID: false, hash: { 7 })
         }
         return messages.find(
-            redeliveries: { $0.map { _ in holds } },
+            redeliveries: { names, _ in names.map { _ in holds } },
             replays: { names, _ in
                 #expect(names.count == replays.count)
                 return replays

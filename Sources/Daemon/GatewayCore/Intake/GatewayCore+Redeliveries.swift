@@ -12,15 +12,20 @@ extension GatewayCore {
 
     /// As ``holds(broker:message:hash:)`` for the redeliveries of one batch; `nil` for a message that may or may not be stored.
     ///
-    /// If one of them has the id of a different stored message, the broker has reused ids, or the disk has missed the loss of a session. A
-    /// common content such as `ON` may then match a mark by chance.
-    package func redeliveries(broker: String, _ messages: [(message: UInt16, hash: UInt64)]) -> [Bool?] {
+    /// A common content such as `ON` may match a mark by chance if the broker reuses ids, or if the disk has missed the loss of a session.
+    /// There are two signs of that:
+    /// - One of the messages has the id of a different stored message.
+    /// - The newest stored message does not come again. It was acknowledged then, and so were all before it.
+    ///
+    /// - Parameter areLast: `true` if no further redeliveries follow.
+    package func redeliveries(broker: String, _ messages: [(message: UInt16, hash: UInt64)], areLast: Bool) -> [Bool?] {
         let marks = messages.map { mark(broker: broker, message: $0.message, hash: $0.hash) }
-        guard ring.conflicts(with: marks) else { return marks.map { ring.hasSeen($0) } }
+        let mayMatchByChance = ring.conflicts(with: marks) || (areLast && !ring.containsNewest(marks))
+        guard mayMatchByChance else { return marks.map { ring.hasSeen($0) } }
         return zip(marks, ring.matches(marks)).map { $1 == .repeated ? nil : ring.hasSeen($0) }
     }
 
-    /// As ``redeliveries(broker:_:)`` for messages without the flag of a redelivery, in the order in which they came. A broker may have
+    /// As ``redeliveries(broker:_:areLast:)`` for messages without the flag of a redelivery, in the order in which they came. A broker may have
     /// used their ids anew, so an equal mark alone proves nothing.
     ///
     /// A broker that lost its newest state in a crash sends whole runs of messages again. A message is stored if it is in a run of

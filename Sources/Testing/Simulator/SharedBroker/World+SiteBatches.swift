@@ -52,7 +52,7 @@ extension World {
         guard !suspects.isEmpty else { return [] }
         let answer = gateway.withCore { core in
             suspects.find(
-                redeliveries: { core.redeliveries(broker: SharedSite.name, $0) },
+                redeliveries: { core.redeliveries(broker: SharedSite.name, $0, areLast: $1) },
                 replays: { core.replays(broker: SharedSite.name, $0, evidence: $1) })
         }
         return answer?.stored ?? []

@@ -159,7 +159,7 @@ extension World {
         guard !suspects.isEmpty else { return [] }
         let answer = gateway.withCore { core in
             suspects.find(
-                redeliveries: { core.redeliveries(broker: name, $0) },
+                redeliveries: { core.redeliveries(broker: name, $0, areLast: $1) },
                 replays: { core.replays(broker: name, $0, evidence: $1) })
         }
         // With a new packet id, a stored message cannot be distinguished from a later one with the same content.
