@@ -28,6 +28,27 @@ struct BrokerLocationTests {
         #expect(cluster.brokers.allSatisfy { $0.status.doubts.isEmpty })
     }
 
+    /// Seed 995000101: the answers went to the wrong name of the broker, and were not repeated.
+    @Test("A gateway that asks before its name for the broker is known gets all reports")
+    func lateLocation() {
+        var cluster = BrokerCluster(
+            [Self.remote("nas", "10.0.0.9"), Self.remote("10.0.0.9", "10.0.0.9")], strangers: [1])
+        cluster.step(1, .linkDown)
+        cluster.run(15_000)
+        cluster.unheard = [1]
+        cluster.meet()
+        cluster.step(1, .linkUp(epoch: 300, hasSession: true))
+        cluster.run(100)
+        let arrival = cluster.now
+        cluster.receive(0..<30, at: 0)
+        cluster.run(500)
+        cluster.unheard = []
+        cluster.run(8_000)
+        cluster.receive(0..<30, at: 1, arrival: arrival)
+        cluster.run(100_000)
+        #expect(cluster.copies == Dictionary(uniqueKeysWithValues: (0..<30).map { ($0, 1) }))
+    }
+
     @Test(
         "Brokers that only have an address in common are not shared",
         arguments: [

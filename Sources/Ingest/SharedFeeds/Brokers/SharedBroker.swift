@@ -189,6 +189,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             BrokerLocation(page: page.bytes, key: page.key).map { (node: page.node, location: $0) }
         }
         let matches = location.matches(among: located.map(\.location))
+        let formerIDs = peerIDs
         peerIDs = [:]
         // A gateway may have two `[[broker]]` elements for one broker.
         for (node, other) in matches.map({ located[$0] }) where peerIDs[node] != id { peerIDs[node] = other.id }
@@ -196,6 +197,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         var events: [SharedFeedEvent] = []
         for node in Set(pages.map(\.node)).union(entries.keys).sorted() {
             let key = peerIDs[node] ?? id
+            // A gateway may ask for reports before its location is known here. It has ignored the answers under the wrong key.
+            if key != id, key != formerIDs[node] { events.append(.lost(node)) }
             let isAnnounced = !namesakes.contains(node) && pages.contains { $0.node == node && $0.key == key.rawValue }
             // The earlier entry stays until all pages of the new one have arrived.
             let entry = isAnnounced ? entry(of: node, key) ?? entries[node] : nil
