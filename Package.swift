@@ -335,7 +335,8 @@ addFolder(
             [
                 "ConnectorKit", "Decoders", "Devices", "Drivers", "Environment", "GatewayCore", "GatewayLog",
                 "GatewayRuntime", "GatewaySetup", "GatewayStatus", "KeyValue", "LogFormat", "MQTTLink", "MQTTSession",
-                "Model", "Posix", "RingLog", "Settings", "SharedFeeds", "Sinks", "Supervision", "TOMLConfiguration",
+                "Membership", "Model", "Posix", "RingLog", "Settings", "SharedFeeds", "Sinks", "Supervision",
+                "TOMLConfiguration",
                 logging,
             ]),
         module(

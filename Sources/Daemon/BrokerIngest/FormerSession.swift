@@ -9,18 +9,32 @@ package struct FormerSession: Sendable {
     package let broker: String
     let link: IngestLink
     let clock: any Environment.Clock
-    /// Called when the session is empty.
+    let isInCluster: Bool
+    /// Returns `true` if the session turns out to be that of another gateway.
+    let isForeign: @Sendable () async -> Bool
+    /// Called when the session is empty or foreign.
     let finished: @Sendable () async -> Void
 
     /// The session counts as empty after this time without a message.
     private static let silence = Duration.seconds(5)
+    /// The time in which a gateway finds its peers, and learns that its card is a clone.
+    private static let meeting = Duration.seconds(10)
 
     package func run(_ context: ChildContext) async throws {
+        // A connection would take the session from the original of a cloned card, with its messages and subscriptions.
+        if isInCluster { try await clock.sleep(for: Self.meeting) }
+        if await !isForeign() { try await read(context) }
+        try Task.checkCancellation()
+        await finished()
+    }
+
+    private func read(_ context: ChildContext) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await link.run(heartbeat: context.heartbeat) }
             group.addTask {
                 while true {
                     try await clock.sleep(for: .seconds(1))
+                    if await isForeign() { return }
                     let status = link.status
                     guard status.state == .connected, let since = status.since else { continue }
                     let last = max(since, status.lastMessageAt ?? since)
@@ -30,7 +44,5 @@ package struct FormerSession: Sendable {
             try await group.next()
             group.cancelAll()
         }
-        try Task.checkCancellation()
-        await finished()
     }
 }

@@ -8,6 +8,7 @@ package import GatewayRuntime
 import GatewaySetup
 import Logging
 package import MQTTLink
+import Membership
 import Model
 import SharedFeeds
 import Synchronization
@@ -115,7 +116,7 @@ package final class IngestLinks: Sendable {
             entries[broker.name] = await Self.entry(broker, routes, held: held, configuration, context)
             guard let client = await memory.formerClient(of: broker) else { continue }
             formerSessions.append(
-                Self.formerSession(broker, client, routes, held: held, configuration, context) {
+                await Self.formerSession(broker, client, routes, held: held, configuration, context) {
                     await memory.storeClient(of: broker)
                 })
         }
@@ -250,7 +251,7 @@ package final class IngestLinks: Sendable {
     private static func formerSession(
         _ broker: BrokerConfiguration, _ client: String, _ routes: [BrokerRoute], held: [String],
         _ configuration: GatewayConfiguration, _ shared: Context, finished: @escaping @Sendable () async -> Void
-    ) -> FormerSession {
+    ) async -> FormerSession {
         let name = "\(broker.name)/\(client)"
         // The session has message ids of its own, so the core treats it as another broker.
         let feed = BrokerFeed(
@@ -270,7 +271,24 @@ package final class IngestLinks: Sendable {
                     "broker \(broker.name): reading the messages that were kept for the former client id \(client)")
             },
             deliver: { await feed.deliver($0) })
-        return FormerSession(broker: name, link: link, clock: shared.clock, finished: finished)
+        let node = await shared.gateway.read { $0.identity?.node }
+        let isForeign: @Sendable () async -> Bool = { [gateway = shared.gateway, log = shared.log] in
+            // Of two gateways with one node id, the one that started later changes it. That may be the original.
+            let isForeign = await gateway.read { core in
+                core.identity?.node != node
+                    || core.peers.contains { $0.state == .alive && "covey-\($0.identity.name)" == client }
+            }
+            if isForeign {
+                log.line(
+                    .notice, source: name,
+                    "broker \(broker.name): the former client id \(client) is another gateway's; its messages are left to it"
+                )
+            }
+            return isForeign
+        }
+        return FormerSession(
+            broker: name, link: link, clock: shared.clock, isInCluster: node != nil, isForeign: isForeign,
+            finished: finished)
     }
 }
 

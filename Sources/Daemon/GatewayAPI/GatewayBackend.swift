@@ -226,7 +226,7 @@ package struct GatewayBackend: ControlBackend {
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
         return StatusDocument(
-            gateway: parts.name, node: parts.node, version: programVersion,
+            gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
             uptime: uptime, core: core, commitAge: age, tree: tree,
             brokers: links.map { name, status in brokerDocument(name, status, shared: shared[name]) },
             devices: devices, uploads: parts.context.uploads.documents(of: configuration.current.uploads, now: now),

@@ -1,3 +1,5 @@
+import FoundationEssentials
+import Glibc
 import TestKit
 import Testing
 
@@ -8,6 +10,32 @@ struct SharedBrokerTests {
     /// Most duplicates after one death: the messages that the dead gateway stored since its last report (every 250 ms),
     /// those of one commit, and those under way. The limit is generous, as the machine may be busy.
     private static let doublesPerDeath = Int(rate * 1.5)
+
+    @Test("A clone of a card leaves the session of the original alone, and shows its new node id")
+    func clonedCard() async throws {
+        let site = try await SharedSite(2)
+        try await site.start()
+        let (original, clone) = (site.members[0], site.members[1])
+        _ = await clone.process?.terminate()
+        original.process?.send(SIGSTOP)
+        let copy = try ChildProcess(
+            "/bin/sh",
+            ["-c", "cd '\(site.directory)' && rm -r \(clone.name) && cp -a \(original.name) \(clone.name)"])
+        #expect(await copy.waitForExit() == .exited(0))
+        original.process?.send(SIGCONT)
+
+        try await clone.start()
+        let process = try #require(clone.process)
+        #expect(await process.waitForLog(containing: "former client id"))
+        #expect(process.log.first { $0.contains("former client id") }?.contains("is another gateway's") == true)
+        struct Identity: Decodable { let node: String }
+        var nodes: Set<String> = []
+        for member in site.members {
+            nodes.insert(try JSONDecoder().decode(Identity.self, from: try await member.statusDocument()).node)
+        }
+        #expect(nodes.count == 2)
+        await site.end()
+    }
 
     @Test("Each message is stored once while all gateways live; kills lose none, and returns duplicate none")
     func killsAndReturns() async throws {
