@@ -14,7 +14,7 @@ SIZES = {"phone": (390, 844, 2), "narrow": (320, 640, 1), "desktop": (1280, 800,
 FIND = """
     const scope = document.querySelector("dialog[open]") ?? document;
     const nameOf = node => (node.ariaLabel ?? (node.labels?.[0] ?? node).innerText).replace(/\\s+/g, " ").trim();
-    const nodes = [...scope.querySelectorAll("a, button, input, summary, [tabindex='0']")], wanted = arguments[0];
+    const nodes = [...scope.querySelectorAll("a, button, input, summary, [tabindex='0']")].filter(node => !node.hidden), wanted = arguments[0];
     return nodes.find(node => nameOf(node) === wanted)
         ?? nodes.find(node => `${node.role === "switch" ? "switch " : ""}${nameOf(node)}`.startsWith(wanted) && !node.closest("nav"));
     """
