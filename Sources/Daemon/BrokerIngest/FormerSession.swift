@@ -18,17 +18,17 @@ package struct FormerSession: Sendable {
     /// The session counts as empty after this time without a message.
     private static let silence = Duration.seconds(5)
     /// The time in which a gateway finds its peers, and learns that its card is a clone.
-    private static let meeting = Duration.seconds(10)
+    private static let cloneDetectionTime = Duration.seconds(10)
 
     package func run(_ context: ChildContext) async throws {
         // A connection would take the session from the original of a cloned card, with its messages and subscriptions.
-        if isInCluster { try await clock.sleep(for: Self.meeting) }
-        if await !isForeign() { try await read(context) }
+        if isInCluster { try await clock.sleep(for: Self.cloneDetectionTime) }
+        if await !isForeign() { try await drain(context) }
         try Task.checkCancellation()
         await finished()
     }
 
-    private func read(_ context: ChildContext) async throws {
+    private func drain(_ context: ChildContext) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await link.run(heartbeat: context.heartbeat) }
             group.addTask {

@@ -281,7 +281,7 @@ package final class IngestLinks: Sendable {
             if isForeign {
                 log.line(
                     .notice, source: name,
-                    "broker \(broker.name): the former client id \(client) is another gateway's; its messages are left to it"
+                    "broker \(broker.name): skipping the session of the former client id \(client): another gateway uses it"
                 )
             }
             return isForeign

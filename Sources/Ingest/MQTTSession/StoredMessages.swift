@@ -17,7 +17,7 @@ package struct StoredMessages: Sendable {
     /// are to be expected, and a short run such as `OPEN`, `CLOSED` recurs by chance.
     private var evidence: Int { hasRestartedIDs ? 8 : 2 }
     private var hasRestartedIDs = false
-    /// Redeliveries come before all other messages, so a batch that ends with another one has the last of them.
+    /// Redeliveries come before all other messages, so none follow a batch that ends with a new message.
     private var endsWithRedelivery = false
 
     package init() {}

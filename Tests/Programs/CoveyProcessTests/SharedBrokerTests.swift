@@ -27,7 +27,7 @@ struct SharedBrokerTests {
         try await clone.start()
         let process = try #require(clone.process)
         #expect(await process.waitForLog(containing: "former client id"))
-        #expect(process.log.first { $0.contains("former client id") }?.contains("is another gateway's") == true)
+        #expect(process.log.first { $0.contains("former client id") }?.contains("another gateway uses it") == true)
         struct Identity: Decodable { let node: String }
         var nodes: Set<String> = []
         for member in site.members {
