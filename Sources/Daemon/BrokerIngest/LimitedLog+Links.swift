@@ -19,6 +19,10 @@ extension LimitedLog {
                     .notice, source: "broker \(name) connected", burst: 2,
                     "broker \(name): connected (\(version)\(sessionPresent ? ", session resumed" : ""))")
                 if !sessionPresent { sessionLost() }
+            case .renewed:
+                self.line(
+                    .info, source: "broker \(name) renewed",
+                    "broker \(name): reconnected, as mosquitto 2.0 holds back QoS 1 after a backlog with QoS 0")
             case .disconnected(let failure, let retry):
                 self.line(
                     // Each reason is a source of its own, so that a new one is logged at once.

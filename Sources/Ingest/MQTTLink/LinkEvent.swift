@@ -40,6 +40,8 @@ package enum LinkEvent: Hashable, Sendable {
     case resolved([String])
     /// Without a session, the broker restarts the message ids, and stored marks of earlier messages do not apply.
     case connected(sessionPresent: Bool, version: MQTTVersion)
+    /// A new connection has taken over the session without a gap; see `ConnectionRenewal`.
+    case renewed
     case disconnected(LinkFailure, retryIn: Duration)
     /// The broker lost the session of the previous connection, and with it the messages queued since then.
     case sessionForgotten
@@ -73,7 +75,7 @@ package struct LinkStatus: Sendable {
     /// Connections on which the broker had lost a session that it should have kept.
     package internal(set) var sessionsForgotten: UInt64 = 0
     package internal(set) var lastFailure: LinkFailure?
-    /// Messages that were acknowledged, or delivered with QoS 0.
+    /// Messages that were delivered and are durable.
     package internal(set) var messages: UInt64 = 0
     package internal(set) var bytes: UInt64 = 0
     package internal(set) var redeliveries: UInt64 = 0

@@ -31,6 +31,9 @@ extension Connection {
             let codes = Array(UnsafeBufferPointer(start: granted, count: Int(count)))
             connection(pointer)?.owner?.subscribed(messageID: messageID, codes: codes)
         }
+        mosquitto_unsubscribe_callback_set(client) { _, pointer, messageID in
+            connection(pointer)?.owner?.unsubscribed(messageID: messageID)
+        }
         mosquitto_publish_v5_callback_set(client) { _, pointer, messageID, code, _ in
             connection(pointer)?.owner?.published(messageID: messageID, code: code)
         }

@@ -11,6 +11,7 @@ protocol ConnectionOwner: AnyObject {
     /// A line of the library's debug log, while ``Connection/listenToLog(_:)`` is on.
     func logged(_ line: UnsafePointer<CChar>)
     func subscribed(messageID: Int32, codes: [Int32])
+    func unsubscribed(messageID: Int32)
     /// The broker's answer to a publish. `code` is 0 or an MQTT 5 reason code.
     func published(messageID: Int32, code: Int32)
 }
@@ -115,6 +116,11 @@ final class Connection {
     /// would wake up the broker once each.
     func setCorked(_ isHeld: Bool) {
         _ = covey_set_tcp_option(socket, TCP_CORK, isHeld ? 1 : 0)
+    }
+
+    /// Makes the broker end the connection. The packets that it has sent can still be read.
+    func shutDownWriting() {
+        _ = shutdown(socket, Int32(SHUT_WR))
     }
 
     func note(_ line: String) {

@@ -16,6 +16,8 @@ package enum CloseReason: String, Hashable, Sendable, CaseIterable {
     case subscription
     /// The link is being stopped.
     case stop
+    /// The connection has ended, so the batch is not acknowledged.
+    case disconnect
 }
 
 /// Decides when a batch of messages is committed and acknowledged.

@@ -8,24 +8,27 @@ import Synchronization
 extension IngestSession {
     /// Packets to read before checking the time again.
     private static let packetsPerTurn = 512
-    /// How long a stop waits for the last batch. The whole stop may take one second.
+    /// How long a stop waits for the last batches. The whole stop may take one second.
     private static let stopPatience = Duration.milliseconds(600)
     /// Interval for requesting refused subscriptions again, as the broker's access list may have been corrected.
     private static let refusalPatience = Duration.seconds(600)
 
     /// Runs from the accepted connection to its end. It always ends by throwing.
     func serve() throws(LinkEnd) {
-        guard let connection, let answer = connection.connectAck else {
-            throw .failure(LinkFailure(.lost, "the broker has not answered"))
-        }
-        begin(connection, answer)
+        var connection = try begin(isRenewal: false)
         while true {
             let now = monotonicNow()
             thread.recordHeartbeat()
             if thread.isStopping { try finish(connection) }
+            if renewal.action(now: now) == .renew {
+                try renew(connection)
+                connection = try begin(isRenewal: true)
+                continue
+            }
             // Writing sends everything that is queued, including acknowledgements that must wait for the commit.
-            if acknowledgeable == 0 {
+            if batch.acknowledgeable == 0 {
                 try subscribeChanges(connection)
+                if renewal.action(now: now) == .sendBarrier { try sendBarrier(connection) }
                 if connection.wantsWrite { try connection.write() }
             } else if hasNewFilters {
                 try commit(connection, reason: .subscription)
@@ -39,14 +42,17 @@ extension IngestSession {
                 try commit(connection, reason: reason)
                 continue
             }
-            let mustWrite = acknowledgeable == 0 && connection.wantsWrite
+            let mustWrite = batch.acknowledgeable == 0 && connection.wantsWrite
             let ready = thread.wait(socket: connection.socket, read: !mustWrite, write: mustWrite, until: deadline)
             if ready.isReadable || ready.isBroken { try drain(connection) }
             try tick(connection)
         }
     }
 
-    private func begin(_ connection: Connection, _ answer: Connection.ConnectAck) {
+    private func begin(isRenewal: Bool) throws(LinkEnd) -> Connection {
+        guard let connection, let answer = connection.connectAck else {
+            throw .failure(LinkFailure(.lost, "the broker has not answered"))
+        }
         let now = monotonicNow()
         lastMessageAt = now
         lastTick = now
@@ -58,6 +64,18 @@ extension IngestSession {
         connection.listenToLog(classifier.needsLog)
         subscriptions.connected(sessionPresent: answer.isSessionPresent)
         subscribedVersion = -1
+        renewal.connected(sessionPresent: answer.isSessionPresent)
+        link.update { $0.refusedFilters = [] }
+        if isRenewal, answer.isSessionPresent {
+            link.events(.renewed)
+        } else {
+            reportConnection(connection, answer, now: now)
+        }
+        recordArrivals(now)
+        return connection
+    }
+
+    private func reportConnection(_ connection: Connection, _ answer: Connection.ConnectAck, now: MonotonicInstant) {
         let granted = answer.sessionExpiry.map { Duration.seconds(Int64($0)) }.flatMap {
             $0 < settings.sessionExpiry ? $0 : nil
         }
@@ -70,13 +88,19 @@ extension IngestSession {
             $0.isSessionPresent = answer.isSessionPresent
             $0.connects += 1
             if isForgotten { $0.sessionsForgotten += 1 }
-            $0.refusedFilters = []
             $0.grantedExpiry = granted
         }
         if let granted { link.events(.sessionShortened(granted)) }
         link.events(.connected(sessionPresent: answer.isSessionPresent, version: connection.version))
         if isForgotten { link.events(.sessionForgotten) }
-        recordArrivals(now)
+    }
+
+    /// A broker must answer an UNSUBSCRIBE even for a filter that the session does not have.
+    private func sendBarrier(_ connection: Connection) throws(LinkEnd) {
+        switch connection.unsubscribe(["covey-barrier"]) {
+        case .success(let messageID): renewal.sentBarrier(messageID: messageID, now: monotonicNow())
+        case .failure(let failure): throw .failure(failure)
+        }
     }
 
     /// `true` if the filters have changed since they were requested on this connection.
@@ -122,22 +146,22 @@ extension IngestSession {
     /// Reads available messages, as far as they fit into the batch.
     private func drain(_ connection: Connection) throws(LinkEnd) {
         let room = min(policy.room, Self.packetsPerTurn)
-        let start = messages.count
+        let start = batch.messages.count
         defer { recordArrivals(monotonicNow()) }
         repeat {
-            let before = messages.count
+            let before = batch.messages.count
             try connection.read()
-            if messages.count == before { return }
-        } while messages.count - start < room && messageBytes < policy.byteLimit
+            if batch.messages.count == before { return }
+        } while batch.messages.count - start < room && batch.bytes < policy.byteLimit
     }
 
     private func recordArrivals(_ now: MonotonicInstant) {
-        let new = messages.count - policy.count
+        let new = batch.messages.count - policy.count
         guard new > 0 else { return }
         if policy.count == 0 { link.update { $0.waiting = new } }
-        let newAcknowledgeable = acknowledgeable - policy.acknowledgeable
+        let newAcknowledgeable = batch.acknowledgeable - policy.acknowledgeable
         policy.arrived(
-            acknowledgeable: newAcknowledgeable, others: new - newAcknowledgeable, bytes: messageBytes - policy.bytes,
+            acknowledgeable: newAcknowledgeable, others: new - newAcknowledgeable, bytes: batch.bytes - policy.bytes,
             now: now)
         lastMessageAt = now
         if !classifier.needsLog { connection?.listenToLog(false) }
@@ -153,7 +177,7 @@ extension IngestSession {
         lastTick = now
         try connection.tick()
         link.update {
-            $0.waiting = messages.count
+            $0.waiting = batch.messages.count
             $0.lastMessageAt = lastMessageAt
         }
         if lastResubscribeAt.duration(to: now) >= Self.refusalPatience {
@@ -167,90 +191,80 @@ extension IngestSession {
     }
 
     /// Delivers the batch, waits until it is durable, and only then sends its acknowledgements.
-    private func commit(_ connection: Connection, reason: CloseReason) throws(LinkEnd) {
+    func commit(_ connection: Connection, reason: CloseReason) throws(LinkEnd) {
         let first = policy.first
         let closed = monotonicNow()
         policy.closed(reason, now: closed)
-        let batch = LinkBatch(messages: messages, reason: reason)
-        let hasOthers = acknowledgeable < messages.count
-        let handed = Handed(
-            count: messages.count, bytes: messageBytes, redeliveries: redeliveries, oversize: oversize)
-        link.update { $0.waiting = handed.count }
-        batchHandedOver()
-        let isDurable = try wait(for: batch, on: connection)
+        let count = batch.messages.count
+        let acknowledgeable = batch.acknowledgeable
+        try store(reason: reason)
         let durable = monotonicNow()
-        guard isDurable else {
-            link.update { $0.abandonedBatches += 1 }
-            throw .failure(
-                LinkFailure(
-                    .notDurable,
-                    "\(handed.count) messages could not be stored and stay with the broker: check the state of the ring"
-                )
-            )
+        if thread.wait(socket: connection.socket, read: false, write: false, until: durable).isBroken {
+            // After a failed write the library would close the socket, with all that has arrived during the commit.
+            try readToEnd(of: connection, within: settings.keepAlive)
+            throw .failure(LinkFailure(.lost, "the broker closed the connection"))
         }
-        let moreWaited = connection.hasMoreToAcknowledge(sawOthers: hasOthers)
-        messages.removeAll(keepingCapacity: true)
-        messageBytes = 0
-        acknowledgeable = 0
-        redeliveries = 0
-        oversize = 0
+        let moreWaited = connection.hasMoreToAcknowledge(sawOthers: acknowledgeable < count)
         try flush(connection, within: settings.keepAlive)
         let now = monotonicNow()
         policy.acknowledged(moreWaited: moreWaited, roundTrip: connection.roundTrip, now: now)
         classifier.acknowledged(now: now)
-        count(handed)
+        if acknowledgeable > 0 { renewal.acknowledged() }
+        link.update { $0.inFlightLimit = policy.inFlightLimit }
         link.events(
-            .batch(
-                count: handed.count, reason: reason, window: first.duration(to: now),
-                commit: closed.duration(to: durable)))
+            .batch(count: count, reason: reason, window: first.duration(to: now), commit: closed.duration(to: durable)))
     }
 
-    private struct Handed {
-        let count: Int
-        let bytes: Int
-        let redeliveries: UInt64
-        let oversize: UInt64
-    }
-
-    private func count(_ handed: Handed) {
+    /// Delivers the batch and begins a new one. Returns when the messages are durable.
+    func store(reason: CloseReason) throws(LinkEnd) {
+        let closed = exchange(&batch, with: OpenBatch())
+        let count = closed.messages.count
+        link.update { $0.waiting = count }
+        defer { link.update { $0.waiting = 0 } }
+        for message in closed.messages where message.qos > 0 { classifier.handedOver(messageID: message.messageID) }
+        guard try deliver(LinkBatch(messages: closed.messages, reason: reason)) else {
+            link.update { $0.abandonedBatches += 1 }
+            throw .failure(
+                LinkFailure(
+                    .notDurable,
+                    "\(count) messages could not be stored and stay with the broker: check the state of the ring"))
+        }
         link.update {
-            $0.waiting = 0
             $0.batches += 1
-            $0.messages += UInt64(handed.count)
-            $0.bytes += UInt64(handed.bytes)
-            $0.redeliveries += handed.redeliveries
-            $0.oversize += handed.oversize
-            $0.inFlightLimit = policy.inFlightLimit
+            $0.messages += UInt64(count)
+            $0.bytes += UInt64(closed.bytes)
+            $0.redeliveries += closed.redeliveries
+            $0.oversize += closed.oversize
             $0.lastMessageAt = lastMessageAt
         }
     }
 
-    private func wait(for batch: LinkBatch, on connection: Connection) throws(LinkEnd) -> Bool {
+    /// Returns `true` if the batch is durable. It waits for that even if the connection ends.
+    private func deliver(_ batch: LinkBatch) throws(LinkEnd) -> Bool {
         let result = DeliveryResult(wakeup: thread.wakeup)
         let deliver = link.deliver
         Task { result.finish(await deliver(batch)) }
-        var socket = connection.socket
-        var giveUp: MonotonicInstant?
         while true {
             if let isDurable = result.value { return isDurable }
-            let now = monotonicNow()
             thread.recordHeartbeat()
-            if thread.isStopping {
-                giveUp = giveUp ?? now.advanced(by: Self.stopPatience)
-                if let giveUp, now >= giveUp { throw .stopped }
-            }
-            let ready = thread.wait(
-                socket: socket, read: false, write: false, until: giveUp ?? now.advanced(by: .seconds(1)))
-            // Wait for the commit anyway: messages that it makes durable need not be stored again after their
-            // redelivery.
-            if ready.isBroken { socket = -1 }
+            if isStopOverdue() { throw .stopped }
+            let deadline = stopDeadline ?? monotonicNow().advanced(by: .seconds(1))
+            _ = thread.wait(socket: -1, read: false, write: false, until: deadline)
         }
     }
 
+    /// `true` if a stop has used up its time. The first call during a stop begins that time.
+    func isStopOverdue() -> Bool {
+        guard thread.isStopping else { return false }
+        let now = monotonicNow()
+        let deadline = stopDeadline ?? now.advanced(by: Self.stopPatience)
+        stopDeadline = deadline
+        return now >= deadline
+    }
+
     /// Sends all queued packets.
-    private func flush(_ connection: Connection, within limit: Duration) throws(LinkEnd) {
-        let start = monotonicNow()
-        let deadline = start.advanced(by: limit)
+    func flush(_ connection: Connection, within limit: Duration) throws(LinkEnd) {
+        let deadline = monotonicNow().advanced(by: limit)
         connection.setCorked(true)
         while connection.wantsWrite {
             try connection.write()
@@ -262,21 +276,12 @@ extension IngestSession {
                     LinkFailure(
                         .timeout, "the broker does not read acknowledgements: it hangs, or the network has failed"))
             }
-            if thread.isStopping, start.duration(to: now) >= Self.stopPatience { throw .stopped }
+            if isStopOverdue() { throw .stopped }
             _ = thread.wait(
                 socket: connection.socket, read: false, write: true,
                 until: min(deadline, now.advanced(by: .milliseconds(200))))
         }
         connection.setCorked(false)
-    }
-
-    /// Stops the link: commits and acknowledges the messages that were read, and disconnects, if both are quick.
-    private func finish(_ connection: Connection) throws(LinkEnd) {
-        if !messages.isEmpty { try commit(connection, reason: .stop) }
-        connection.sendDisconnect()
-        // The library reports the end of a connection even if it was asked to disconnect.
-        do { try flush(connection, within: .milliseconds(100)) } catch {}
-        throw .stopped
     }
 }
 

@@ -20,12 +20,10 @@ final class IngestSession: ConnectionOwner {
     var topics = TopicCache()
     var connection: Connection?
 
-    /// The open batch.
-    var messages: [InboundMessage] = []
-    var messageBytes = 0
-    var acknowledgeable = 0
-    var redeliveries: UInt64 = 0
-    var oversize: UInt64 = 0
+    var renewal: ConnectionRenewal
+    var batch = OpenBatch()
+    /// Set once the thread has noticed a stop.
+    var stopDeadline: MonotonicInstant?
 
     var lastMessageAt = MonotonicInstant(nanoseconds: 0)
     var isSilent = false
@@ -41,6 +39,7 @@ final class IngestSession: ConnectionOwner {
         policy = BatchPolicy(settings.batching)
         classifier = MessageClassifier(clientID: settings.clientID, receiveMaximum: settings.receiveMaximum)
         subscriptions = SubscriptionState(wanted: [], held: link.previousFilters)
+        renewal = ConnectionRenewal(receiveMaximum: settings.receiveMaximum)
         attempts = Attempts(settings, seed: link.seed)
     }
 
@@ -53,8 +52,10 @@ final class IngestSession: ConnectionOwner {
                 connectedAt = monotonicNow()
                 try serve()
             } catch {
-                dropBatch()
                 connection = nil
+                if connectedAt != nil { connectionEnded = monotonicNow() }
+                link.update { $0.state = .waiting }
+                storeLastBatch()
                 switch error {
                 case .stopped: return
                 case .configuration(let error):
@@ -72,6 +73,11 @@ final class IngestSession: ConnectionOwner {
             $0.since = monotonicNow()
         }
         link.events(.connecting(attempt: attempts.next))
+        try open(isRenewal: false)
+    }
+
+    func open(isRenewal: Bool) throws(LinkEnd) {
+        renewal.connecting(isRenewal: isRenewal)
         try attempts.connect(on: thread, prepare: prepare)
         link.events(.resolved(attempts.addresses))
     }
@@ -88,10 +94,8 @@ final class IngestSession: ConnectionOwner {
 
     private func wait(after failure: LinkFailure, connectedAt: MonotonicInstant?) {
         let now = monotonicNow()
-        if connectedAt != nil { connectionEnded = now }
         let (failure, delay) = attempts.failed(failure, at: now, connectedAt: connectedAt)
         link.update {
-            $0.state = .waiting
             $0.since = now
             $0.lastFailure = failure
             $0.failures += 1
@@ -100,16 +104,6 @@ final class IngestSession: ConnectionOwner {
         isSilent = false
         link.events(.disconnected(failure, retryIn: delay))
         thread.pause(until: now.advanced(by: delay))
-    }
-
-    /// Discards messages that were read but not acknowledged. The broker sends them again.
-    private func dropBatch() {
-        messages.removeAll()
-        messageBytes = 0
-        acknowledgeable = 0
-        redeliveries = 0
-        oversize = 0
-        link.update { $0.waiting = 0 }
     }
 
     // MARK: Events of the connection
@@ -126,16 +120,13 @@ final class IngestSession: ConnectionOwner {
             topic: topic, messageID: messageID, qos: UInt8(message.qos), isRetained: message.retain,
             identifiers: identifiers)
         let kind = classifier.classify(packet, now: arrival) { connection?.roundTrip ?? .zero }
-        messages.append(
-            InboundMessage(
-                message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
-                qos: UInt8(message.qos), isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
-                isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
-                oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight))
-        messageBytes += payload.count + topic.utf8.count
-        if message.qos > 0 { acknowledgeable += 1 }
-        if kind.isResent { redeliveries += 1 }
-        if isOversize { oversize += 1 }
+        let inbound = InboundMessage(
+            message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
+            qos: packet.qos, isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
+            isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
+            oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight)
+        batch.append(inbound, isResent: kind.isResent)
+        if !message.retain { renewal.received(qos: packet.qos, isQueued: kind.isQueued, wasInFlight: kind.wasInFlight) }
     }
 
     func logged(_ line: UnsafePointer<CChar>) {
@@ -143,6 +134,7 @@ final class IngestSession: ConnectionOwner {
     }
 
     func subscribed(messageID: Int32, codes: [Int32]) {
+        renewal.answered(messageID: messageID)
         let answers = subscriptions.answered(messageID: messageID, codes: codes) { code in
             "the broker says: \(String(cString: mosquitto_reason_string(code)))"
         }
@@ -156,12 +148,9 @@ final class IngestSession: ConnectionOwner {
         }
     }
 
-    func published(messageID: Int32, code: Int32) {}
+    func unsubscribed(messageID: Int32) { renewal.answered(messageID: messageID) }
 
-    /// Records that the messages of the batch may be durable from now on.
-    func batchHandedOver() {
-        for message in messages where message.qos > 0 { classifier.handedOver(messageID: message.messageID) }
-    }
+    func published(messageID: Int32, code: Int32) {}
 
     func refuse(_ filter: String, _ reason: String) {
         classifier.setRefused(filter, true)

@@ -227,6 +227,8 @@ final class PublishSession: ConnectionOwner {
         if subscribing.isEmpty { listener?.notReadyReason(nil) }
     }
 
+    func unsubscribed(messageID: Int32) {}
+
     func published(messageID: Int32, code: Int32) {
         if messageID == offlineMessageID { offlineMessageID = nil }
         let isAccepted = code < 128

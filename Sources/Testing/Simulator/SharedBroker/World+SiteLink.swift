@@ -155,7 +155,12 @@ extension World {
         link.isConnected = false
         link.endedAt = time
         link.socket = []
-        if !link.isBusy { endBatch(of: gateway, link, site) }
+        guard !link.isBusy else { return }
+        if gateway.isStopping || gateway.leaving != nil {
+            endBatch(of: gateway, link, site)
+        } else {
+            closeBatch(of: gateway, link, site)
+        }
     }
 
     func sendToLink(of gateway: SimulatedGateway, _ site: SharedSite) {

@@ -51,8 +51,11 @@ extension World {
     func takeTurn(_ gateway: SimulatedGateway, _ index: Int, _ turn: Int) {
         guard gateway.sources[index].session.turn == turn, gateway.sources[index].ticket == nil else { return }
         guard !gateway.isStopping, gateway.leaving == nil else { return planTurn(gateway, index, within: 1000) }
-        if !gateway.sources[index].session.isConnected { connect(gateway, index) }
         let isOpen = !gateway.sources[index].session.batch.isEmpty
+        if !gateway.sources[index].session.isConnected {
+            if isOpen { return handOver(gateway, index) }
+            connect(gateway, index)
+        }
         read(gateway, index)
         guard !gateway.sources[index].session.batch.isEmpty else { return }
         // A batch may stay open for a commit window.
@@ -250,10 +253,9 @@ extension World {
         guard gateway.sources[index].session.isConnected else { return }
         gateway.sources[index].session.isConnected = false
         gateway.sources[index].session.endedAt = time
-        // A commit under way goes on. The broker sends the other messages again.
+        // A commit under way goes on, and an open batch is committed. The broker sends both again.
         guard gateway.sources[index].ticket == nil else { return }
-        gateway.sources[index].session.batch = []
-        planTurn(gateway, index, within: 5000)
+        planTurn(gateway, index, within: gateway.sources[index].session.batch.isEmpty ? 5000 : 0)
     }
 
     /// Closes all connections of a process that has ended.
