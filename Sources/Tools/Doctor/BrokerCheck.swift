@@ -23,7 +23,7 @@ struct BrokerCheck: Sendable {
     private static let timeout = Duration.seconds(3)
 
     var check: Check {
-        Check("broker \(broker.name)") { await facts.findings(for: broker) + reach + queueing }
+        Check("broker \(broker.name)") { await facts.findings(for: broker) + reach + localSettings }
     }
 
     /// Why a connection fails; `nil` if it succeeds. It leaves no session.
@@ -53,16 +53,21 @@ struct BrokerCheck: Sendable {
         ]
     }
 
-    /// The limits of a mosquitto on this machine.
-    private var queueing: [Finding] {
-        guard broker.address.isLoopback, broker.siteAddress == nil, let settings = MosquittoSettings.installed else {
-            return []
-        }
-        let readsTasmota = configuration.sources(at: broker.name).contains { $0.decoder == .tasmota }
-        guard settings.ports.contains(broker.address.port),
-            let finding = settings.finding(broker: broker.name, readsQoS0: readsTasmota)
+    /// Settings of a mosquitto on this machine that lose messages or repeat commands.
+    private var localSettings: [Finding] {
+        guard broker.address.isLoopback, let settings = MosquittoSettings.installed,
+            settings.ports.contains(broker.address.port)
         else { return [] }
-        return [finding]
+        let sources = configuration.sources(at: broker.name)
+        var findings: [Finding?] = []
+        if broker.siteAddress == nil {
+            let readsTasmota = sources.contains { $0.decoder == .tasmota }
+            findings.append(settings.finding(broker: broker.name, readsQoS0: readsTasmota))
+        }
+        if sources.contains(where: { $0.commands != nil }) {
+            findings.append(settings.commandFinding(broker: broker.name))
+        }
+        return findings.compactMap(\.self)
     }
 
     private var filters: [String] { Set(configuration.sources(at: broker.name).flatMap(\.subscriptions)).sorted() }

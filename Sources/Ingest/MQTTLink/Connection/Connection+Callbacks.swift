@@ -89,8 +89,18 @@ extension Connection {
     }
 
     /// Queues one message with QoS 0, not retained. Returns `false` if the library refuses it.
-    func publishAtMostOnce(topic: String, payload: [UInt8]) -> Bool {
-        mosquitto_publish(client, nil, topic, Int32(payload.count), payload, 0, false) == MOSQ_ERR_SUCCESS.result
+    ///
+    /// - Parameter lifetime: How long the broker may keep the message for a subscriber that is offline (MQTT 5).
+    func publishAtMostOnce(topic: String, payload: [UInt8], lifetime: Duration?) -> Bool {
+        var properties: OpaquePointer?
+        defer { mosquitto_property_free_all(&properties) }
+        if let lifetime, version != .version311 {
+            // mosquitto compares whole seconds, and so keeps a message for up to one more. To it, 0 means no expiry.
+            let seconds = UInt32(clamping: max(1, lifetime.components.seconds - 1))
+            mosquitto_property_add_int32(&properties, Int32(MQTT_PROP_MESSAGE_EXPIRY_INTERVAL.rawValue), seconds)
+        }
+        let result = mosquitto_publish_v5(client, nil, topic, Int32(payload.count), payload, 0, false, properties)
+        return result == MOSQ_ERR_SUCCESS.result
     }
 
     func unsubscribe(_ filters: [String]) -> Result<Int32, LinkFailure> {

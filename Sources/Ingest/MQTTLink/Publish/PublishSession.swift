@@ -135,8 +135,9 @@ final class PublishSession: ConnectionOwner {
     /// Passes queued messages to the library while the window has room.
     private func pump(_ connection: Connection) {
         for (topic, payload, deadline) in link.shared.withLock({ exchange(&$0.unsent, with: []) }) {
-            if let deadline, deadline <= monotonicNow() { continue }
-            if !connection.publishAtMostOnce(topic: topic, payload: payload) {
+            let lifetime = deadline.map { monotonicNow().duration(to: $0) }
+            if let lifetime, lifetime <= .zero { continue }
+            if !connection.publishAtMostOnce(topic: topic, payload: payload, lifetime: lifetime) {
                 link.shared.withLock { $0.status.refused += 1 }
             }
         }

@@ -10,6 +10,7 @@ package struct MosquittoSettings: Sendable {
     /// mosquitto's default. 0 is no limit.
     private var maxQueued = 1000
     private var queuesQoS0 = false
+    private var upgradesQoS = false
     private var keys: Set<Substring> = []
     /// The first line with which somebody has decided who may connect; `nil` for the settings of Debian's package.
     package private(set) var accessLine: String?
@@ -60,10 +61,20 @@ package struct MosquittoSettings: Sendable {
             case "persistence": isPersistent = words[1] == "true"
             case "max_queued_messages": maxQueued = Int(words[1]) ?? maxQueued
             case "queue_qos0_messages": queuesQoS0 = words[1] == "true"
+            case "upgrade_outgoing_qos": upgradesQoS = words[1] == "true"
             default: break
             }
         }
         if ports.isEmpty { ports = [1883] }
+    }
+
+    /// For a broker that carries commands; `nil` if it delivers each of them at most once.
+    package func commandFinding(broker: String) -> Finding? {
+        guard upgradesQoS else { return nil }
+        return Finding(
+            "broker \(broker)", .warning,
+            "mosquitto has upgrade_outgoing_qos true, so a relay with a persistent session can get a command twice",
+            remedy: "remove that line from the files in /etc/mosquitto, and restart mosquitto")
     }
 
     /// `nil` if nothing is lost while the gateway is away.
