@@ -12,12 +12,18 @@ package struct MonotonicInstant: Hashable, Comparable, Sendable {
         left.nanoseconds < right.nanoseconds
     }
 
+    /// Saturates at the ends of the clock's range.
     package func advanced(by duration: Duration) -> MonotonicInstant {
-        MonotonicInstant(nanoseconds: nanoseconds + duration.nanoseconds)
+        let (sum, overflows) = nanoseconds.addingReportingOverflow(duration.nanoseconds)
+        guard overflows else { return MonotonicInstant(nanoseconds: sum) }
+        return MonotonicInstant(nanoseconds: duration < .zero ? .min : .max)
     }
 
     /// Time from `self` to `other`; negative if `other` is earlier.
-    package func duration(to other: MonotonicInstant) -> Duration { .nanoseconds(other.nanoseconds - nanoseconds) }
+    package func duration(to other: MonotonicInstant) -> Duration {
+        let (difference, overflows) = other.nanoseconds.subtractingReportingOverflow(nanoseconds)
+        return overflows ? .nanoseconds(other.nanoseconds) - .nanoseconds(nanoseconds) : .nanoseconds(difference)
+    }
 }
 
 extension MonotonicInstant? {

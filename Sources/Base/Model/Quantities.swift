@@ -72,9 +72,10 @@ extension Duration {
         ("hours", 3600), ("day", 86400), ("days", 86400), ("week", 604_800), ("weeks", 604_800),
     ]
 
-    /// Total nanoseconds. Overflows beyond 292 years, far more than any duration here.
+    /// Total nanoseconds. Saturates at 292 years in both directions, as durations also come from devices and peers.
     package var nanoseconds: Int64 {
         let (seconds, attoseconds) = components
+        guard seconds.magnitude < Int64.max.magnitude / 1_000_000_000 else { return seconds < 0 ? -.max : .max }
         return seconds * 1_000_000_000 + attoseconds / 1_000_000_000
     }
 

@@ -209,7 +209,8 @@ package struct DeviceState: Sendable {
         guard input.isQueued || decoded.isTimeOfValues else { return (stamp, .good, .zero) }
         var age: Int64?
         if stamp.isTrusted, let time = decoded.measurements.first?.deviceTime {
-            age = stamp.wall.rawValue - time.rawValue
+            // Programs write the year 1 or 1601 for a time that was never set.
+            age = stamp.wall.rawValue &- max(time.rawValue, 0)
         }
         guard input.isQueued else {
             guard let age, age > Self.repeatedAfter else { return (stamp, .good, .zero) }
