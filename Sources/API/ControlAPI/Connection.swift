@@ -113,7 +113,7 @@ struct Connection: Sendable {
             return nil
         }
         if responder.isAuthorized(head) { accepted.table.authorize(channel) }
-        let isSiteFile = head.uri == "/v1/site/apply" && channel.localAddress?.pathname != nil
+        let isSiteFile = head.path == "/v1/site/apply" && channel.localAddress?.pathname != nil
         let limit = isSiteFile ? limits.siteBodyBytes : limits.bodyBytes
         let tooLarge = ControlError(.bodyTooLarge, "a request's body has at most \(limit) bytes")
         if head.version == .http1_1, head.headers.first(name: "expect")?.lowercased() == "100-continue" {
@@ -135,4 +135,9 @@ struct Connection: Sendable {
         }
         return nil
     }
+}
+
+extension HTTPRequestHead {
+    /// The target without its query.
+    var path: String { String(decoding: uri.utf8.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self) }
 }

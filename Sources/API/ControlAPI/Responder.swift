@@ -26,7 +26,7 @@ struct Responder: HTTPResponder {
             return try await send(error, for: request)
         }
         // The page holds no data, and asks for the token.
-        if request.uri.prefix(while: { $0 != "?" }) == "/", request.method == .GET || request.method == .HEAD {
+        if request.path == "/", request.method == .GET || request.method == .HEAD {
             let page = WebPage.make()
             return try await send(
                 .ok, "text/html; charset=utf-8", page.html, fields: [("content-security-policy", page.securityPolicy)],
@@ -152,7 +152,7 @@ struct Responder: HTTPResponder {
     // MARK: Writing
 
     private func allowed(_ request: HTTPRequestHead) -> String {
-        ControlCommand.paths.contains { request.uri == $0 || request.uri.hasPrefix($0 + "?") } ? "POST" : "GET, HEAD"
+        ControlCommand.paths.contains(request.path) ? "POST" : "GET, HEAD"
     }
 
     private func stream(
