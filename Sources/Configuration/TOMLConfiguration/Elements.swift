@@ -27,6 +27,8 @@ struct Elements {
     var derived: [Located<DerivedSeries>] = []
     /// See ``GatewayConfiguration/fingerprints``.
     var fingerprints: [ElementName: String] = [:]
+    /// The place of `listen` in `[api]`, which only `covey.toml` has.
+    var apiPosition = TextPosition.local
 }
 
 extension Elements {
@@ -98,5 +100,6 @@ extension GatewayConfiguration {
             uploads: elements.uploads, cluster: cluster, hasDerivedSeries: !elements.derived.isEmpty
         ).run()
         SiteChecks(findings: findings, configuration: self).run(elements)
+        checkPorts(elements, findings)
     }
 }

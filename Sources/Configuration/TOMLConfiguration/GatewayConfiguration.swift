@@ -47,7 +47,10 @@ package struct GatewayConfiguration: Hashable, Sendable {
     init(_ document: DocumentReader, inspect: FileInspection) {
         gateway = document.section("gateway", "The identity of this gateway.", IdentityConfiguration.init)
 
-        api = document.section("api", "How commands, browsers and monitors reach the gateway.", APIConfiguration.init)
+        let locatedAPI = document.section("api", "How commands, browsers and monitors reach the gateway.") {
+            Located(APIConfiguration($0), at: $0.valuePosition("listen"))
+        }
+        api = locatedAPI.value
         storage = document.section("storage", "The ring that holds the readings.", StorageConfiguration.init)
         cluster = document.optionalSection(
             "cluster", "Gateways of a cluster copy readings to one another, and any survivor uploads them."
@@ -56,7 +59,8 @@ package struct GatewayConfiguration: Hashable, Sendable {
         }
         log = document.section(
             "log", "The gateway's log, which goes to standard error or the journal.", LogConfiguration.init)
-        let elements = Elements(document, gateway: gateway.name, storage: storage)
+        var elements = Elements(document, gateway: gateway.name, storage: storage)
+        elements.apiPosition = locatedAPI.position
         monitoring.traces = document.optionalSection(
             "traces", "Sends a span for each commit and each upload by OTLP/HTTP."
         ) {

@@ -15,6 +15,8 @@ package protocol DriverConnector: Connector {
     /// The values that the driver polls on the network, in words that are equal on all gateways. Empty for those that only
     /// this board reaches.
     var polledValues: [String] { get }
+    /// The TCP address that the driver opens, if any.
+    var listenAddress: HostPort? { get }
     /// The file with the token that senders must give, for a driver that listens.
     var senderTokenFile: String? { get }
 
@@ -31,6 +33,7 @@ extension DriverConnector {
     package static var otherNames: [String] { [] }
     package var claims: [ResourceClaim] { [] }
     package var polledValues: [String] { [] }
+    package var listenAddress: HostPort? { nil }
     package var senderTokenFile: String? { nil }
     package var reach: DeviceReach { .board }
     package var commandTaker: (any CommandTaker)? { nil }

@@ -92,7 +92,10 @@ extension Gateway {
             device.id, placement: .ownThread, heartbeat: Heartbeat(deadline: patience.heartbeat),
             backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)), exceeded: Self.linkCoolDown,
             intensity: Self.tries
-        ) { [parts] in try await LocalFeed(pattern: device.id, parts: parts, context: $0).run(driver) }
+        ) { [parts] in
+            let refused = parts.live.current.portConflict(of: device).map(RefusedDriver.init)
+            try await LocalFeed(pattern: device.id, parts: parts, context: $0).run(refused ?? driver)
+        }
     }
 
     /// The child of one device: its driver, or a passive child if a broker's link provides its messages.
@@ -332,4 +335,11 @@ extension GatewayConfiguration {
     func driver(of id: DeviceID) -> (any Driver)? {
         if case .sampled(let driver) = device(configuredAs: id.rawValue)?.source.input { driver } else { nil }
     }
+}
+
+/// Fails in place of a driver that must not start, so that the status of its device gives the reason.
+private struct RefusedDriver: LocalDriver {
+    let reason: String
+
+    func run(_ port: any LocalPort) async throws { throw DriverFailure(reason) }
 }

@@ -21,13 +21,20 @@ package func examine(configuration path: String) async -> [Finding] {
     case .success(let local):
         let site = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
         let configuration = site.configuration
-        var findings = [Finding("configuration", .ok, "\(path) has no faults")]
+        var findings: [Finding] = []
+        if !local.notes.contains(where: \.failsCheck) {
+            findings.append(Finding("configuration", .ok, "\(path) has no faults"))
+        }
         if let fault = site.fault {
             findings.append(Finding("site file", .problem, "the newest is not used: \(fault)"))
+        } else if let faults = site.toleratedFaults {
+            findings += faults.lines.map { Finding("site file", .problem, $0) }
         } else if let version = site.applied {
             findings.append(Finding("site file", .ok, "version \(version) fits this gateway"))
         }
-        findings += configuration.notes.map { Finding("configuration", .warning, $0.text(path: path)) }
+        findings += configuration.notes.map {
+            Finding("configuration", $0.failsCheck ? .problem : .warning, $0.text(path: path))
+        }
         let gateway = await RunningGateway.find(at: configuration.api.socket, within: gatewayLimit)
         let account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
         var checks = MachineChecks(configuration: configuration, account: account).all

@@ -21,6 +21,8 @@ package struct Fault: Hashable, Sendable {
     package let message: String
     /// The probable correction, if there is one: ``did you mean `broker`?``.
     package let suggestion: String?
+    /// `true` for a note of ``Findings/toleratedFault(at:_:suggestion:)``.
+    package internal(set) var failsCheck = false
 
     package init(line: Int, column: Int, message: String, suggestion: String? = nil) {
         self.line = line
@@ -50,6 +52,13 @@ package struct ConfigurationFaults: Error, Hashable, Sendable {
     package init(path: String, faults: [Fault]) {
         self.path = path
         self.faults = faults
+    }
+
+    /// The notes that are faults wherever a person can correct them; `nil` if there are none.
+    package init?(path: String, notes: [Fault]) {
+        let faults = notes.filter(\.failsCheck)
+        guard !faults.isEmpty else { return nil }
+        self.init(path: path, faults: faults)
     }
 
     /// One line per fault, as printed by `covey check`.

@@ -29,6 +29,14 @@ package final class Findings {
         notes.append(Fault(at: position, message, suggestion: suggestion))
     }
 
+    /// A fault for `covey check` and `covey site apply`, and a note for a gateway that starts or reloads. Released
+    /// versions accept such a file, and an upgrade must not stop their gateways.
+    package func toleratedFault(at position: TextPosition, _ message: String, suggestion: String) {
+        var note = Fault(at: position, message, suggestion: suggestion)
+        note.failsCheck = true
+        notes.append(note)
+    }
+
     static func inOrder(_ faults: [Fault]) -> [Fault] {
         faults.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
             \.element)

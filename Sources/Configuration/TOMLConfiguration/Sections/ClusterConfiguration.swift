@@ -130,3 +130,10 @@ extension ClusterConfiguration {
         }
     }
 }
+
+extension ClusterConfiguration {
+    /// Invitations use the port after the cluster's, so that a firewall can have a rule for it.
+    package static func invitationAddress(beside cluster: HostPort) -> HostPort {
+        HostPort(host: cluster.host, port: cluster.port % 65_535 + 1)
+    }
+}

@@ -46,6 +46,7 @@ struct PostSettings: DriverConnector {
         }
     }
 
+    var listenAddress: HostPort? { HostPort(host: host, port: port) }
     var senderTokenFile: String? { tokenFile }
     var reach: DeviceReach { .anyGateway }
 

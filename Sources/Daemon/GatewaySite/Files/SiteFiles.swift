@@ -150,6 +150,7 @@ package final class SiteFiles: Sendable {
         }
         let new: GatewayConfiguration
         do { new = try checked.get() } catch { return .failure(error) }
+        if let faults = ConfigurationFaults(path: path, notes: new.siteNotes) { return .failure(faults) }
         let change = SiteFileChange(from: site.context.configuration, to: new)
         if let name = new.site?.name, site.link.names.known.contains(name) {
             throw ControlError(

@@ -22,6 +22,11 @@ package struct SiteStore: Sendable {
         /// The newer versions that cannot be used, the newest first.
         package var refused: [(key: SiteVersion.Key, faults: ConfigurationFaults)] = []
 
+        /// The faults that the gateway tolerates in the version that it uses.
+        package var toleratedFaults: ConfigurationFaults? {
+            applied.flatMap { ConfigurationFaults(path: "site file \($0)", notes: configuration.siteNotes) }
+        }
+
         /// Why the newest version is not used.
         package var fault: String? {
             guard let faults = refused.first?.faults.lines else { return nil }

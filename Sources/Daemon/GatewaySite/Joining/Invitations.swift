@@ -59,9 +59,9 @@ actor Invitations {
         listener = nil
     }
 
-    /// The port after the cluster's, for which a firewall can have a rule; any other if that is in use.
+    /// Returns the usual port of invitations, or any other if that is in use.
     private func listen(beside cluster: HostPort) async -> Int? {
-        for wanted in [cluster.port % 65_535 + 1, 0] {
+        for wanted in [ClusterConfiguration.invitationAddress(beside: cluster).port, 0] {
             let (ports, port) = AsyncStream.makeStream(of: Int.self)
             let exchange = ExchangeServer(host: cluster.host, port: wanted) { [self] in await answer($0) }
             server = Task {

@@ -39,8 +39,7 @@ struct CheckCommand: ParsableCommand {
         let config = file ?? config ?? ServiceCommand.configuration
         let output = Output()
         if site { return try checkSiteFile(config, output) }
-        switch GatewayConfiguration.load(path: config, inspect: { ClusterFiles.inspect($0) }).flatMap(Self.withSiteFile)
-        {
+        switch Self.load(config) {
         case .failure(let faults):
             for line in faults.lines { try output.line(printable(line)) }
             try output.flush()
@@ -67,16 +66,20 @@ struct CheckCommand: ParsableCommand {
     }
 
     /// Adds the site file of the gateway's data directory, if there is one and this user may read it.
-    private static func withSiteFile(_ local: GatewayConfiguration) -> Result<GatewayConfiguration, ConfigurationFaults>
-    {
-        let resolution = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
-        return resolution.refused.first.map { .failure($0.faults) } ?? .success(resolution.configuration)
+    private static func load(_ path: String) -> Result<GatewayConfiguration, ConfigurationFaults> {
+        GatewayConfiguration.load(path: path, inspect: { ClusterFiles.inspect($0) }).flatMap { local in
+            if let faults = ConfigurationFaults(path: path, notes: local.notes) { return .failure(faults) }
+            let resolution = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
+            if let faults = resolution.refused.first?.faults ?? resolution.toleratedFaults { return .failure(faults) }
+            return .success(resolution.configuration)
+        }
     }
 
     private func checkSiteFile(_ path: String, _ output: Output) throws {
         let (lines, isValid): ([String], Bool)
-        do {
+        do throws(ConfigurationFaults) {
             let configuration = try SiteBundle(path: path).configuration
+            if let faults = ConfigurationFaults(path: path, notes: configuration.siteNotes) { throw faults }
             for note in configuration.siteNotes { printMessage(note.text(path: path)) }
             lines = ["\(path): no faults"] + configuration.trafficEstimates
             isValid = true
