@@ -42,9 +42,10 @@ extension HTTPRequest {
             secrets.append(String(decoding: login.drop { $0 != UInt8(ascii: ":") }.dropFirst(), as: UTF8.self))
         }
         let halves = url.split(separator: "?", maxSplits: 1)
-        secrets += halves.prefix(1).flatMap { $0.split(separator: "/").dropFirst(2) }.filter {
-            $0.count >= Self.longLevel && $0.contains(where: \.isNumber)
-        }.map(String.init)
+        let levels: [Substring] = halves.first?.split(separator: "/") ?? []
+        for level in levels.dropFirst(2) where level.count >= Self.longLevel && level.contains(where: \.isNumber) {
+            secrets.append(String(level))
+        }
         for field in halves.dropFirst().flatMap({ $0.split(separator: "&") }) {
             let parts = field.split(separator: "=", maxSplits: 1)
             if parts.count == 2, isSecret(parts[0]) { secrets.append(String(parts[1])) }

@@ -195,9 +195,9 @@ package struct SiteRules: Sendable {
 
     /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
     package var heardSeries: Set<Series> {
-        let sources =
-            watches.flatMap(\.evidence).filter(\.hasReading).map(\.source) + derivations.flatMap(\.sources)
-            + relays.controllers.flatMap(\.inputs).map(\.source)
+        var sources = watches.flatMap(\.evidence).filter(\.hasReading).map(\.source)
+        sources += derivations.flatMap(\.sources)
+        sources += relays.controllers.flatMap(\.inputs).map(\.source)
         return Set(sources.map(\.series))
     }
 
