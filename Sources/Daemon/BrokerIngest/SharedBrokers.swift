@@ -24,14 +24,17 @@ package final class SharedBrokers: Sendable {
     private let interfaces: @Sendable () -> [String]
     private let readers = Mutex<[BrokerID: SharedReader]>([:])
     private let news: News
+    private let settings: SharedFeedSettings
 
     package init(
-        gateway: GatewayActor, clock: any Environment.Clock, news: News, host: @escaping @Sendable () -> String?,
+        gateway: GatewayActor, clock: any Environment.Clock, news: News,
+        settings: SharedFeedSettings = SharedFeedSettings(), host: @escaping @Sendable () -> String?,
         interfaces: @escaping @Sendable () -> [String] = { [] }
     ) {
         self.gateway = gateway
         self.clock = clock
         self.news = news
+        self.settings = settings
         self.host = host
         self.interfaces = interfaces
     }
@@ -54,7 +57,8 @@ package final class SharedBrokers: Sendable {
     package func add(_ broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader? {
         guard let node = await gateway.read({ $0.cluster?.node }) else { return nil }
         let id = id(of: broker, node: node)
-        let reader = SharedReader(node: node, routes: routes, gateway: gateway, clock: clock) { [host, interfaces] in
+        let reader = SharedReader(node: node, routes: routes, settings: settings, gateway: gateway, clock: clock) {
+            [host, interfaces] in
             Self.locate(broker, id: id, resolved: $0, machine: [host() ?? node.description] + interfaces())
         }
         let isNew = readers.withLock { readers in

@@ -59,14 +59,16 @@ package actor SharedReader {
 
     /// - Parameter locate: Returns the location of the broker if its host has these IP addresses.
     init(
-        node: NodeID, routes: [SharedRoute], gateway: GatewayActor, clock: any Environment.Clock,
+        node: NodeID, routes: [SharedRoute], settings: SharedFeedSettings, gateway: GatewayActor,
+        clock: any Environment.Clock,
         locate: @escaping @Sendable ([String]) -> BrokerLocation
     ) {
         self.node = node
         self.gateway = gateway
         self.clock = clock
         self.locate = locate
-        var broker = SharedBroker<StandbyMessage>(location: locate([]), node: node, reporter: Self.randomNumber())
+        var broker = SharedBroker<StandbyMessage>(
+            location: locate([]), node: node, reporter: Self.randomNumber(), settings: settings)
         // Returns no directives before there is a connection.
         _ = broker.step(.routes(routes), now: clock.now)
         self.broker = broker

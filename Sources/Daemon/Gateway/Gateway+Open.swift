@@ -198,6 +198,7 @@ private struct Assembly {
             node: storage.node, name: String(decoding: name.utf8.prefix(MembershipLimits.nameBytes), as: UTF8.self),
             address: link.address, sinks: configuration.uploads.map { configuration.sinkID(of: $0, node: storage.node) }
         )
+        ClusterTimers.current.apply(to: &setup)
         setup.acks = configuration.storage.acks
         setup.features |= ClusterFeature.control | (joinsSite ? ClusterFeature.site : 0)
         if link.isKeyed { setup.identifyKey = { KeySecret.identify($0) } }
@@ -213,7 +214,7 @@ private struct Assembly {
         _ link: PeerLink, _ gateway: GatewayActor, _ news: SharedBrokers.News
     ) -> SharedBrokers {
         let isOnLoop = (configuration.cluster?.advertise ?? configuration.cluster?.listen)?.isLoopback ?? false
-        return SharedBrokers(gateway: gateway, clock: clock, news: news) {
+        return SharedBrokers(gateway: gateway, clock: clock, news: news, settings: ClusterTimers.current.sharedFeed) {
             guard let host = link.address.parts?.host else { return nil }
             return isOnLoop || !HostPort(host: host, port: 1).isLoopback ? host : nil
         } interfaces: {

@@ -69,9 +69,11 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     private var legacyNames: [NodeID] = []
 
     /// - Parameter reporter: A random number that was never used before.
-    package init(location: BrokerLocation, node: NodeID, reporter: UInt64) {
+    package init(
+        location: BrokerLocation, node: NodeID, reporter: UInt64, settings: SharedFeedSettings = SharedFeedSettings()
+    ) {
         self.location = location
-        feed = SharedFeed(node: node, reporter: reporter)
+        feed = SharedFeed(node: node, reporter: reporter, settings: settings)
     }
 
     package var id: BrokerID { location.id }
