@@ -8,7 +8,10 @@ struct PlantedCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "planted", abstract: "Plants every known bug, and prints the property that detects it.")
 
-    @Option(help: "Seeds to try for each bug. Shared state, whose histories are short, gets a hundred times as many.")
+    @Option(
+        help:
+            "Seeds to try for each bug. Histories of sites and shared state are short, and get 10 and 100 times as many."
+    )
     var seeds: UInt64 = 40
 
     @Flag(help: "Plant only the bugs of shared state and commands.")
@@ -32,7 +35,9 @@ struct PlantedCommand: ParsableCommand {
                 bug.rawValue, (1...seeds).lazy.compactMap { CommandSimulation.run(seed: $0, bug: bug).violation }.first)
         }
         for bug in SiteSimulation.PlantedBug.allCases where !state {
-            report(bug.rawValue, (1...seeds).lazy.compactMap { SiteSimulation.run(seed: $0, bug: bug).violation }.first)
+            report(
+                bug.rawValue,
+                (1...10 * seeds).lazy.compactMap { SiteSimulation.run(seed: $0, bug: bug).violation }.first)
         }
         if escaped > 0 { throw ExitCode(1) }
     }
