@@ -45,7 +45,7 @@ struct Takeover: Sendable {
             "Median / maximum, from `kill -9`. \(Self.backlog) readings are published, copied to all gateways and on their way to a receiver that "
                 + "answers after \(Double(Self.slow) / 1000) s; after the kill it answers after \(Self.quick) ms. After every other "
                 + "kill the gateway returns at once, while another uploads its log to the slow receiver, and takes the log back; \"last\" is "
-                + "of the other kills. Doubles are readings that arrived again, at most 2,048 (4 chunks) a hand-over.")
+                + "of the other kills. Doubles are readings that arrived again, in chunks of 512.")
         try report.publish()
     }
 
@@ -128,7 +128,7 @@ struct Takeover: Sendable {
             result.doublesBack.append(Double(batches.filter { $0.at >= returned }.reduce(0) { $0 + $1.doubles }))
         }
         if !returnsAtOnce { try await victim.start() }
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
     }
 }
 

@@ -38,12 +38,12 @@ struct Ingest {
             columns: ["what", "messages/s", "per core of its CPU", "RSS MiB"])
         add("covey: parsed, stored, synced, then acknowledged", gateway, to: &report)
         add("mosquitto bridge: forwarded to a second broker, nothing synced", bridge, to: &report)
-        add("bare libmosquitto loop: synced, then acknowledged; the limit", bare, to: &report)
+        add("bare libmosquitto loop: synced, then acknowledged", bare, to: &report)
         let own = Spread(gateway.map(\.perCore)).median
         let ratio = own / Spread(bridge.map(\.perCore)).median
         let part = own / Spread(bare.map(\.perCore)).median
         report.note(
-            "Per core, covey is \(ratio.text(2)) times the bridge and \(part.text(2)) of the limit. "
+            "Per core, covey is \(ratio.text(2)) times the bridge and \(part.text(2)) of the bare loop. "
                 + "Medians of \(runs) runs of \(messages) messages from \(publishers) publishers; "
                 + "least and most in brackets."
         )
