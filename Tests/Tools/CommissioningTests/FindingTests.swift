@@ -79,6 +79,12 @@ import Testing
         #expect(facts.findings(for: broker).map(\.text) == ["10.0.0.9:1883: no route"])
     }
 
+    @Test func `a mosquitto that can repeat commands is named, and covey init does not make one`() {
+        #expect(MosquittoSettings("upgrade_outgoing_qos true").commandFinding(broker: "local")?.grade == .warning)
+        let written = MosquittoSettings("").missingQueueLines.joined(separator: "\n")
+        #expect(MosquittoSettings(written).commandFinding(broker: "local") == nil)
+    }
+
     @Test func `settings of mosquitto that lose messages are named with their correction`() {
         let debian = "pid_file /run/mosquitto/mosquitto.pid\npersistence true\ninclude_dir /etc/mosquitto/conf.d\n"
         let finding = MosquittoSettings(debian).finding(broker: "local", readsQoS0: true)
