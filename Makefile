@@ -12,21 +12,22 @@ RELEASE   := -c release --static-swift-stdlib $(SMALL) -Xlinker --version-script
 # A module at a time and without names for a debugger: a third less to compile than file by file, which `swift build` does for those who change
 # single files. The remark that says so comes with each module.
 BY_MODULE := -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -no-emit-module-separately-wmo -Xswiftc -disable-batch-mode \
-    -Xswiftc -gnone -Xswiftc -use-ld=lld
+    -debug-info-format none -Xswiftc -use-ld=lld
 WHOLE     := --scratch-path $(BUILD)/whole $(BY_MODULE)
 # The tests need optimized state machines. The demonstration does not, and optimizing them would be half of its build.
 DEMO      := --scratch-path $(BUILD)/demo $(BY_MODULE) -Xswiftc -Onone --disable-index-store
-QUIETLY   := 2>&1 | sed -u '/^remark: Incremental compilation has been disabled/d'
+QUIETLY   := 2>&1 | sed -u -e '/^remark: Incremental compilation has been disabled/d'
 SHELL     := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 # Outside of the checkout, so that the next clone finds it.
 CACHE     ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/covey
+export PYTHONPATH := $(CURDIR)/Tests/Scripts/Support
 JOBS      := $(shell nproc)
 # Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
 COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)
 
 BUILD_PACKAGES := build-essential libmosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
-    libcurl4-openssl-dev libpq-dev librdkafka-dev libsystemd-dev libqrencode-dev
+    libcurl4-openssl-dev libpq-dev librdkafka-dev libsystemd-dev libqrencode-dev tzdata python3
 RUN_PACKAGES   := mosquitto
 # Depends on libgpiod, which the program loads if it has GPIO devices. The package of the library itself is named differently in each Debian
 # release.
@@ -37,19 +38,24 @@ ARM64_PACKAGES := mmdebstrap debian-archive-keyring qemu-user-static binutils gi
 DEB_PACKAGES   := binutils python3 apt-utils gnupg
 DEB_TEST_PACKAGES := mmdebstrap debian-archive-keyring systemd-container lintian qemu-user-static mosquitto mosquitto-clients \
     iproute2
+TREE_PACKAGES  := mmdebstrap debian-archive-keyring
+CONTAINER_PACKAGES := podman buildah $(TREE_PACKAGES)
 TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish linux-source-6.1 flex bison bc libelf-dev xz-utils kmod \
-    iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd tzdata python3 mmdebstrap debian-archive-keyring \
+    iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd debian-archive-keyring \
     curl postgresql pgbouncer influxdb prometheus victoria-metrics kcat rtl-433 zbar-tools gnumeric socat python3-venv python3-dbus python3-gi \
     python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
     python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: screenshots modbus-soak spreadsheets reference test-only test-program board-tree check-example lint-scripts docs
+.PHONY: screenshots modbus-soak spreadsheets reference test-only test-program check-example lint-scripts docs
+.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-long test-boards test-container build-benchmarks
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
-	@echo "make test     all tests, the real broker and the real GPIO chip among them"
-	@echo "make test-only ONLY=SinksTests  some targets or suites of the tests, without the linters and the boards"
+	@echo "make test     what every change must pass: linters, unit tests, short simulations, the real program with its counterparts"
+	@echo "make test-only ONLY='RulesTests Alarms.frost'  builds and runs only these targets, suites or scripts"
+	@echo "make test-all make test, and: $(MORE_TESTS)"
+	@echo "make test-container  builds the container image, and stores a reading in it"
 	@echo "make board    the package on booted boards: power cuts, sandbox, clock, full disk, cluster (root)"
 	@echo "make release  the installed program, static Swift, stripped"
 	@echo "make arm64    the same for Debian 13 and Raspberry Pi OS 13 on arm64, and its tests under emulation"
@@ -95,8 +101,12 @@ run: setup-run
 	@exec "$$($(SWIFT) build $(DEMO) --show-bin-path)/covey-demo"
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
-lab: setup-test
+lab: lab-kernel lab-python
+
+lab-kernel: setup-test
 	MAKEFLAGS= Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
+
+lab-python: setup-test
 	Tests/Lab/install-python.sh "$(CACHE)/python"
 
 lint:
@@ -108,16 +118,14 @@ lint-scripts: setup-test
 	Tests/Lab/install-python.sh "$(CACHE)/lint" Tests/Lint/requirements.txt
 	Tests/Lint/lint.py "$(CACHE)/lint/bin/ruff"
 
-# Starts boards, with the kernel of `make lab`.
-BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
 TESTED := $(CURDIR)/$(BUILD)/whole/debug
+LAB    = env COVEY_CACHE="$(CACHE)" COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_LAB_PYTHON="$(CACHE)/python/bin/python" \
+    PYTHONPATH="$(PYTHONPATH)"
+# Package.swift explains COVEY_TARGETS. A selection may need none of the other packages, which SwiftPM remarks on.
+COMPILE_TESTS = $(COMPILE) $(WHOLE) --build-tests $(QUIETLY) -e "/dependency .* is not used by any target/d"
 
-test-program: setup-test
-	$(COMPILE) $(WHOLE) --build-tests $(QUIETLY)
-
-board-tree: setup-test
-	mkdir -p "$(CACHE)"
-	$(SUDO) Tests/Board/fetch-debian.sh trixie "$(CACHE)/board"
+test-program: setup-build
+	COVEY_TARGETS=gate $(COMPILE_TESTS)
 
 check-example: setup-test
 	SWIFT="$(SWIFT)" Tests/check-example.sh
@@ -127,29 +135,58 @@ docs: setup-build
 	$(COMPILE) $(WHOLE) --target StateSimulator $(QUIETLY)
 	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(TESTED)" $(BUILD)/docs
 
-# The preparations run side by side, as each leaves processors idle at times.
-# User-mode Linux slows down all that runs beside it, so the boards come last, one on each processor.
-test: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
-test: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
-test: setup-test
-	@$(MAKE) --no-print-directory -j 2 lint test-program lint-scripts lab board-tree check-example
-	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(TESTED)" $(BUILD)/docs
-	Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
-	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs
-	printf '%s\n' power-cut outputs | xargs -n 1 -P $(JOBS) $(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs
+# phase/TARGET makes TARGET, and records its time.
+PHASES := $(BUILD)/phases
+phase/%:
+	@$(MAKE) --no-print-directory $*; code=$$?; printf '%5d s  %s\n' $$SECONDS $* | tee -a $(PHASES); exit $$code
 
-# Tests with GPIO or with Python counterparts need `make lab` first.
-test-only: export COVEY_LAB_KERNEL = $(CACHE)/uml/linux
-test-only: export COVEY_LAB_PYTHON = $(CACHE)/python/bin/python
-test-only: test-program
-	Tests/run-tests.sh "$(TESTED)/coveyPackageTests.xctest" $(BUILD)/test-logs $(ONLY)
+# The other preparations run beside the build, which leaves processors idle at times.
+test:
+	@mkdir -p $(BUILD) && rm -f $(PHASES)
+	@$(MAKE) --no-print-directory phase/setup-test && \
+	    $(MAKE) --no-print-directory -j 2 $(addprefix phase/,test-program lint lint-scripts lab-python lab-kernel) && \
+	    $(MAKE) --no-print-directory -j 1 phase/test-gpiod2 phase/test-jobs; \
+	    code=$$?; printf '\nThe phases (linters and lab run beside test-program):\n'; cat $(PHASES); printf '%5d s  in all\n' $$SECONDS; exit $$code
+
+# These two use what `make test-program lab` has built.
+test-gpiod2:
+	$(LAB) Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
+
+test-jobs:
+	$(SUDO) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/test-logs
+
+test-only: setup-build
+	@setup=$$(Tests/Runner/run.py --setup $(or $(ONLY),$(error name the tests: make test-only ONLY=RulesTests))) && \
+	    $(MAKE) --silent $$setup
+	@COVEY_TARGETS="$$(Tests/Runner/run.py --targets $(ONLY))" $(COMPILE_TESTS)
+	@$(AS_ROOT) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),test,test-only)-logs $(ONLY)
+
+MORE_TESTS := test-long sim power-loss test-boards check-example docs build-benchmarks test-deb test-container board
+test-all: test
+	@$(MAKE) --no-print-directory -j 1 --keep-going $(addprefix phase/,$(MORE_TESTS)); code=$$?; cat $(PHASES); exit $$code
+
+test-long:
+	@$(MAKE) --no-print-directory test-only ONLY=long AS_ROOT=$(SUDO)
+
+build-benchmarks: setup-build
+	$(COMPILE) $(WHOLE) $(QUIETLY)
+
+BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml-board/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
+
+board-kernel: setup-test
+	$(call apt_install,$(TREE_PACKAGES))
+	MAKEFLAGS= Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml-board" Tests/Board/kernel.config
+
+# Two scenarios of `make board`, with the program of the tests.
+test-boards: test-program board-kernel
+	printf '%s\n' power-cut outputs | xargs -n 1 -P $(JOBS) $(BOARDS) Tests/Board/run.sh "$(TESTED)/covey" $(BUILD)/board-logs
 
 # Debian 13 with systemd in user-mode Linux. The power is cut CUTS times. With EARLIER, the package of an earlier version, a board with
 # Debian 12 is upgraded from it to PACKAGE and back.
 PACKAGE ?=
 EARLIER ?=
 CUTS    ?= 20
-board: lab $(if $(PACKAGE),,deb)
+board: board-kernel $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
 	        first-reading three-commands own-broker power-cut outputs sandbox drivers clock-1970 full-disk cluster site relays && \
@@ -166,17 +203,17 @@ sim: setup-build
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" planted
 
 # An hour on a Modbus line with late, damaged and missing answers.
-modbus-soak: test-program lab
-	"$(CACHE)/python/bin/python" -Bu Tests/Web/noisy_bus.py "$(TESTED)/covey" 3600
+modbus-soak: test-program lab-python
+	"$(CACHE)/python/bin/python" -Bu Tests/Scripts/Devices/noisy_bus.py "$(TESTED)/covey" 3600
 
 # The page with a month of readings, in $(BUILD)/screenshots and Documentation/Images.
-screenshots: test-program lab
+screenshots: test-program lab-python
 	$(call apt_install,fonts-roboto-unhinted pngquant)
-	"$(CACHE)/python/bin/python" -Bu Tests/Web/screenshots.py "$(TESTED)/covey"
+	"$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/screenshots.py "$(TESTED)/covey"
 
 spreadsheets: test-program
 	$(call apt_install,libreoffice-calc)
-	/usr/bin/python3 -Bu Tests/Web/spreadsheets.py "$(TESTED)/covey"
+	/usr/bin/python3 -Bu Tests/Scripts/Tools/spreadsheets.py "$(TESTED)/covey"
 
 IMAGES ?= 1000000
 
@@ -224,6 +261,10 @@ test-deb: deb
 	Tests/Packages/test.sh $(BUILD)/covey_*_$$(dpkg --print-architecture).deb "$(CACHE)/packages"
 	for package in $(BUILD)/covey_*_arm64.deb; do \
 	    [ ! -e "$$package" ] || Tests/Packages/arm64.sh "$$package" "$(CACHE)/packages" || exit 1; done
+
+test-container: $(if $(PACKAGE),,deb)
+	$(call apt_install,$(CONTAINER_PACKAGES))
+	$(SUDO) Tests/Packages/container.sh $(or $(PACKAGE),$(BUILD)/covey_*_$$(dpkg --print-architecture).deb) "$(CACHE)/packages"
 
 # The unit names the program's path, so a PREFIX of its own goes into it.
 install: release

@@ -14,12 +14,14 @@ let strict: [SwiftSetting] = [
     .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
 ]
 
-/// For the codecs and the state machines: optimized in debug builds too, or the tests of whole histories take several times as long.
 /// In release builds, other modules may inline their small functions.
-let fast: [SwiftSetting] = [
-    .unsafeFlags(["-O"], .when(configuration: .debug)),
-    .unsafeFlags(["-enable-default-cmo"], .when(configuration: .release)),
-]
+let inlinable: [SwiftSetting] = [.unsafeFlags(["-enable-default-cmo"], .when(configuration: .release))]
+
+/// Optimized in debug builds too: simulated histories run four times as fast, and the module compiles four times as long.
+let optimized = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
+
+/// For the codecs and the state machines.
+let fast: [SwiftSetting] = [optimized] + inlinable
 
 /// For what handles no readings: less code in a small board's memory.
 let small: [SwiftSetting] = [.unsafeFlags(["-Xfrontend", "-Osize"], .when(configuration: .release))]
@@ -36,7 +38,7 @@ func program(
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies, swiftSettings: strict)
+    .testTarget(name: name, dependencies: dependencies + ["CTestDefaults"], swiftSettings: strict)
 }
 
 let nio: [Target.Dependency] = [
@@ -105,9 +107,9 @@ addFolder(
         module("Posix", ["CCovey", "Environment", "Model"], small),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
         module("Settings", ["CTOML", "Model"], small),
-        module("SupervisionCore", ["Environment", "Model"], fast + small),
+        module("SupervisionCore", ["Environment", "Model"], inlinable + small),
         module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
-        tests("ModelTests", ["Model"]),
+        tests("ModelTests", ["Environment", "Model"]),
         tests("ThreadsTests", ["TestKit", "Threads"]),
         tests("PosixTests", ["CCovey", "Environment", "Model", "Posix"]),
         tests("TLSTests", ["TLS", nioTLS, .product(name: "NIOEmbedded", package: "swift-nio")] + nio),
@@ -212,7 +214,7 @@ addFolder(
     "Control",
     [
         module("Commands", ["Model", "SharedState"], small),
-        module("Rules", ["Duties", "Model"], fast + small),
+        module("Rules", ["Duties", "Model"], inlinable + small),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),
@@ -390,8 +392,8 @@ addFolder(
                 "Environment", "GatewayAPI", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers",
                 "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "GatewayTasks",
                 "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "Replication",
-                "RingLog", "Settings", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Uploads",
-                logging,
+                "RingLog", "Settings", "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration",
+                "Uploads", logging,
             ]),
         tests(
             "GatewayCoreTests",
@@ -458,7 +460,9 @@ addFolder(
         module(
             "TestKit",
             ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "Posix", "TLS", "Threads"] + nio),
+        .target(name: "CTestDefaults", path: "Tests/Testing/CTestDefaults", publicHeadersPath: "."),
         tests("StructureTests", []),
+        tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
         tests("TestKitTests", ["TestKit"]),
         tests(
             "SimulatorTests",
@@ -522,15 +526,63 @@ package.targets += [
     program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 ]
 
+let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
+
+/// The names of these targets, and of all of ours that they need.
+@MainActor
+func withDependencies(_ names: [String]) -> Set<String> {
+    var found: Set<String> = []
+    var open = names
+    while let name = open.popLast() {
+        guard found.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in targetsByName[name]?.dependencies ?? [] { open.append(dependency) }
+    }
+    return found
+}
+
+// SwiftPM builds all targets for any test, so the Makefile selects them with COVEY_TARGETS:
+// - Without a value: all except the long simulations, and the tests that need root or other programs.
+// - `gate`, for `make test`: all except the long simulations and the benchmarks.
+// - A list of names: these, and what they need.
+
+/// These need root or other programs.
+let systemTests = [
+    "BadInputTests", "ControlProcessTests", "CoveyNetworkTests", "CoveyProcessTests", "FieldCaseTests", "GPIOChipTests",
+    "IntegrationTests", "SiteProcessTests",
+]
+/// These keep such tests in a folder `System`.
+let mixedTests = ["CommandLineTests", "GatewayTests", "HTTPClientTests", "MQTTLinkTests", "SQLiteStoreTests"]
+
+let products = Set(package.products.map(\.name))
+switch Context.environment["COVEY_TARGETS"]?.split(separator: " ").map(String.init) ?? [] {
+case []:
+    package.targets.removeAll { systemTests.contains($0.name) || $0.name == "LongSimulationTests" }
+    for name in mixedTests { targetsByName[name]?.exclude = ["System"] }
+case ["gate"]:
+    package.targets.removeAll { $0.path?.hasPrefix("Benchmarks/") == true || $0.name == "LongSimulationTests" }
+case let names:
+    let needed = withDependencies(names)
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products.removeAll { !needed.contains($0.name) }
+}
+
+// Only their simulator needs the rules optimized, which takes much longer than all of their own tests.
+if package.targets.contains(where: { $0.name == "SiteSimulator" }) {
+    targetsByName["Rules"]?.swiftSettings?.append(optimized)
+}
+
 // Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each internal
 // module is therefore built as `CoveyNAME`, and our sources import it by the alias `NAME`.
-let products = Set(package.products.map(\.name))
-let internalNames = package.targets.filter { [.regular, .system].contains($0.type) && !products.contains($0.name) }
-    .map(\.name)
-let aliases = SwiftSetting.unsafeFlags(internalNames.flatMap { ["-module-alias", "\($0)=Covey\($0)"] })
+let internalNames = Set(package.targets.filter { [.regular, .system].contains($0.type) }.map(\.name))
+    .subtracting(products)
+for target in package.targets {
+    // With the aliases of all modules, a new module or another selection would rebuild every target.
+    let names = withDependencies([target.name]).intersection(internalNames).sorted()
+    let aliases = names.flatMap { ["-module-alias", "\($0)=Covey\($0)"] }
+    if !aliases.isEmpty { target.swiftSettings?.append(.unsafeFlags(aliases)) }
+}
 for target in package.targets {
     if internalNames.contains(target.name) { target.name = "Covey" + target.name }
-    target.swiftSettings?.append(aliases)
     target.dependencies = target.dependencies.map { dependency in
         guard case .byNameItem(let name, _) = dependency, internalNames.contains(name) else { return dependency }
         return .byName(name: "Covey" + name)

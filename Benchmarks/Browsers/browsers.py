@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Web"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Scripts/Support"))
 from gateways import Gateway, folder, free_port, start, until
 
 BROWSERS = int(sys.argv[2]) if len(sys.argv) > 2 else 200

@@ -7,7 +7,7 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Web"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Scripts/Support"))
 board = importlib.import_module("greenhouse").Board("north", "")
 browser = importlib.import_module("browser").Browser()
 

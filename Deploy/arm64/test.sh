@@ -4,8 +4,7 @@
 #   test.sh CACHE-FOLDER [FILTER]
 #
 # They check the exact bytes and the properties of every format, which the sign of char, alignment or a hardware path of
-# arm64 could change. Tests that start programs run only natively: on this machine (`make test`) or on a board
-# (`swift test`).
+# arm64 could change. Tests that start programs run only natively, in `make test`.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd -P)

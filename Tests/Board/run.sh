@@ -9,7 +9,7 @@
 #   COVEY_BOARD_SUITE    the version of Debian, trixie (default) or bookworm
 #   COVEY_BOARD_CACHE    the folder of fetch-debian.sh (default: ~/.cache/covey/board)
 #   COVEY_BOARD_TIMEOUT  seconds until a scenario is stopped (default 3600)
-#   COVEY_LAB_KERNEL     the kernel of Tests/Lab/build-uml-kernel.sh (default: the one of `make lab`)
+#   COVEY_LAB_KERNEL     the kernel of Tests/Lab/build-uml-kernel.sh (default: the one of `make board-kernel`)
 # Needs root, and these Debian packages: iproute2 util-linux mosquitto mosquitto-clients e2fsprogs, and those of
 # fetch-debian.sh.
 set -euo pipefail
@@ -33,8 +33,8 @@ if [ -z "${COVEY_BOARD_TREE:-}" ]; then
         [ -e "$here/scenarios/$scenario.sh" ] || fail "no scenario $scenario; there are: $(cd "$here/scenarios" && echo *)"
     done
     [ "$(id -u)" = 0 ] || fail "only root can start boards"
-    kernel=${COVEY_LAB_KERNEL:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/covey/uml/linux}
-    [ -x "$kernel" ] || fail "there is no kernel $kernel; run 'make lab' first"
+    kernel=${COVEY_LAB_KERNEL:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/covey/uml-board/linux}
+    [ -x "$kernel" ] || fail "there is no kernel $kernel; run 'make board-kernel' first"
     COVEY_BOARD_TREE=$("$here/fetch-debian.sh" "${COVEY_BOARD_SUITE:-trixie}" ${COVEY_BOARD_CACHE:+"$COVEY_BOARD_CACHE"})
     export COVEY_BOARD_TREE kernel
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds the user-mode Linux kernel that gives the tests a real /dev/gpiochip0, and prints its path.
 #
-#   build-uml-kernel.sh [CACHE-FOLDER]        (default: ~/.cache/covey/uml)
+#   build-uml-kernel.sh [CACHE-FOLDER [MORE-OPTIONS-FILE]]        (default: ~/.cache/covey/uml)
 #
 # Debian's kernels have no gpio-sim. This one has it, and little else (kernel.config). It is built once: later runs check the cached
 # kernel and end at once. Needs these Debian packages, and installs none: linux-source-6.1 gcc make flex bison bc libelf-dev xz-utils.
@@ -12,7 +12,7 @@ cache=${1:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/covey/uml}
 mkdir -p "$cache"
 cache=$(cd "$cache" && pwd -P)
 kernel=$cache/linux
-configuration=$here/kernel.config
+configuration=$cache/wanted.config
 
 fail() {
     echo "build-uml-kernel.sh: $*" >&2
@@ -27,6 +27,7 @@ is_good() {
 # One build at a time: test runs may start together.
 exec 9>"$cache/lock"
 flock 9
+cat "$here/kernel.config" ${2:+"$2"} >"$configuration"
 
 if is_good "$kernel"; then
     echo "$kernel"

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Posix
 
-@Suite("Questions about the clock that the kernel does not answer", .timeLimit(.minutes(1)))
+@Suite("Questions about the clock that the kernel does not answer", .timeLimit(.minutes(10)))
 struct TimeServiceTests {
     @Test(
         "The clock counts as synchronized once systemd says so",

@@ -79,6 +79,37 @@ struct BrokerIdentityTests {
         #expect(found.id == RouteID("t\nd".stableHash))
     }
 
+    /// Peers compare these numbers. They are those of e7e6341, for each setting that is a part of them.
+    private static let releasedNumbers: [(keys: String, numbers: String)] = [
+        ("decoder = 'json'", "PIN0"),
+        ("decoder = 'number'", "PIN1"),
+        ("decoder = 'text'", "PIN2"),
+        ("decoder = 'tasmota'", "PIN3"),
+        ("decoder = 'zigbee2mqtt'", "PIN4"),
+        ("decoder = 'shelly'", "PIN5"),
+        ("decoder = 'esphome'", "PIN6"),
+        ("decoder = 'senml'", "PIN7"),
+        ("decoder = 'line'", "PIN8"),
+        ("decoder = 'number'\nmetric = 'm'\nunit = '°C'", "PIN9"),
+        ("decoder = 'json'\npaths = ['a.b', 'c']", "PIN10"),
+        ("decoder = 'json'\npaths.m = { path = 'a', unit = 'V', kind = 'number' }", "PIN11"),
+        ("decoder = 'json'\nunits = { b = 'A', a = 'V' }", "PIN12"),
+        ("decoder = 'json'\ntime_path = 'at'\ntime_zone = '+02:00'", "PIN13"),
+        ("decoder = 'json'\ntime_zone = 'Europe/Berlin'", "PIN14"),
+        ("decoder = 'json'\ndevice_path = ['a', 'b']", "PIN15"),
+        ("decoder = 'line'\ntags = ['room', 'floor']", "PIN16"),
+        ("decoder = 'zigbee2mqtt'\nbase_topic = 't'", "PIN17"),
+        ("decoder = 'json'\nrules.a = { scale = 0.1, offset = -4, min = 0, max = 9, deadband = 1 }", "PIN18"),
+        ("decoder = 'json'\nrules.a = { rename = 'b', unit = 'V', min_interval = '1 s', map.eco = 1 }", "PIN19"),
+    ]
+
+    @Test(arguments: releasedNumbers)
+    func `routes keep their released ids and fingerprints`(keys: String, numbers: String) throws {
+        let topic = keys.contains("device_path") ? "t/+" : "t/{device}"
+        let found = try route("id = '{device}'\ntopic = '\(topic)'\n\(keys)")
+        #expect([found.id, found.fingerprint].map { String($0.rawValue, radix: 16) }.joined(separator: " ") == numbers)
+    }
+
     private func route(_ text: String) throws -> SharedRoute {
         let broker = "[[broker]]\nname = \"b\"\nurl = \"mqtt://b\"\n[[device]]\ndriver = \"mqtt\"\nbroker = \"b\"\n"
         let loaded = try GatewayConfiguration.load(text: broker + text, path: "covey.toml", files: .none).get()

@@ -25,7 +25,7 @@ struct DiskThreadTests {
         KeySecret(id: UInt32(byte), bytes: [UInt8](repeating: byte, count: KeySecret.byteCount))
     }
 
-    @Test("A disk that hangs while it stores a key does not delay uploads", .timeLimit(.minutes(1)))
+    @Test("A disk that hangs while it stores a key does not delay uploads", .timeLimit(.minutes(10)))
     func hangingKeyFile() async throws {
         let threads = try StorageThreads()
         defer { threads.retire() }

@@ -120,7 +120,7 @@ import Testing
     }
 }
 
-/// `Tests/Web/independent.py` compares results with Jinja2.
+/// `Tests/Scripts/Devices/independent.py` compares results with Jinja2.
 @Suite struct TemplateTests {
     private static let samples: [(String, String?)] = [
         ("{{value_json['t'] if value_json['t'] is defined else 0}}", "-3.5"),

@@ -18,7 +18,7 @@ enum Matrix {
             The tables show the part of each message to search for. Names and numbers are examples, and `…` stands for
             variable text. Most messages that name their remedy are not listed.
 
-            `COVEY_WRITE_PAGES=1 swift test --filter MatrixTests` writes this page from the tables in `Tests/Programs/BadInputTests`, which test each
+            `COVEY_WRITE_PAGES=1 make test-only ONLY=BadInputTests.MatrixTests` writes this page from the tables in `Tests/Programs/BadInputTests`, which test each
             case with the real program, broker and receiver.
 
             """

@@ -13,7 +13,8 @@ struct MatrixTests {
             try Matrix.page.write(toFile: Self.page, atomically: true, encoding: .utf8)
         }
         let written = try String(contentsOfFile: Self.page, encoding: .utf8)
-        #expect(written == Matrix.page, "COVEY_WRITE_PAGES=1 swift test --filter MatrixTests writes it anew")
+        #expect(
+            written == Matrix.page, "COVEY_WRITE_PAGES=1 make test-only ONLY=BadInputTests.MatrixTests writes it anew")
     }
 
     @Test("Every source has rows, and no two rows are the same")

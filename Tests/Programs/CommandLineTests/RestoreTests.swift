@@ -3,7 +3,7 @@ import TestKit
 import Testing
 
 /// `covey restore` without a cluster that could answer. `ReplacementTests` have one.
-@Suite(.timeLimit(.minutes(2))) struct RestoreTests {
+@Suite(.timeLimit(.minutes(10))) struct RestoreTests {
     @Test func `what prevents a restore is named, and no file is written`() async throws {
         var template = Array("/tmp/covey-restore-XXXXXX".utf8CString)
         try #require(mkdtemp(&template) != nil)

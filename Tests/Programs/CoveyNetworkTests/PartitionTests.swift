@@ -42,7 +42,7 @@ struct PartitionTests {
         }
 
         try await lab.heal()
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         let healed = ContinuousClock.now
         try await fleet.waitUntilEachLogHasOneUploader()
         let took = ContinuousClock.now - healed

@@ -20,7 +20,7 @@ struct StarvedTests {
         victim.process?.send(SIGSTOP)
         try await Task.sleep(for: .seconds(5))
         victim.process?.send(SIGCONT)
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         let stood = watch.troubles
         #expect(stood.allSatisfy { $0.subject == victim.name || $0.state == "suspect" }, "\(stood)")
 
@@ -31,7 +31,7 @@ struct StarvedTests {
         // Longer than a suspicion that others confirm.
         try await until("it was starved for long enough") { fleet.acknowledged >= before + 4 * 30 * 15 }
         group.release()
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         load.cancel()
         try await load.value
         let snapshot = try await fleet.waitUntilAllUploaded()
@@ -53,7 +53,7 @@ struct StarvedTests {
         for (index, member) in fleet.members.enumerated() {
             try await member.start(under: offsets[index].map(Self.clock) ?? [])
         }
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         for member in fleet.members { try await member.publish(100, rate: 100) }
         try await fleet.waitUntilAllHold(400)
         _ = try await fleet.waitUntilAllUploaded()
@@ -69,7 +69,7 @@ struct StarvedTests {
             try await killUnderTool(fleet.members[index])
             try await fleet.members[index].start()
         }
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         for member in fleet.members { try await member.publish(100, rate: 100) }
         try await fleet.waitUntilAllHold(800)
         let snapshot = try await fleet.waitUntilAllUploaded()

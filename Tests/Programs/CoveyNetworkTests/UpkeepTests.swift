@@ -41,7 +41,7 @@ struct UpkeepTests {
             #expect(await member.process?.terminate() == .exited(0), "\(member.process?.log.suffix(5) ?? [])")
             try await member.start()
             pauses.append(ContinuousClock.now - start)
-            try await fleet.waitUntilMet()
+            try await fleet.waitUntilSettled()
         }
         let restarted = fleet.acknowledged
         try await fleet.waitForReadings(restarted)

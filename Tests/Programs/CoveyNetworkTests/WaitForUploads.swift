@@ -12,7 +12,7 @@ extension Fleet {
                     try await member.status().pendingUploads == 0
                 }
             }
-            try await waitUntilMet()
+            try await waitUntilSettled()
         } catch {
             for member in members {
                 print(member.name, (try? await member.uploads()) ?? [], (try? await member.peers()) ?? [])

@@ -18,9 +18,7 @@ struct JoinTests {
         // They have no seeds to find each other by.
         for member in [one, two] { await member.kill() }
         for member in [one, two] { try await member.start() }
-        for member in [one, two] {
-            try await until("\(member.name) knows the other") { try await member.status().alivePeers.count == 1 }
-        }
+        try await fleet.waitUntilSettled([one, two])
 
         let refused = try one.runCommand(["join", "127.0.0.1:\(stranger.port)", "--timeout", "4 s"])
         #expect(await refused.waitForExit() == .exited(1))

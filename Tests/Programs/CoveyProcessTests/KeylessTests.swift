@@ -22,7 +22,7 @@ struct KeylessTests {
 
         if isMissing { #expect(system("cp -p '\(fleet.keyFile)' '\(path)'") == 0) }
         #expect(chmod(path, 0o600) == 0)
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         try await late.publish(50)
         try await fleet.waitForReadings(100)
         #expect(fleet.compare() == (0, 0))

@@ -59,7 +59,7 @@ extension SurvivorTests {
             let refused = status.covey?.link?.refused.filter { $0.key != "streams that broke" }
             #expect(refused == [:], "\(member.name)")
         }
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         print("\(kills) kills: \(expected) acknowledged, \(missing) missing, \(snapshot.duplicates) came again")
         await fleet.end()
     }

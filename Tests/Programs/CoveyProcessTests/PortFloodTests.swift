@@ -12,7 +12,7 @@ struct PortFloodTests {
 
     @Test("A flood of random datagrams at the cluster port costs no reading, no peer and little memory")
     func floodOfDatagrams() async throws {
-        let fleet = try await Fleet(2, acks: 2)
+        let fleet = try await Fleet(2, acks: 2, timers: .standard)
         try await fleet.openSink()
         try await fleet.start()
         let (one, two) = (fleet.members[0], fleet.members[1])

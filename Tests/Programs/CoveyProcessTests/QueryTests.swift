@@ -11,7 +11,7 @@ struct QueryTests {
 
     @Test("A query on any gateway returns all readings once, and in time reports what a stopped gateway has")
     func elsewhere() async throws {
-        let fleet = try await Fleet(3) { _, _ in ["replicas = 1"] }
+        let fleet = try await Fleet(3, timers: .standard) { _, _ in ["replicas = 1"] }
         try await fleet.start()
         let (one, two, three) = (fleet.members[0], fleet.members[1], fleet.members[2])
         try await one.publish(1500)

@@ -27,7 +27,7 @@ struct ReplacementTests {
         for line in configuration.split(separator: "\n") { #expect(restored.contains(line)) }
 
         try await lost.start()
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         #expect(try #require(try await other.peers().first { $0.name == lost.name }).node == node)
         // On a busy machine the others may not answer the first query in time.
         try await until("its readings are back") {

@@ -29,9 +29,7 @@ struct RotationTests {
         try await fleet.openSink()
         let (cluster, stranger) = (Array(fleet.members.prefix(3)), fleet.members[3])
         for member in cluster { try await member.start() }
-        for member in cluster {
-            try await until("\(member.name) knows the others") { try await member.status().alivePeers.count == 2 }
-        }
+        try await fleet.waitUntilSettled(cluster)
         // While gateways meet, a message may overtake the news of its sender, and is ignored.
         var ignored: [String: [String: Int]] = [:]
         for member in cluster { ignored[member.name] = try #require(try await member.status().covey).ignored }
@@ -66,9 +64,7 @@ struct RotationTests {
         await cluster[0].kill()
         try await cluster[0].start()
         try await stranger.start()
-        for member in cluster {
-            try await until("\(member.name) knows the others") { try await member.status().alivePeers.count == 2 }
-        }
+        try await fleet.waitUntilSettled(cluster)
         try await until("the stranger is refused") {
             let refused = try await cluster[1].status().covey?.link?.refused ?? [:]
             return refused.contains { $0.key.contains("has not the key") && $0.value > 0 }
@@ -114,7 +110,7 @@ struct RotationTests {
 
         try await away.start()
         try await waitForOneKey(fleet.members, besides: old)
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         #expect(await waiting.waitForExit() == .exited(0), "\(waiting.log)")
         _ = await going.waitForExit()
         let asked = try away.runCommand(["key", "rotate", "--status"])
@@ -145,7 +141,7 @@ struct RotationTests {
                 return key?.known == 1 && key?.id == old && key?.change?.stage == "done"
             }
         }
-        try await fleet.waitUntilMet()
+        try await fleet.waitUntilSettled()
         await fleet.end()
     }
 }

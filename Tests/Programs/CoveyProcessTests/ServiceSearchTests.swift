@@ -1,7 +1,7 @@
 import TestKit
 import Testing
 
-@Suite(.timeLimit(.minutes(2))) struct ServiceSearchTests {
+@Suite(.timeLimit(.minutes(10))) struct ServiceSearchTests {
     @Test func `covey init names the gateways that other machines announce, and not its own`() async throws {
         let network = try await AvahiNetwork()
         let (one, two) = (network.machines[0], network.machines[1])

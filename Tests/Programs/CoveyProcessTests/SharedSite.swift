@@ -151,7 +151,8 @@ final class SharedMember: Sendable {
     var process: ChildProcess? { running.withLock { $0 } }
 
     func start() async throws {
-        let started = try ChildProcess(Site.program, ["run", "--config", configuration])
+        let started = try ChildProcess(
+            "/usr/bin/env", ["COVEY_TIMERS=short", Site.program, "run", "--config", configuration])
         running.withLock { $0 = started }
         guard await started.waitForLog(containing: "is ready") else {
             throw ChildFailure(description: "\(name) ended:\n" + started.log.joined(separator: "\n"))

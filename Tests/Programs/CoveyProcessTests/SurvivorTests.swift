@@ -9,7 +9,7 @@ struct SurvivorTests {
 
     @Test("The last running gateway uploads all acknowledged readings of one that lost its disk, each once")
     func lastSurvivor() async throws {
-        let fleet = try await Fleet(3, acks: 3)
+        let fleet = try await Fleet(3, acks: 3, timers: .standard)
         try await fleet.start()
         let (first, second, last) = (fleet.members[0], fleet.members[1], fleet.members[2])
         try await first.publish(Self.backlog)

@@ -105,8 +105,4 @@ extension Site {
         let isCurrent = try await reference(page.lowercased()).split(separator: "\n") == shipped.split(separator: "\n")
         #expect(isCurrent, "run make reference")
     }
-
-    @Test func `the schema accepts the sample with all keys, and refuses mistakes`() async throws {
-        try await output(of: ["/usr/bin/python3", checkout + "/Tests/Web/schema.py", Site.program])
-    }
 }

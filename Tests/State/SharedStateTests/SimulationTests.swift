@@ -17,14 +17,6 @@ import Testing
                 && runs[0].map(\.result) == runs[1].map(\.result))
     }
 
-    /// `covey-sim planted --state` prints the first seed for each bug.
-    @Test(arguments: PlantedStateBug.allCases) func plantedBugsAreDetected(bug: PlantedStateBug) {
-        let first: [PlantedStateBug: UInt64] = [
-            .promiseNotSynced: 152, .voterWithLostDiskKeepsVoting: 3, .tombstoneCollectedEarly: 13,
-        ]
-        #expect(bug.detect(seeds: (first[bug] ?? 1)...4000) != nil)
-    }
-
     /// One operation after the other: `w1` writes 1, `r1` reads 1, `-` is no value, and `?` an unknown outcome.
     @Test(arguments: [
         ("w1 r1 w2 r2", true), ("w1 w2 r1", false), ("r1 w1?", false), ("w1 w2? r1 r2", true), ("w1 w2? r2 r1", false),

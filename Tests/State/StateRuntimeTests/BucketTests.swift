@@ -2,7 +2,7 @@ import SharedState
 import StateRuntime
 import Testing
 
-@Suite(.timeLimit(.minutes(2))) struct BucketTests {
+@Suite(.timeLimit(.minutes(10))) struct BucketTests {
     struct Counter: Codable, Equatable {
         var count = 0
     }

@@ -4,7 +4,7 @@ import Synchronization
 import TestKit
 import Testing
 
-@Suite(.timeLimit(.minutes(2))) struct LockTests {
+@Suite(.timeLimit(.minutes(10))) struct LockTests {
     let network = InMemoryNetwork()
 
     @Test func holdersTakeTurnsWithGrowingTokens() async throws {

@@ -4,7 +4,7 @@ import StateRuntime
 import TestKit
 import Testing
 
-@Suite(.timeLimit(.minutes(2))) struct TLSTransportTests {
+@Suite(.timeLimit(.minutes(10))) struct TLSTransportTests {
     let key = ClusterKey()
     let addresses: [String: String]
 

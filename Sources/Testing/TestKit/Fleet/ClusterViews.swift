@@ -8,6 +8,12 @@ package struct PeerView: Decodable, Sendable {
     package let start: String
 }
 
+/// An element of `/v1/gateways`.
+struct GatewayView: Decodable, Sendable {
+    /// `true` if it has answered a call of the gateway that was asked.
+    let answered: Bool
+}
+
 /// An element of `covey uploads --json`.
 package struct UploadView: Decodable, Sendable {
     /// A log that is uploaded by another gateway than the one that wrote it.

@@ -4,6 +4,11 @@ import Model
 /// A cluster of real gateways on this machine. Each is a process of its own with a real broker. All upload to one
 /// receiver, which is closed until ``openSink()``. They use the loopback interface or a ``LabNetwork``.
 package final class Fleet: Sendable {
+    /// How long the gateways wait for each other. Release builds always have the standard timers.
+    package enum Timers: String, Sendable {
+        case standard, short
+    }
+
     package let directory: String
     package let members: [Member]
     package let receiver: HTTPReceiver
@@ -25,7 +30,7 @@ package final class Fleet: Sendable {
     package init(
         _ count: Int, acks: Int = 1, window: String = "50 ms", keyless: Set<Int> = [], network: LabNetwork? = nil,
         under parent: String = "/tmp", ring: String = "32 MiB", receiver: HTTPReceiver = HTTPReceiver(),
-        isSeeded: Bool = true, storage: [String] = [],
+        isSeeded: Bool = true, storage: [String] = [], timers: Timers = .short,
         cluster: (_ index: Int, _ folder: String) async throws -> [String] = { _, _ in [] }
     ) async throws {
         var template = Array("\(parent)/covey-fleet-XXXXXX".utf8CString)
@@ -41,7 +46,7 @@ package final class Fleet: Sendable {
         let seats = try Self.seats(count, network)
         var members: [Member] = []
         for index in 0..<count {
-            let member = try Member(index, directory: directory, seat: seats[index])
+            let member = try Member(index, directory: directory, seat: seats[index], timers: timers)
             if !keyless.contains(index) { try Self.copyKey(in: directory, to: member) }
             try member.configure(
                 acks: acks, window: window, ring: ring, seeds: isSeeded ? seats.map(\.address) : [],
@@ -80,22 +85,30 @@ package final class Fleet: Sendable {
         }
     }
 
-    /// Starts all gateways. Returns when each sees all others alive.
+    /// Starts all gateways. Returns when the cluster has settled.
     package func start() async throws {
         for member in members { try await member.start() }
-        try await waitUntilMet()
+        try await waitUntilSettled()
     }
 
-    package func waitUntilMet() async throws {
-        for member in members {
-            do {
-                try await until("\(member.name) knows all others") {
-                    try await member.status().alivePeers.count == self.members.count - 1
+    /// Returns when, in one round, each gateway sees all others alive and gets their answers. Until then, messages may
+    /// overtake the news of their senders, so tests begin to count from here.
+    ///
+    /// - Parameter running: The gateways that run; `nil` for all.
+    package func waitUntilSettled(_ running: [Member]? = nil) async throws {
+        let running = running ?? members
+        do {
+            try await until("the cluster has settled") {
+                for member in running {
+                    guard try await member.peers().count(where: { $0.state == "alive" }) == running.count - 1,
+                        try await member.gateways().count(where: \.answered) == running.count
+                    else { return false }
                 }
-            } catch {
-                // The cause may be in the log of any member.
-                throw WaitTimeout(description: "\(error)\n" + lastLogLines)
+                return true
             }
+        } catch {
+            // The cause may be in the log of any member.
+            throw WaitTimeout(description: "\(error)\n" + lastLogLines)
         }
     }
 

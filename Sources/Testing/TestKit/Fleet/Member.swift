@@ -27,6 +27,7 @@ package final class Member: Sendable {
     package let publisher: CountingPublisher
     /// The device id of the publisher's messages.
     package let device: String
+    private let timers: Fleet.Timers
     private let seat: NetworkLocation
     private let directory: String
     private let running = Mutex<ChildProcess?>(nil)
@@ -48,10 +49,11 @@ package final class Member: Sendable {
     /// The file in which the gateway stores keys that it got by rotation.
     package var keyCopy: String { "\(dataDirectory)/cluster.key" }
 
-    init(_ index: Int, directory: String, seat: NetworkLocation) throws {
+    init(_ index: Int, directory: String, seat: NetworkLocation, timers: Fleet.Timers) throws {
         name = "covey-gw\(index)"
         device = "boilerroom\(index)"
         self.seat = seat
+        self.timers = timers
         self.directory = directory
         if seat.wrapper.isEmpty {
             broker = try MosquittoBroker(options: Site.largeQueues)
@@ -116,7 +118,8 @@ package final class Member: Sendable {
     /// Starts the gateway, and returns when it is ready.
     /// - Parameter tool: Command prefix, such as `strace` with its arguments.
     package func start(under tool: [String] = []) async throws {
-        let words = seat.wrapper + tool + [Site.program, "run", "--config", configuration]
+        let environment = ["/usr/bin/env", "COVEY_TIMERS=\(timers.rawValue)"]
+        let words = environment + seat.wrapper + tool + [Site.program, "run", "--config", configuration]
         let started = try ChildProcess(words[0], Array(words.dropFirst()))
         running.withLock { $0 = started }
         guard await started.waitForLog(containing: "is ready"),
@@ -141,6 +144,7 @@ package final class Member: Sendable {
 
     package func status() async throws -> Status { try await document("/v1/status") }
     package func peers() async throws -> [PeerView] { try await document("/v1/peers") }
+    func gateways() async throws -> [GatewayView] { try await document("/v1/gateways") }
     package func uploads() async throws -> [UploadView] { try await document("/v1/uploads") }
 
     private func document<Document: Decodable>(_ target: String) async throws -> Document {

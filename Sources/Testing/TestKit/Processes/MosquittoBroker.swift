@@ -115,7 +115,8 @@ package final class MosquittoBroker: Sendable {
     /// assigned to another program before the broker uses it. No other test gets the same port.
     package static func freePort() throws -> Int {
         for _ in 0..<1000 {
-            let port = Int.random(in: 12_000..<32_000)
+            // Even, as the port after that of a cluster belongs to its invitations.
+            let port = 2 * Int.random(in: 6_000..<16_000)
             let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
             guard descriptor >= 0 else { throw systemFailure("socket") }
             defer { _ = close(descriptor) }
