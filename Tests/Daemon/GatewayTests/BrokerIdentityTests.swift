@@ -81,26 +81,35 @@ struct BrokerIdentityTests {
 
     /// Peers compare these numbers. They are those of e7e6341, for each setting that is a part of them.
     private static let releasedNumbers: [(keys: String, numbers: String)] = [
-        ("decoder = 'json'", "PIN0"),
-        ("decoder = 'number'", "PIN1"),
-        ("decoder = 'text'", "PIN2"),
-        ("decoder = 'tasmota'", "PIN3"),
-        ("decoder = 'zigbee2mqtt'", "PIN4"),
-        ("decoder = 'shelly'", "PIN5"),
-        ("decoder = 'esphome'", "PIN6"),
-        ("decoder = 'senml'", "PIN7"),
-        ("decoder = 'line'", "PIN8"),
-        ("decoder = 'number'\nmetric = 'm'\nunit = '°C'", "PIN9"),
-        ("decoder = 'json'\npaths = ['a.b', 'c']", "PIN10"),
-        ("decoder = 'json'\npaths.m = { path = 'a', unit = 'V', kind = 'number' }", "PIN11"),
-        ("decoder = 'json'\nunits = { b = 'A', a = 'V' }", "PIN12"),
-        ("decoder = 'json'\ntime_path = 'at'\ntime_zone = '+02:00'", "PIN13"),
-        ("decoder = 'json'\ntime_zone = 'Europe/Berlin'", "PIN14"),
-        ("decoder = 'json'\ndevice_path = ['a', 'b']", "PIN15"),
-        ("decoder = 'line'\ntags = ['room', 'floor']", "PIN16"),
-        ("decoder = 'zigbee2mqtt'\nbase_topic = 't'", "PIN17"),
-        ("decoder = 'json'\nrules.a = { scale = 0.1, offset = -4, min = 0, max = 9, deadband = 1 }", "PIN18"),
-        ("decoder = 'json'\nrules.a = { rename = 'b', unit = 'V', min_interval = '1 s', map.eco = 1 }", "PIN19"),
+        ("decoder = 'json'", "6aa748a8aaee3cbe 6b4b99b82b3af2c"),
+        ("decoder = 'number'", "6aa748a8aaee3cbe 6ade6d2164e0051f"),
+        ("decoder = 'text'", "6aa748a8aaee3cbe 71658288d817f8b5"),
+        ("decoder = 'tasmota'", "6aa748a8aaee3cbe b32a568fce3538c1"),
+        ("decoder = 'zigbee2mqtt'", "6aa748a8aaee3cbe 904e84ecd48a543c"),
+        ("decoder = 'shelly'", "6aa748a8aaee3cbe 9066e17369893f77"),
+        ("decoder = 'esphome'", "6aa748a8aaee3cbe ede6057f18cc9609"),
+        ("decoder = 'senml'", "6aa748a8aaee3cbe dd975ae1a1f9629d"),
+        ("decoder = 'line'", "6aa748a8aaee3cbe f0b92f34ed45efac"),
+        ("decoder = 'number'\nmetric = 'm'\nunit = '°C'", "6aa748a8aaee3cbe 977e2e8bc0eaf477"),
+        ("decoder = 'json'\npaths = ['a.b', 'c']", "6aa748a8aaee3cbe 296e05782d944902"),
+        (
+            "decoder = 'json'\npaths.m = { path = 'a', unit = 'V', kind = 'number' }",
+            "6aa748a8aaee3cbe 3313946da02195e4"
+        ),
+        ("decoder = 'json'\nunits = { b = 'A', a = 'V' }", "6aa748a8aaee3cbe 835f11961314e598"),
+        ("decoder = 'json'\ntime_path = 'at'\ntime_zone = '+02:00'", "6aa748a8aaee3cbe 8d626423b428a975"),
+        ("decoder = 'json'\ntime_zone = 'Europe/Berlin'", "6aa748a8aaee3cbe f60c493404b95cbd"),
+        ("decoder = 'json'\ndevice_path = ['a', 'b']", "936259613ac9a594 315f122e70c717cc"),
+        ("decoder = 'line'\ntags = ['room', 'floor']", "6aa748a8aaee3cbe c3808946b66e340e"),
+        ("decoder = 'zigbee2mqtt'\nbase_topic = 't'", "6aa748a8aaee3cbe d7c8f5937b5a50f6"),
+        (
+            "decoder = 'json'\nrules.a = { scale = 0.1, offset = -4, min = 0, max = 9, deadband = 1 }",
+            "6aa748a8aaee3cbe 64873cfc4fc1e3ec"
+        ),
+        (
+            "decoder = 'json'\nrules.a = { rename = 'b', unit = 'V', min_interval = '1 s', map.eco = 1 }",
+            "6aa748a8aaee3cbe 8f3a18929c3e7097"
+        ),
     ]
 
     @Test(arguments: releasedNumbers)
