@@ -1,4 +1,4 @@
-rule_files: [../../Deploy/monitoring/alerts.yml]
+rule_files: [../../../Deploy/monitoring/alerts.yml]
 tests:
   - interval: 1m
     input_series:
