@@ -26,7 +26,11 @@ fail() {
 export CONTAINERS_STORAGE_CONF="$work/storage.conf" BUILDAH_ISOLATION=chroot
 printf '[storage]\ndriver = "vfs"\ngraphroot = "%s/images"\nrunroot = "%s/state"\n' "$work" "$work" >"$CONTAINERS_STORAGE_CONF"
 install -D "$package" "$work/packages/covey_0_$(dpkg --print-architecture).deb"
-podman import --quiet "$tree" "$(sed -n 's/^FROM //p' "$containerfile")"
+# Debian's image has a PATH and the package passwd, which the minimal tree lacks.
+podman import --quiet --change 'ENV PATH=/usr/sbin:/usr/bin' "$tree" tree
+base=$(buildah from --pull-never tree)
+buildah run "$base" -- apt-get install -qq passwd >/dev/null
+buildah commit --quiet --rm "$base" "$(sed -n 's/^FROM //p' "$containerfile")"
 podman build --quiet --pull-never --layers=false --format docker --file "$containerfile" --tag covey "$work/packages"
 
 mkdir "$work/etc"
@@ -45,7 +49,7 @@ start=$(podman image inspect --format '{{join .Config.Entrypoint " "}} {{join .C
 health_check=$(podman image inspect --format '{{join (slice .HealthCheck.Test 1) " "}}' covey)
 container=$(buildah from --pull-never covey)
 [ "$(inside id -u)" = 8472 ] || fail "the image does not run as the user covey"
-inside sh -c "echo \$\$ >pid && exec $start" &
+inside sh -c "echo \$\$ >/var/lib/covey/pid && exec $start" &
 running=$!
 inside curl --fail --silent --retry 120 --retry-delay 1 --retry-connrefused --noproxy '*' --data '{"level": 41.5}' http://127.0.0.1:18471/ ||
     echo "container.sh: the gateway did not accept the reading" >&2
