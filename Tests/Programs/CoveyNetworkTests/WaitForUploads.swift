@@ -12,7 +12,12 @@ extension Fleet {
                     try await member.status().pendingUploads == 0
                 }
             }
-            try await waitUntilSettled()
+            // Some links may still be cut, so not all gateways can answer each other, as they do in a settled cluster.
+            for member in members {
+                try await until("\(member.name) sees all others alive") {
+                    try await member.status().alivePeers.count == members.count - 1
+                }
+            }
         } catch {
             for member in members {
                 print(member.name, (try? await member.uploads()) ?? [], (try? await member.peers()) ?? [])

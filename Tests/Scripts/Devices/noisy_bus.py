@@ -68,4 +68,5 @@ for unit in waiting:
     print(f"unit {unit}: {len(found)} values, {len(wrong)} wrong, rejected {rejected}")
     assert not wrong and len(counts) == len(ADDRESSES), wrong[:5]
     assert unit == FAULTY or not rejected and len(set(counts.values())) == 1, counts
-print(dict(faults), "passed")
+print(dict(faults))
+print("passed")
