@@ -40,7 +40,7 @@ extension PublishLink {
     package func listen(_ listener: Listener) { shared.withLock { $0.listener = listener } }
 
     /// Publishes with QoS 0, not retained, on the present connection or not at all. Returns `false` if it is certain
-    /// that nothing is sent. With MQTT 5, the broker does not deliver it after `deadline` either.
+    /// that nothing is sent. With MQTT 5, the time until `deadline` also limits how long the broker keeps it.
     @discardableResult
     package func sendOnce(topic: String, payload: [UInt8], before deadline: MonotonicInstant? = nil) -> Bool {
         defer { wake() }
