@@ -48,7 +48,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: screenshots modbus-soak spreadsheets reference test-only test-program check-example lint-scripts docs
-.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-long test-boards test-container build-benchmarks
+.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-long test-boards test-container build-benchmarks drill
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -56,6 +56,7 @@ help:
 	@echo "make test-only ONLY='RulesTests Alarms.frost'  builds and runs only these targets, suites or scripts"
 	@echo "make test-all make test, and: $(MORE_TESTS)"
 	@echo "make test-container  builds the container image, and stores a reading in it"
+	@echo "make drill    a tank, a heater, a meter and a phone with real boards that fail: DRILLS='full-tank random-3' (root)"
 	@echo "make board    the package on booted boards: power cuts, sandbox, clock, full disk, cluster (root)"
 	@echo "make release  the installed program, static Swift, stripped"
 	@echo "make arm64    the same for Debian 13 and Raspberry Pi OS 13 on arm64, and its tests under emulation"
@@ -167,6 +168,15 @@ test-all: test
 
 test-long:
 	@$(MAKE) --no-print-directory test-only ONLY=long AS_ROOT=$(SUDO)
+
+# The plant with real programs, all DRILLS at the same time. The random ones take MINUTES, and PROGRAM may be a released version.
+drill: lab-python
+	@COVEY_TARGETS=SiteProcessTests $(COMPILE_TESTS)
+	$(SUDO) rm -rf $(BUILD)/drill-logs
+	$(SUDO) $(LAB) SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=16 \
+	    COVEY_DRILLS="$(DRILLS)" COVEY_DRILL_MINUTES=$(MINUTES) COVEY_DRILL_SEED=$(SEED) COVEY_DRILL_PROGRAM="$(abspath $(PROGRAM))" \
+	    COVEY_DRILL_LOGS="$(CURDIR)/$(BUILD)/drill-logs" Tests/Runner/isolate.sh \
+	    "$(TESTED)/coveyPackageTests.xctest" --testing-library swift-testing --filter DrillTests
 
 build-benchmarks: setup-build
 	$(COMPILE) $(WHOLE) $(QUIETLY)

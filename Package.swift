@@ -455,6 +455,7 @@ addFolder(
                 "LogFormat", "MQTTSession", "Membership", "Model", "Replication", "RingLog", "Settings", "SharedFeeds",
                 "Sinks", "TOMLConfiguration", "Uploads",
             ], fast),
+        module("Plant", ["Environment", "Model"]),
         module("SiteSimulator", ["Duties", "Model", "Rules", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
@@ -463,6 +464,7 @@ addFolder(
         .target(name: "CTestDefaults", path: "Tests/Testing/CTestDefaults", publicHeadersPath: "."),
         tests("StructureTests", []),
         tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
+        tests("PlantTests", ["Plant"]),
         tests("TestKitTests", ["TestKit"]),
         tests(
             "SimulatorTests",
@@ -498,7 +500,9 @@ addFolder(
         tests("FieldCaseTests", ["TestKit", "covey"]),
         tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
         tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),
-        tests("SiteProcessTests", ["Commissioning", "GatewaySite", "Model", "TOMLConfiguration", "TestKit", "covey"]),
+        tests(
+            "SiteProcessTests",
+            ["Commissioning", "GatewaySite", "Model", "Plant", "TOMLConfiguration", "TestKit", "covey"]),
         tests("CoveyNetworkTests", ["Environment", "Model", "TestKit", "covey"]),
     ])
 

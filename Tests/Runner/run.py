@@ -39,6 +39,8 @@ SPLIT = ["SimulatorTests", "LongSimulationTests"]
 LONG = """
     LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests
     """.split()
+# `make drill` runs it without this program, as it takes longer than a job may.
+DRILL = "SiteProcessTests.DrillTests"
 # The slowest jobs start first, so that none of them runs alone at the end.
 FIRST = """
     SimulatorTests.SeedTests GatewayCoreTests SimulatorTests ReplicationTests RingLogTests
@@ -93,7 +95,7 @@ def setup_of(target):
 
 def find_jobs(build, names):
     def is_wanted(name):
-        return matches(name, names) if names else not matches(name, LONG)
+        return name != DRILL and (matches(name, names) if names else not matches(name, LONG))
 
     python = os.environ["COVEY_LAB_PYTHON"]
     jobs = [Job(name, [python, "-Bu", path, build / "covey"], 1, True, is_script=True) for name, path in scripts().items() if is_wanted(name)]

@@ -6,12 +6,26 @@ import Synchronization
 import TOMLConfiguration
 import TestKit
 
-/// A board of a ``LabSite``: a gateway, mosquitto and keepalived in one network namespace.
+/// A board of a site: a gateway, mosquitto and keepalived in one network namespace.
 final class LabBoard: Sendable {
+    struct Options {
+        var program = Site.program
+        /// The values of `clock` and `commit_window`.
+        var clock = "always"
+        var commitWindow = "250 ms"
+        /// Further sections of its `covey.toml`.
+        var sections = ""
+        /// Variables for its gateway.
+        var environment: [String: String] = [:]
+    }
+
+    static let names = ["north", "south", "east"]
+
     let name: String
     let place: LabNetwork.Place
     let folder: String
     private let network: LabNetwork
+    private let options: Options
     private let programs = Mutex<[String: ChildProcess]>([:])
 
     var configuration: String { folder + "/covey.toml" }
@@ -19,18 +33,22 @@ final class LabBoard: Sendable {
     var gateway: ChildProcess? { programs.withLock { $0["covey"] } }
     var isOn: Bool { gateway?.isRunning ?? false }
 
-    init(_ name: String, at place: LabNetwork.Place, of network: LabNetwork, in directory: String) throws {
+    init(
+        _ name: String, at place: LabNetwork.Place, of network: LabNetwork, in directory: String,
+        options: Options = Options()
+    ) throws {
         self.name = name
+        self.options = options
         self.place = place
         self.network = network
         folder = directory + "/" + name
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try MosquittoBroker.write(
             """
-            gateway = { name = "\(name)", data_dir = "data", clock = "always" }
+            gateway = { name = "\(name)", data_dir = "data", clock = "\(options.clock)" }
             api = { socket = "\(socket)" }
-            storage = { ring_size = "32 MiB", commit_window = "250 ms" }
-
+            storage = { ring_size = "32 MiB", commit_window = "\(options.commitWindow)" }
+            \(options.sections)
             """, to: configuration)
     }
 
@@ -38,7 +56,7 @@ final class LabBoard: Sendable {
 
     /// Runs `covey` on the board.
     func attempt(_ words: [String]) async throws -> (isSuccess: Bool, text: String) {
-        let process = try network.start(Site.program, words, in: place, environment: ["COVEY_SOCKET": socket])
+        let process = try network.start(options.program, words, in: place, environment: ["COVEY_SOCKET": socket])
         return (await process.waitForExit() == .exited(0), process.log.joined(separator: "\n"))
     }
 
@@ -48,6 +66,12 @@ final class LabBoard: Sendable {
         let (isSuccess, text) = try await attempt(words)
         guard isSuccess else { throw ChildFailure(description: "covey \(words) on \(name): \(text)") }
         return text
+    }
+
+    func invitation() async throws -> String { String(try await run("invite").split(separator: " ").last ?? "") }
+
+    func password(of user: String) async throws -> String {
+        try await run("site", "password", user, "--config", configuration)
     }
 
     func document(_ target: String) async throws -> JSONValue {
@@ -64,7 +88,8 @@ final class LabBoard: Sendable {
     // MARK: Programs
 
     func startGateway() async throws {
-        let process = try start("covey", Site.program, ["run", "--config", configuration])
+        let process = try start(
+            "covey", options.program, ["run", "--config", configuration], environment: options.environment)
         guard await process.waitForLog(containing: "is ready") else {
             throw ChildFailure(description: "\(name) ended:\n" + process.log.joined(separator: "\n"))
         }
@@ -103,8 +128,10 @@ final class LabBoard: Sendable {
     }
 
     @discardableResult
-    private func start(_ key: String, _ program: String, _ arguments: [String]) throws -> ChildProcess {
-        let process = try network.start(program, arguments, in: place)
+    private func start(
+        _ key: String, _ program: String, _ arguments: [String], environment: [String: String] = [:]
+    ) throws -> ChildProcess {
+        let process = try network.start(program, arguments, in: place, environment: environment)
         programs.withLock { $0[key] = process }
         return process
     }

@@ -37,7 +37,7 @@ final class LabSite: Sendable {
         self.network = network
         let directory = try await output(of: ["mktemp", "-d", "/tmp/covey-boards-XXXXXX"])
         self.directory = directory
-        boards = try zip(["north", "south", "east"], network.places).map {
+        boards = try zip(LabBoard.names, network.places).map {
             try LabBoard($0, at: $1, of: network, in: directory)
         }
         outside = network.address(.outside)
@@ -117,40 +117,18 @@ final class LabSite: Sendable {
     func setUp(adding more: String = "") async throws {
         try start("modbus", "3599", "tcp", outside, "\(ports.meter)")
         try MosquittoBroker.write(text + more, to: file)
-        let first = boards[0]
-        try await first.run("init", "--site", file, "--output", first.configuration)
-        try await first.startGateway()
-        try await first.run("site", "apply", file)
-        for board in boards.dropFirst() {
-            try await board.run("init", "--join", invitation(of: first), "--output", board.configuration)
-            try await board.startGateway()
-            try await until("\(board.name) has the site file") {
-                try await board.document("/v1/site").text("name") == "plant"
-            }
-        }
-        for board in boards { try await board.setUpAddress() }
-        try await waitForRest()
-    }
-
-    func invitation(of board: LabBoard) async throws -> String {
-        String(try await board.run("invite").split(separator: " ").last ?? "")
-    }
-
-    func password(of user: String) async throws -> String {
-        try await boards[0].run("site", "password", user, "--config", boards[0].configuration)
+        try await boards.setUpSite(named: "plant", file: file)
     }
 
     func startSensors() async throws {
         try set("soil", to: "10")
         try set("tank", to: "50")
-        try await start("site_devices", address, password(of: "sensor"), outside, "\(ports.phone)", directory)
+        try await start("site_devices", address, boards[0].password(of: "sensor"), outside, "\(ports.phone)", directory)
     }
 
     /// Starts a script of `Tests/Counterparts`. Its lines go to ``lines(with:)``.
     func start(_ name: String, _ arguments: String...) throws {
-        let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test sets it")
-        let script = URL(fileURLWithPath: #filePath + "/../../../Counterparts/\(name).py").standardized.path
-        let words = MosquittoBroker.killWithParent + [python, "-u", script] + arguments
+        let words = try MosquittoBroker.killWithParent + Counterpart.command(name) + arguments
         let process = try ChildProcess(words[0], Array(words.dropFirst())) { [weak self] line in
             self?.lines.withLock { $0.append((line, Self.now)) }
         }
@@ -187,27 +165,9 @@ final class LabSite: Sendable {
 
     var living: [LabBoard] { boards.filter(\.isOn) }
 
-    /// Waits until the boards see each other, and agree on one of them for the address and for each duty.
-    ///
-    /// - Returns: The last answer to `/v1/site`.
     @discardableResult
     func waitForRest(among part: [LabBoard]? = nil) async throws -> JSONValue {
-        let part = part ?? living
-        var views: [[String]] = []
-        var site = JSONValue.null
-        try await until("\(part.map(\.name)) agree, and not \(views)", every: .milliseconds(250)) {
-            views = []
-            for board in part {
-                site = try await board.document("/v1/site")
-                let alive =
-                    site["gateways"]?.elements.filter { $0.text("state") == "alive" }.map { $0.text("name") } ?? []
-                guard part.allSatisfy({ alive.contains($0.name) }) else { return false }
-                let holders = [site["address_holders"]] + (site["duties"]?.elements ?? []).map { $0["holders"] }
-                views.append(holders.map { ($0?.elements ?? []).map(\.plain).joined(separator: "+") })
-            }
-            return Set(views).count == 1 && views[0].allSatisfy(part.map(\.name).contains)
-        }
-        return site
+        try await (part ?? living).waitForRest()
     }
 
     /// The board with a duty; with `nil`, the one with the address.

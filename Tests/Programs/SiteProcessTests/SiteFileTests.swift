@@ -77,7 +77,7 @@ struct SiteFileTests {
             try await refuseLogins(site)
 
             let holder = try await site.holder()
-            let login = ["-h", site.address, "-u", "operator", "-P", try await site.password(of: "operator")]
+            let login = ["-h", site.address, "-u", "operator", "-P", try await site.boards[0].password(of: "operator")]
             try await output(of: ["mosquitto_pub", "-q", "1", "-t", "sensors/well", "-m", "7"] + login)
             let subscription = ["mosquitto_sub", "-C", "1", "-W", "200", "-t", "covey/plant/well/value"] + login
             #expect(try await output(of: subscription) == "7")
@@ -147,7 +147,7 @@ struct SiteFileTests {
             let gateways = try await site.boards[1].document("/v1/site")["gateways"]?.elements ?? []
             return gateways.contains { $0.text("name") == "north" && $0.text("state") == "alive" }
         }
-        let code = try await site.invitation(of: site.boards[1])
+        let code = try await site.boards[1].invitation()
         func join(_ code: String, as name: String) async throws -> (isSuccess: Bool, text: String) {
             let board = try LabBoard(name, at: .outside, of: site.network, in: site.directory + "/new")
             return try await board.attempt(["init", "--join", code, "--output", board.configuration])
@@ -161,7 +161,7 @@ struct SiteFileTests {
     private func refuseLogins(_ site: LabSite) async throws {
         func publish(_ topic: String, as user: String?) async throws -> String {
             var command = ["mosquitto_pub", "-h", site.address, "-V", "5", "-q", "1", "-t", topic, "-m", "1"]
-            if let user { command += ["-u", user, "-P", try await site.password(of: user)] }
+            if let user { command += ["-u", user, "-P", try await site.boards[0].password(of: user)] }
             let process = try background(command)
             _ = await process.waitForExit()
             return process.log.joined().lowercased()

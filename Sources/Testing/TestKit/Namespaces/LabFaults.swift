@@ -15,16 +15,19 @@ struct LabFaults: Sendable {
     }
 
     var cuts: Set<Cut> = []
+    /// The places whose cables carry nothing from them, and nothing to them.
+    var mutePlaces: Set<LabNetwork.Place> = []
+    var deafPlaces: Set<LabNetwork.Place> = []
     var losses: [Loss] = []
     /// Bits per second.
     var rates: [LabNetwork.Place: Int] = [:]
 
-    /// Rules for `nft`, which applies all of them or none. ARP and neighbour discovery always pass: if they were cut in
-    /// one direction, the other direction would stop too.
+    /// Rules for `nft`, which applies all of them or none. ARP and neighbour discovery pass all but a broken cable: if
+    /// they were cut in one direction, the other direction would stop too.
     var rules: [String] {
-        var rules = [
-            "ether type arp accept", "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept",
-        ]
+        var rules = mutePlaces.sorted().map { "iifname \(Self.name($0)) drop" }
+        rules += deafPlaces.sorted().map { "oifname \(Self.name($0)) drop" }
+        rules += ["ether type arp accept", "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"]
         if !cuts.isEmpty {
             let pairs = cuts.sorted().map { "\(Self.name($0.from)) . \(Self.name($0.to))" }
             rules.append("iifname . oifname { \(pairs.joined(separator: ", ")) } drop")

@@ -28,6 +28,14 @@ extension LabNetwork {
         try await isolate(group, from: Set(places).subtracting(group))
     }
 
+    /// Breaks or repairs each direction of the cable of `place`. Unlike a cut, that stops ARP too. The link keeps its carrier.
+    package func setCable(of place: Place, sends: Bool, receives: Bool) async throws {
+        try await change { faults in
+            faults.mutePlaces = sends ? faults.mutePlaces.subtracting([place]) : faults.mutePlaces.union([place])
+            faults.deafPlaces = receives ? faults.deafPlaces.subtracting([place]) : faults.deafPlaces.union([place])
+        }
+    }
+
     /// Drops `percent` of all packets: in the whole network, once for each packet, or on the cables of `places`, once
     /// on each that it passes. With `port`, only packets from or to that port are dropped, TCP and UDP.
     package func loss(_ percent: Int, at places: Set<Place>? = nil, port: Int? = nil) async throws {

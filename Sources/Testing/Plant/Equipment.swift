@@ -1,0 +1,47 @@
+// Pure.
+
+/// A device on the network that can lose its power. Raw values are the ids in the site file.
+package enum Device: String, Hashable, Sendable, CaseIterable {
+    /// A Tasmota relay.
+    case pump
+    /// A Modbus coil.
+    case heater
+    /// A Modbus register with the power of the load.
+    case meter
+}
+
+/// An MQTT sensor. It is slow, as fast sensors hide most faults of a gateway.
+package struct Sensor: Hashable, Sendable {
+    package let name: String
+    /// The longest time between two readings.
+    let interval: Duration
+    /// A change of this size is sent at once.
+    let step: Double
+    package let qos: Int
+
+    init(_ name: String, interval: Duration, step: Double = .infinity, qos: Int = 0) {
+        self.name = name
+        self.interval = interval
+        self.step = step
+        self.qos = qos
+    }
+}
+
+/// A quantity that a relay raises, and that falls by itself.
+package struct Loop: Sendable {
+    package let relay: Device
+    package let sensor: Sensor
+    /// The relay must go on below them, and off above them.
+    let limits: ClosedRange<Double>
+    /// The values that are physically possible.
+    let range: ClosedRange<Double>
+    /// Per second, while the relay is on.
+    let rise: Double
+    /// Per second, while the relay is off.
+    let fall: Double
+
+    /// How long the sensor may take to report that the value has crossed a limit.
+    func sensorDelay(isRising: Bool) -> Duration {
+        .seconds(min(sensor.interval / .seconds(1), sensor.step / (isRising ? rise : fall)))
+    }
+}

@@ -1,0 +1,116 @@
+// Pure.
+import Model
+
+/// The configuration with which gateways run a ``Plant``. The properties take their limits from here.
+package enum PlantRules {
+    package static let siteName = "plant"
+    /// The frost alarm of the beds begins below these temperatures, and ends above them.
+    static let frost = 2.0...3.0
+    static let frostHold = Duration.seconds(10)
+    /// A sensor that sends nothing for this long is silent. Two of its readings may be lost.
+    static let silence = Duration.seconds(70)
+    /// The alarm that heats the room when its controls lack the time begins below it.
+    static let coldRoom = 8.0
+
+    /// The devices, controls and totals of the site file.
+    ///
+    /// - Parameters:
+    ///   - heater: `HOST:PORT` of its Modbus server; likewise `meter`.
+    ///   - monitor: The URL that gets the heartbeats.
+    package static func equipment(address: String, heater: String, meter: String, monitor: String) -> String {
+        """
+        [site]
+        name = "\(siteName)"
+        address = "\(address)"
+
+        [[device]]
+        id = "{device}"
+        driver = "mqtt"
+        topic = "sensors/{device}"
+        decoder = "number"
+
+        [[device]]
+        id = "pump"
+        driver = "mqtt"
+        topic = "tele/pump/SENSOR"
+        decoder = "tasmota"
+        commands = "tasmota"
+
+        [[state]]
+        name = "commands"
+        model = "linearizable"
+
+        [[device]]
+        id = "heater"
+        driver = "modbus"
+        host = "\(heater)"
+        interval = "2 s"
+        relay = "coil"
+        registers.coil = { table = "coil", address = 0 }
+
+        [[device]]
+        id = "meter"
+        driver = "modbus"
+        host = "\(meter)"
+        interval = "1 s"
+        registers.power = { address = 0, unit = "kW" }
+
+        [[derived]]
+        name = "energy"
+        function = "energy"
+        series = "meter/power"
+        interval = "1 s"
+
+        \(control("filling", Plant.tank))
+        \(control("day", Plant.room))
+        schedule = "06:00-18:00"
+
+        \(control("night", Plant.room))
+        schedule = "18:00-06:00"
+
+        [[alarm]]
+        name = "cold"
+        series = "\(Plant.room.sensor.name)/value"
+        below = \(coldRoom)
+        hysteresis = 2
+        command = ["heater", "on"]
+        maintain = true
+
+        [[notify]]
+        name = "monitor"
+        url = "\(monitor)"
+        heartbeat = "5 s"
+
+        """
+    }
+
+    /// The frost alarm of the beds, and its notifier. They fit the site file and a board's own file.
+    package static func frostAlarm(phone: String) -> String {
+        """
+        [[alarm]]
+        name = "frost"
+        series = "bed-*/value"
+        below = \(frost.lowerBound)
+        hysteresis = \(frost.upperBound - frost.lowerBound)
+        hold = "\(frostHold.text)"
+        silent = "\(silence.text)"
+
+        [[notify]]
+        name = "phone"
+        url = "\(phone)"
+
+        """
+    }
+
+    private static func control(_ name: String, _ loop: Loop) -> String {
+        """
+        [[control]]
+        name = "\(name)"
+        device = "\(loop.relay.rawValue)"
+        series = "\(loop.sensor.name)/value"
+        on_below = \(loop.limits.lowerBound)
+        off_above = \(loop.limits.upperBound)
+        max_age = "\(silence.text)"
+        """
+    }
+}

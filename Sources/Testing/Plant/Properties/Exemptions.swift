@@ -1,0 +1,41 @@
+// Pure.
+
+/// The times in which a property asks for less. Each is a state of the plant, and none depends on what a gateway does.
+package struct Exemptions: Sendable, CustomStringConvertible {
+    /// Raw values are the words of reports. A moment counts for the first that applies.
+    private enum Kind: String, CaseIterable {
+        /// No limit, total or notification is checked.
+        case noGateway = "no gateway is capable"
+        /// The limits of its tank or room are not checked.
+        case relayOff = "a relay has no power"
+        /// Its relay must be off instead.
+        case deadProbe = "the probe of a control is dead"
+        /// The room needs only the temperature of its alarm.
+        case noTime = "no gateway has the time"
+
+        func applies(to plant: Plant) -> Bool {
+            switch self {
+            case .noGateway: plant.capableBoards.isEmpty
+            case .relayOff: Plant.loops.contains { !plant.hasPower($0.relay) }
+            case .deadProbe: Plant.loops.contains { plant.isDead($0.sensor) }
+            case .noTime: !plant.hasTime
+            }
+        }
+    }
+
+    private var times: [Kind: Duration] = [:]
+    private var total = Duration.zero
+
+    mutating func count(_ elapsed: Duration, of plant: Plant) {
+        total += elapsed
+        if let kind = Kind.allCases.first(where: { $0.applies(to: plant) }) { times[kind, default: .zero] += elapsed }
+    }
+
+    /// `no gateway is capable: 4.5 %; …`
+    package var description: String {
+        Kind.allCases.map { kind in
+            let share = times[kind].map { $0 / total } ?? 0
+            return "\(kind.rawValue): \((share * 1000).rounded() / 10) %"
+        }.joined(separator: "; ")
+    }
+}

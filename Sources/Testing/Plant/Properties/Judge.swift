@@ -1,0 +1,97 @@
+// Pure.
+import Model
+
+/// What the gateways promise for a plant. Raw values are the names in reports.
+package enum Property: String, Hashable, Sendable, CaseIterable {
+    /// Level and temperature stay within their limits, widened by what the reaction time allows.
+    case noHarm = "no harm"
+    /// No relay starts against the newest delivered reading, or much more often than without faults.
+    case noNeedlessSwitching = "no needless switching"
+    /// The energy total differs from the plant's only by the time in which nobody could read the meter.
+    case trueTotals = "true totals"
+    /// Every lasting frost or silence is notified and cleared, and no other one.
+    case phoneIsRight = "the phone is right"
+    /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
+    case noFalseOK = "no false ok"
+}
+
+package struct Violation: Sendable, CustomStringConvertible {
+    package let property: Property
+    package let time: Duration
+    let text: String
+
+    package var description: String { "\(property.rawValue), at \(time.components.seconds) s: \(text)" }
+}
+
+/// Runs a ``Plant`` and checks its properties. It looks only at the plant and at ``Sighting``s, never into a gateway.
+package struct Judge: Sendable {
+    /// The time from a reading to its effect. It includes a takeover, a move of the address, and the reconnection of the devices.
+    static let reactionTime = Duration.seconds(30)
+
+    package private(set) var plant: Plant
+    /// The first violation of each property for each relay, bed or total.
+    package private(set) var violations: [Violation] = []
+    package private(set) var exemptions = Exemptions()
+    private var violated: Set<[String]> = []
+    private var loops = Plant.loops.map(LoopCheck.init)
+    private var beds = Plant.beds.map(PhoneCheck.init)
+    private var switching = SwitchingCheck()
+    private var total = TotalCheck()
+
+    package init(boards: Int) { plant = Plant(boards: boards) }
+
+    package mutating func apply(_ event: Event) {
+        plant.apply(event)
+        switching.apply(event)
+        total.apply(event)
+    }
+
+    /// Lets up to a second pass, and returns the readings that sensors send at its end.
+    package mutating func advance(by elapsed: Duration) -> [(sensor: Sensor, value: Double)] {
+        exemptions.count(elapsed, of: plant)
+        total.advance(by: elapsed, in: plant)
+        let readings = plant.advance(by: elapsed)
+        for index in loops.indices {
+            record(.noHarm, loops[index].loop.relay.rawValue, loops[index].advance(by: elapsed, in: plant))
+        }
+        for index in beds.indices {
+            record(.phoneIsRight, beds[index].bed.name, beds[index].advance(by: elapsed, in: plant))
+        }
+        switching.advance(by: elapsed)
+        return readings
+    }
+
+    package mutating func see(_ sighting: Sighting) {
+        switch sighting {
+        case .delivered(let sensor, let value): switching.delivered(value, of: sensor, at: plant.now)
+        case .switched(let relay, let isOn):
+            let wasOn = plant.isOn(relay)
+            plant.switchRelay(relay, isOn: isOn)
+            guard !wasOn, plant.isOn(relay) else { return }
+            record(.noNeedlessSwitching, relay.rawValue, switching.started(relay, at: plant.now))
+        case .notified(let bed, let state):
+            guard let index = beds.firstIndex(where: { $0.bed.name == bed }) else {
+                return record(.phoneIsRight, bed, "the phone has got an alarm of \"\(bed)\", which is no bed")
+            }
+            record(.phoneIsRight, bed, beds[index].notified(state))
+        case .heartbeat(let isOK):
+            // The relay may have followed since the last step.
+            for index in loops.indices { _ = loops[index].advance(by: .zero, in: plant) }
+            for check in loops where isOK {
+                record(.noFalseOK, check.loop.relay.rawValue, check.trouble.map { "a heartbeat says ok, but " + $0 })
+            }
+        case .total(let energy): record(.trueTotals, "energy", total.reported(energy, in: plant))
+        }
+    }
+
+    /// - Parameter text: `nil` if the property holds.
+    private mutating func record(_ property: Property, _ subject: String, _ text: String?) {
+        guard let text, violated.insert([property.rawValue, subject]).inserted else { return }
+        violations.append(Violation(property: property, time: plant.now, text: text))
+    }
+}
+
+extension Double {
+    /// With at most three decimals.
+    var text: String { "\((self * 1000).rounded() / 1000)" }
+}

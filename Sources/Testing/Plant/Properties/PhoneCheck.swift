@@ -1,0 +1,56 @@
+// Pure.
+
+/// What the frost alarm says of a bed.
+package enum BedState: String, Hashable, Sendable, CaseIterable {
+    case normal, frozen, silent
+}
+
+/// Checks ``Property/phoneIsRight`` for one bed.
+struct PhoneCheck: Sendable {
+    let bed: Sensor
+    private var truth = BedState.normal
+    /// Since the truth has changed, and a gateway has been capable.
+    private var truthTime = Duration.zero
+    /// For each state that was ever true, the time with a capable gateway since it last was.
+    private var falseTimes: [BedState: Duration] = [:]
+    private var lastNotified = BedState.normal
+
+    init(_ bed: Sensor) { self.bed = bed }
+
+    /// One reading may be lost.
+    private var newsTime: Duration { bed.interval * 2 + Judge.reactionTime }
+
+    /// Returns what the phone lacks; `nil` if it lacks nothing.
+    mutating func advance(by elapsed: Duration, in plant: Plant) -> String? {
+        let earlier = truth
+        truth = state(in: plant)
+        falseTimes[truth] = .zero
+        guard !plant.capableBoards.isEmpty, truth == earlier else {
+            truthTime = .zero
+            return nil
+        }
+        truthTime += elapsed
+        for state in BedState.allCases where state != truth { falseTimes[state]? += elapsed }
+        let allowance =
+            switch truth {
+            case .normal: newsTime
+            case .frozen: newsTime + PlantRules.frostHold
+            case .silent: PlantRules.silence + Judge.reactionTime
+            }
+        guard truthTime > allowance, lastNotified != truth else { return nil }
+        return "\(bed.name) is \(truth.rawValue), but the phone has it as \(lastNotified.rawValue)"
+    }
+
+    /// Returns why the notification is false; `nil` if it is true, or was a short time ago.
+    mutating func notified(_ state: BedState) -> String? {
+        lastNotified = state
+        if let falseTime = falseTimes[state], falseTime <= newsTime + PlantRules.frostHold { return nil }
+        return "the phone has got \(bed.name) as \(state.rawValue), but it is \(truth.rawValue)"
+    }
+
+    private func state(in plant: Plant) -> BedState {
+        if plant.isDead(bed) { return .silent }
+        let limit = truth == .frozen ? PlantRules.frost.upperBound : PlantRules.frost.lowerBound
+        return plant.value(of: bed) < limit ? .frozen : .normal
+    }
+}

@@ -1,0 +1,28 @@
+// Pure.
+
+/// What a person can see of the gateways' work without asking them.
+package enum Sighting: Sendable {
+    /// A broker has passed the reading on to its subscribers.
+    case delivered(sensor: String, value: Double)
+    case switched(Device, isOn: Bool)
+    /// The phone has got a notification of the frost alarm.
+    case notified(bed: String, BedState)
+    case heartbeat(isOK: Bool)
+    /// A subscriber has got the energy total, in kWh.
+    case total(Double)
+
+    /// Reads the members of a notification or a heartbeat as a person would; `nil` if no property looks at it.
+    package init?(notification members: [String: String]) {
+        if let health = members["health"] {
+            self = .heartbeat(isOK: health == "ok")
+            return
+        }
+        guard members["alarm"] == "frost", let series = members["series"] else { return nil }
+        let bed = String(series.prefix { $0 != "/" })
+        switch members["state"] {
+        case "cleared": self = .notified(bed: bed, .normal)
+        case "active": self = .notified(bed: bed, members["text"]?.contains("silent") == true ? .silent : .frozen)
+        default: return nil
+        }
+    }
+}

@@ -1,0 +1,56 @@
+// Pure.
+
+/// Checks ``Property/noNeedlessSwitching``.
+struct SwitchingCheck: Sendable {
+    /// A command may cross a reading.
+    private static let crossingTime = Duration.seconds(3)
+
+    /// The same plant without faults, with controls that act at once.
+    private var twin = Plant(boards: 1)
+    private var twinStarts: [Device: Int] = [:]
+    private var starts: [Device: Int] = [:]
+    /// Each may cost one start, as a relay that has lost its power or its sensor begins again.
+    private var faults = 0
+    /// For each sensor whose newest delivered reading is above its limits: that value, and since when they have been.
+    private var highReadings: [String: (value: Double, since: Duration)] = [:]
+
+    mutating func apply(_ event: Event) {
+        switch event {
+        case .begin: faults += 1
+        case .end: break
+        case .set, .load: twin.apply(event)
+        }
+    }
+
+    mutating func advance(by elapsed: Duration) {
+        for (sensor, value) in twin.advance(by: elapsed) {
+            guard let loop = Plant.loops.first(where: { $0.sensor == sensor }), !loop.limits.contains(value) else {
+                continue
+            }
+            let isLow = value < loop.limits.lowerBound
+            if isLow, !twin.isOn(loop.relay) { twinStarts[loop.relay, default: 0] += 1 }
+            twin.switchRelay(loop.relay, isOn: isLow)
+        }
+    }
+
+    mutating func delivered(_ value: Double, of sensor: String, at time: Duration) {
+        guard let loop = Plant.loops.first(where: { $0.sensor.name == sensor }) else { return }
+        highReadings[sensor] = value > loop.limits.upperBound ? (value, highReadings[sensor]?.since ?? time) : nil
+    }
+
+    /// Returns why the start was needless; `nil` if it was not.
+    mutating func started(_ relay: Device, at time: Duration) -> String? {
+        let count = starts[relay, default: 0] + 1
+        starts[relay] = count
+        if let sensor = Plant.loops.first(where: { $0.relay == relay })?.sensor.name, let high = highReadings[sensor],
+            time - high.since > Self.crossingTime
+        {
+            return "the \(relay.rawValue) starts, although \(sensor) has reported \(high.value.text)"
+        }
+        // The twin may be a cycle behind, and the rhythm of the readings changes the length of a cycle by a quarter.
+        let normal = twinStarts[relay, default: 0]
+        guard count > normal + normal / 4 + 1 + faults else { return nil }
+        return
+            "the \(relay.rawValue) has started \(count) times with \(faults) faults, and \(normal) times without them"
+    }
+}

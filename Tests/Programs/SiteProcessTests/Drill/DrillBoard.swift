@@ -1,0 +1,74 @@
+import Foundation
+import Plant
+import TestKit
+
+/// A ``LabBoard`` with a card and a clock that can fail. It has the faults that the plant has for it.
+final class DrillBoard {
+    let board: LabBoard
+    /// The lines of all its gateways that have ended.
+    private(set) var log: [String] = []
+    private let index: Int
+    private let network: LabNetwork
+    private let card: Card
+    private let clockFile: String
+    private var faults: Set<BoardFault> = []
+
+    init(_ index: Int, of network: LabNetwork, in directory: String, clockLibrary: String, options: LabBoard.Options)
+        throws
+    {
+        self.index = index
+        self.network = network
+        let name = LabBoard.names[index]
+        clockFile = "\(directory)/\(name).clock"
+        try MosquittoBroker.write("1", to: clockFile)
+        var options = options
+        options.clock = "ntp"
+        options.commitWindow = "1 s"
+        options.environment = ["LD_PRELOAD": clockLibrary, "COVEY_LAB_CLOCK": clockFile]
+        board = try LabBoard(name, at: network.places[index], of: network, in: directory, options: options)
+        card = try Card(at: board.folder + "/data", mebibytes: 96)
+    }
+
+    /// Begins and ends the faults in which the board differs from the plant.
+    func follow(_ plant: Plant) async throws {
+        var wanted = Set(BoardFault.allCases.filter { plant.faults.contains(.board(index, $0)) })
+        if !plant.hasPower(board: index) { wanted.insert(.powerCut) }
+        let begun = wanted.subtracting(faults)
+        let ended = faults.subtracting(wanted)
+        faults = wanted
+        let changed = begun.union(ended)
+        if !changed.isDisjoint(with: [.cableOut, .deaf, .mute]) {
+            try await network.setCable(
+                of: board.place, sends: wanted.isDisjoint(with: [.cableOut, .mute]),
+                receives: wanted.isDisjoint(with: [.cableOut, .deaf]))
+        }
+        if begun.contains(.powerCut) { try await cutPower() }
+        if changed.contains(.noClock) { try setClock(hasTime: !wanted.contains(.noClock)) }
+        if begun.contains(.readOnlyCard) { try card.failUnderJournal() }
+        if ended.contains(.readOnlyCard) {
+            try card.pull()
+            try card.putIn(at: board.folder + "/data")
+        }
+        if ended.contains(.powerCut) { try await board.powerOn() }
+        if changed.contains(.frozen) || ended.contains(.powerCut) {
+            board.gateway?.send(wanted.contains(.frozen) ? SIGSTOP : SIGCONT)
+        }
+    }
+
+    func remove() async throws {
+        if !faults.contains(.powerCut) { try await cutPower() }
+        try card.pull()
+    }
+
+    private func cutPower() async throws {
+        try await board.cutPower()
+        log += board.gateway?.log ?? []
+    }
+
+    /// The gateway has the file in its memory, so it must not become shorter.
+    private func setClock(hasTime: Bool) throws {
+        let file = try FileHandle(forWritingTo: URL(fileURLWithPath: clockFile))
+        try file.write(contentsOf: Data((hasTime ? "1" : "0").utf8))
+        try file.close()
+    }
+}

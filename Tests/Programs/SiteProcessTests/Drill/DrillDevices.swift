@@ -1,0 +1,112 @@
+import Foundation
+import Plant
+import Synchronization
+import TestKit
+
+/// The programs that connect the plant to the network. Each device has a place and a cable of its own.
+final class DrillDevices {
+    private final class Lines: Sendable {
+        let waiting = Mutex<[String]>([])
+    }
+
+    static let places = Device.allCases.count
+    private static let modbusPort = 502
+    private static let phonePort = 8080
+
+    private let network: LabNetwork
+    private let places: [Device: LabNetwork.Place]
+    private let address: String
+    private let directory: String
+    private let lines = Lines()
+    private var sensorPassword = ""
+    private var running: [Device: ChildProcess] = [:]
+    /// The programs that never lose their power.
+    private var others: [ChildProcess] = []
+    private var sensorPipe: FileHandle?
+    private var power: Double?
+
+    /// - Parameter address: That of the site.
+    init(_ network: LabNetwork, places: [LabNetwork.Place], address: String, in directory: String) {
+        self.network = network
+        self.places = Dictionary(uniqueKeysWithValues: zip(Device.allCases, places))
+        self.address = address
+        self.directory = directory
+    }
+
+    var phoneURL: String { "http://\(network.address(.outside)):\(Self.phonePort)/" }
+
+    func server(of device: Device) -> String { "\(network.address(place(of: device))):\(Self.modbusPort)" }
+
+    func startServers() throws {
+        others.append(try start(["phone", network.address(.outside), "\(Self.phonePort)"]))
+        try setMeter(to: 0)
+        for device in [Device.heater, .meter] { try powerOn(device) }
+    }
+
+    /// Returns when they are connected to the site's address.
+    func startClients(sensorPassword: String, operatorPassword: String) async throws {
+        self.sensorPassword = sensorPassword
+        let pipe = directory + "/sensors"
+        try await output(of: ["mkfifo", pipe])
+        sensorPipe = try FileHandle(forUpdating: URL(fileURLWithPath: pipe))
+        others.append(try start(["sensors", address, sensorPassword, pipe]))
+        others.append(try start(["display", address, operatorPassword, "covey/\(PlantRules.siteName)/derived/energy"]))
+        try powerOn(.pump)
+        try await until("the sensors and the pump are connected") {
+            lines.waiting.withLock { $0.contains("connected sensors") && $0.contains("connected pump") }
+        }
+    }
+
+    func stop() async {
+        for process in others + running.values { await process.kill() }
+    }
+
+    /// Gives the devices the power and the load that the plant has.
+    func follow(_ plant: Plant) async throws {
+        try setMeter(to: plant.power)
+        for device in Device.allCases where plant.hasPower(device) != (running[device] != nil) {
+            // The cable is dead before the program is, so that no connection is closed.
+            let hasPower = plant.hasPower(device)
+            try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
+            if hasPower {
+                try powerOn(device)
+            } else {
+                await running.removeValue(forKey: device)?.kill()
+            }
+        }
+    }
+
+    func send(_ value: Double, from sensor: Sensor) throws {
+        try sensorPipe?.write(contentsOf: Data("\(sensor.name) \(value) \(sensor.qos)\n".utf8))
+    }
+
+    /// What the programs have printed since the last call.
+    func takeLines() -> [String] { lines.waiting.withLock { exchange(&$0, with: []) } }
+
+    private func place(of device: Device) -> LabNetwork.Place { places[device] ?? .outside }
+
+    private var meterFile: String { directory + "/meter" }
+
+    private func setMeter(to kilowatts: Double) throws {
+        guard exchange(&power, with: kilowatts) != kilowatts else { return }
+        try Data("\(Int(kilowatts))".utf8).write(to: URL(fileURLWithPath: meterFile), options: .atomic)
+    }
+
+    private func powerOn(_ device: Device) throws {
+        let server = [network.address(place(of: device)), "\(Self.modbusPort)"]
+        let arguments =
+            switch device {
+            case .pump: [address, sensorPassword]
+            case .heater: server
+            case .meter: server + [meterFile]
+            }
+        running[device] = try start([device.rawValue] + arguments, in: place(of: device))
+    }
+
+    private func start(_ arguments: [String], in place: LabNetwork.Place = .outside) throws -> ChildProcess {
+        let words = try network.wrapper(place) + Counterpart.command("plant_devices") + arguments
+        return try ChildProcess(words[0], Array(words.dropFirst())) { [lines] line in
+            lines.waiting.withLock { $0.append(line) }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+import Foundation
+import Plant
+import TestKit
+import Testing
+
+/// `make drill` runs this suite, and sets its variables.
+@Suite("The plant with real programs")
+struct DrillTests {
+    private static let environment = ProcessInfo.processInfo.environment.filter { !$0.value.isEmpty }
+
+    private static var scenarios: [String] {
+        environment["COVEY_DRILLS"]?.split(separator: " ").map(String.init)
+            ?? Scenario.scripted.map(\.name) + ["random-2", "random-3"]
+    }
+
+    @Test(arguments: scenarios)
+    func `the properties of the plant hold`(name: String) async throws {
+        let program = Self.environment["COVEY_DRILL_PROGRAM"] ?? Site.program
+        let drill = try await Drill(Self.scenario(named: name), program: program)
+        let judge = try await drill.run()
+        print("\(name): \(judge.violations.count) violations. Exempted: \(judge.exemptions)")
+        for violation in judge.violations { Issue.record("\(name): \(violation)") }
+    }
+
+    /// `random-3` has random faults on three boards.
+    private static func scenario(named name: String) throws -> Scenario {
+        if let scripted = Scenario.scripted.first(where: { $0.name == name }) { return scripted }
+        let names = Scenario.scripted.map(\.name) + ["random-1", "random-2", "random-3"]
+        try #require(names.contains(name), "the drills are \(names)")
+        let boards = try #require(Int(name.suffix(1)))
+        let seed = try #require(UInt64(environment["COVEY_DRILL_SEED"] ?? "1"))
+        let minutes = try #require(Int(environment["COVEY_DRILL_MINUTES"] ?? "30"))
+        return .random(seed: seed, boards: boards, length: .seconds(minutes * 60))
+    }
+}
