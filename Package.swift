@@ -359,9 +359,10 @@ addFolder(
         module(
             "GatewayRules",
             [
-                "BrokerIngest", "ConnectorKit", "ControlAPI", "Drivers", "Duties", "Environment", "GatewayControl",
+                "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties", "Environment",
+                "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus",
-                "LogFormat", "MQTTLink", "Model", "Outputs", "RingLog", "Rules", "SharedFeeds", "Supervision",
+                "MQTTLink", "Model", "Outputs", "RingLog", "Rules", "SharedFeeds", "Supervision",
                 "TOMLConfiguration", "Uploads", logging,
             ]),
         module(
@@ -450,12 +451,13 @@ addFolder(
         module(
             "Simulator",
             [
-                "Decoders", "Devices", "Environment", "GatewayCore", "GatewaySetup", "GossipState", "HTTPClient",
-                "KeySelection",
-                "LogFormat", "MQTTSession", "Membership", "Model", "Replication", "RingLog", "Settings", "SharedFeeds",
-                "Sinks", "TOMLConfiguration", "Uploads",
+                "Decoders", "Devices", "Duties", "Environment", "GatewayCore", "GatewaySetup", "GossipState",
+                "HTTPClient",
+                "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model", "Plant", "Replication", "RingLog",
+                "Rules",
+                "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads",
             ], fast),
-        module("Plant", ["Environment", "Model"]),
+        module("Plant", ["Environment", "Model"], fast),
         module("SiteSimulator", ["Duties", "Model", "Rules", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
@@ -468,7 +470,7 @@ addFolder(
         tests("TestKitTests", ["TestKit"]),
         tests(
             "SimulatorTests",
-            ["Environment", "LogFormat", "Model", "RingLog", "Simulator", "SiteSimulator", "covey-sim"]),
+            ["Environment", "LogFormat", "Model", "Plant", "RingLog", "Simulator", "SiteSimulator", "covey-sim"]),
     ])
 
 addFolder(
@@ -487,7 +489,8 @@ addFolder(
             ], small),
         program("covey-demo", ["Model", "Posix", "TestKit"]),
         program(
-            "covey-sim", ["CommandSimulator", "Model", "Simulator", "SiteSimulator", "StateSimulator", argumentParser]),
+            "covey-sim",
+            ["CommandSimulator", "Model", "Plant", "Simulator", "SiteSimulator", "StateSimulator", argumentParser]),
         tests(
             "CommandLineTests",
             [

@@ -180,7 +180,8 @@ def main():
         case ["--targets", *names] if names:
             print(*sorted({target_of(name) for name in expand(names)}))
         case ["--setup", *names] if names:
-            print(*sorted({setup_of(target_of(name)) for name in expand(names)}))
+            kernel = {"lab-kernel" for name in names if matches(name, ["GPIO"])}
+            print(*sorted({setup_of(target_of(name)) for name in expand(names)} | kernel))
         case [build, logs, *names]:
             sys.exit(report(run_all(find_jobs(pathlib.Path(build).resolve(), expand(names)), pathlib.Path(logs).resolve())))
         case _:

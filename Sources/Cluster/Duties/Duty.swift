@@ -16,9 +16,17 @@ package struct Duty: Hashable, Sendable {
     package let id: DutyID
     /// Duties with the same affinity rank the gateways alike.
     let affinity: UInt64
+    /// The duty whose holder has this one too.
+    private(set) var leader: DutyID?
 
     /// Every gateway that can switch the device offers it.
-    package static func relay(_ device: String, group: String? = nil) -> Duty { Duty("relay " + device, group: group) }
+    ///
+    /// - Parameter polling: The duty to read the device. Only its holder sees the state of the relay, so that one switches it.
+    package static func relay(_ device: String, polling: Duty? = nil) -> Duty {
+        var duty = Duty("relay " + device)
+        duty.leader = polling?.id
+        return duty
+    }
 
     /// - Parameters:
     ///   - variant: Tells duties of one name apart that are different work.

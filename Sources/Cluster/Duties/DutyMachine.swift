@@ -14,6 +14,7 @@ import Model
 /// | does not hold | it ranks r below the first candidate, and nobody has held for 3·r s | takes it |
 /// | holds | a present peer holds too, and is able while this one is not, or has a higher term or rank | gives it up |
 /// | holds, and is not able | a present peer is able | gives it up |
+/// | either | the duty has a leader | holds it exactly while it holds the leader |
 ///
 /// Candidates are the able gateways that offer the duty, or all that offer it if none is able. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
@@ -203,7 +204,9 @@ package struct DutyMachine: Sendable {
         if let term = others.compactMap(\.offer.term).max() {
             own[place].highestTerm = max(term, own[place].highestTerm ?? 0)
         }
-        if before.term != nil {
+        if let leader = duty.leader.flatMap({ places[$0] }) {
+            follow(own[leader].offer, with: place, against: others.map(\.offer), &directives)
+        } else if before.term != nil {
             if mustYield(own[place], to: others) {
                 own[place].offer.term = nil
                 directives.append(.end(duty))
@@ -217,6 +220,21 @@ package struct DutyMachine: Sendable {
             directives.append(.begin(duty))
         }
         if own[place].offer != before { nextReport = now }
+    }
+
+    /// A peer of an earlier version treats the duty like any other, and yields to a higher term.
+    private mutating func follow(
+        _ leader: DutyReport.Offer, with place: Int, against others: [DutyReport.Offer], _ directives: inout [Directive]
+    ) {
+        let term = own[place].offer.term
+        own[place].offer.isAble = leader.isAble
+        guard leader.term != nil else {
+            own[place].offer.term = nil
+            if term != nil { directives.append(.end(own[place].duty)) }
+            return
+        }
+        if term == nil { directives.append(.begin(own[place].duty)) }
+        own[place].offer.term = max(term ?? 0, others.compactMap(\.term).max().map { $0 + 1 } ?? 0)
     }
 
     private func mustYield(_ entry: Own, to others: [(name: String, offer: DutyReport.Offer)]) -> Bool {

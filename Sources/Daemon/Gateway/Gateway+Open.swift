@@ -96,7 +96,8 @@ private struct Assembly {
         for broker in configuration.publishingBrokers {
             publishers[broker.name] = PublishLink(broker, in: configuration, log: log)
         }
-        let directory = DeviceDirectory()
+        let ruleInbox = RuleInbox()
+        let directory = DeviceDirectory { ruleInbox.offer($0) }
         let names = SiteNames(gateway: name, directory: directory)
         let topics = LocalTopics(names: names, publishers: publishers)
         let sinks = SinkRunners()
@@ -112,7 +113,6 @@ private struct Assembly {
         let queries = RunningQueries()
         let deferred = DeferredWriter(store: storage.store, log: log)
         let monitoring = configuration.monitoring
-        let ruleInbox = RuleInbox()
         let tracer = monitoring.traces.map { Tracer(target: $0, gateway: name, clock: clock) }
         var outlets = outlets(sinks, topics, tails, instruments, deferred, peerLink, departure, ruleInbox, tracer)
         outlets.query = { queries.deliver($0) }

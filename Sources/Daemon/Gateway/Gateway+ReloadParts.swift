@@ -97,7 +97,7 @@ extension Gateway {
     }
 
     func exchangeRules(_ report: inout ReloadReport) async {
-        let (stopped, started) = await parts.rules.reconfigure()
+        let (stopped, started) = parts.rules.reconfigure()
         let lacksRules = await supervisor.tree()[rulesChild.id] == nil
         await attempt("rules and notifiers", &report) {
             for name in stopped { try await supervisor.remove("notify/\(name)") }

@@ -267,11 +267,13 @@ extension Gateway {
         let (parts, backend) = (parts, GatewayBackend(parts: parts, supervisor: supervisor, logger: logger))
         return taskChild("notify/\(notifier.configuration.name)") { _ in
             try await notifier.run {
-                let health = await backend.document().verdict.health.rawValue
+                // A heartbeat speaks for the site.
+                var health = await backend.document().verdict.health
+                if health == .ok, await parts.rules.hasFaultOfPeer { health = .degraded }
                 let site = parts.context.names.name
                 var members = [
-                    "gateway": parts.name, "health": health, "time": parts.clock.stamp.wall.iso8601,
-                    "text": "\(site ?? parts.name) is \(health)",
+                    "gateway": parts.name, "health": health.rawValue, "time": parts.clock.stamp.wall.iso8601,
+                    "text": "\(site ?? parts.name) is \(health.rawValue)",
                 ]
                 members["site"] = site
                 return members

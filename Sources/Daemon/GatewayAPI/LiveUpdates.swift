@@ -33,3 +33,14 @@ package actor LiveUpdates {
         return EventFeed.Update(status: status.bytes, latest: changed.isEmpty ? nil : values.bytes)
     }
 }
+
+/// Identifies a reading among all logs.
+private struct ReadingPosition: Hashable {
+    private let log: LogID
+    private let offset: Offset
+
+    init(_ stored: StoredReading) {
+        log = stored.log
+        offset = stored.offset
+    }
+}

@@ -27,10 +27,10 @@ package final class Notifier: Sendable {
     private static let longestWait = Duration.seconds(3600)
 
     private let site: SiteSurroundings
-    private let outbox: SiteRuleService
+    private let outbox: RuleRunner
     private let state: Mutex<State>
 
-    init(_ configuration: NotifierConfiguration, _ site: SiteSurroundings, outbox: SiteRuleService) {
+    init(_ configuration: NotifierConfiguration, _ site: SiteSurroundings, outbox: RuleRunner) {
         self.site = site
         self.outbox = outbox
         state = Mutex(State(configuration: configuration))
@@ -107,7 +107,7 @@ package final class Notifier: Sendable {
                 }
                 failures = 0
                 if outcome.failure != nil { state.withLock { $0.givenUp += 1 } }
-                await outbox.finish(id)
+                await outbox.handle(.finished(id))
             }
         }
     }
@@ -142,6 +142,7 @@ package final class Notifier: Sendable {
                 earlier == nil ? .warning : .notice, source: source, "\(source): \(outcome.failure ?? "it works again")"
             )
         }
+        if outcome.failure == nil { await outbox.handle(.receiverAnswered) }
         // Another gateway would not wait as long as the receiver has asked.
         if case .unavailable(_, nil) = outcome {
             site.duties.record(false, for: duty)

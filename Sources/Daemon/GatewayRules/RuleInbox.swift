@@ -1,16 +1,32 @@
+package import Devices
 package import Model
+import Rules
 import Supervision
 import Synchronization
 
-/// The readings that wait for the rules. It drops the oldest, so that rules cannot delay ingest.
+/// What waits for the rules. It drops the oldest, so that rules cannot delay ingest, and costs nothing on a gateway without rules.
 package final class RuleInbox: Sendable {
-    let readings = Mailbox<Reading>(capacity: 8192, overflow: .dropOldest)
+    let inputs = Mailbox<RuleInput>(capacity: 8192, overflow: .dropOldest)
     let isOpen = Atomic(false)
 
     package init() {}
 
-    /// Costs nothing on a gateway without rules.
     package func offer(_ stored: [StoredReading]) {
-        if isOpen.load(ordering: .relaxed) { readings.offer(contentsOf: stored.map(\.reading)) }
+        if isOpen.load(ordering: .relaxed) { inputs.offer(contentsOf: stored.map { .stored($0.reading) }) }
+    }
+
+    package func offer(_ reports: [SourceReport]) {
+        if isOpen.load(ordering: .relaxed) { inputs.offer(contentsOf: reports.map(RuleInput.init)) }
+    }
+}
+
+extension RuleInput {
+    fileprivate init(_ report: SourceReport) {
+        self =
+            switch report {
+            case .unchanged(let reading): .unchanged(reading)
+            case .stillHolds(let reading): .lineRead(reading)
+            case .unreachable(let device, let stamp): .unreachable(device, stamp)
+            }
     }
 }

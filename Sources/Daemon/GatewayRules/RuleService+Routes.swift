@@ -44,14 +44,14 @@ extension RuleService {
         case "notify/test": return try await test(try take("name")[0])
         default: _ = try take()
         }
-        let (machine, takesPart) = (await siteRules.machine, site.surroundings.context.configuration.needsRules)
+        let (engine, takesPart) = (await runner.engine, site.surroundings.context.configuration.needsRules)
         return .json { json in
             json.object { json in
                 json.member("takes_part", takesPart)
                 switch route {
-                case "alarms/history": json.history(of: machine)
-                case "relays", "override": json.relays(of: machine)
-                default: json.state(of: machine)
+                case "alarms/history": json.history(of: engine)
+                case "relays", "override": json.relays(of: engine)
+                default: json.state(of: engine)
                 }
             }
         }
@@ -63,7 +63,7 @@ extension RuleService {
         guard site.surroundings.context.configuration.needsRules else {
             throw ControlError(.notFound, Self.noRules, hint: "ask a gateway that has them")
         }
-        if let refusal = await siteRules.perform(order) {
+        if let refusal = await runner.perform(order) {
             throw ControlError(
                 .notFound, refusal,
                 hint: device == DeviceID.alarms.rawValue ? "covey alarms lists them" : "covey relays lists them")
@@ -75,7 +75,7 @@ extension RuleService {
         let clock = site.surroundings.clock
         let end = clock.now.advanced(by: Self.confirmationWait)
         for await _ in site.duties.updates() {
-            let states = await siteRules.machine.relayStates.map(\.state).filter { $0.device == device }
+            let states = await runner.engine.relayStates.map(\.state).filter { $0.device == device }
             let isDone = states.contains { state in
                 state.obstacle == nil && state.isOverridden == (isOn != nil) && (isOn ?? state.wanted) == state.wanted
             }
@@ -131,17 +131,17 @@ extension JSONWriter {
         }
     }
 
-    fileprivate mutating func state(of machine: SiteRules) {
+    fileprivate mutating func state(of engine: RuleEngine) {
         key("alarms")
-        alarms(machine.activeAlarms[...])
-        objects("silences", machine.silences) { json, silence in
+        alarms(engine.activeAlarms[...])
+        objects("silences", engine.silences) { json, silence in
             json.member("pattern", silence.pattern)
             json.member("until_t", silence.until.rawValue)
         }
     }
 
-    fileprivate mutating func history(of machine: SiteRules) {
-        objects("events", machine.history) { json, line in
+    fileprivate mutating func history(of engine: RuleEngine) {
+        objects("events", engine.history) { json, line in
             json.member("t", line.time.rawValue)
             json.member("gateway", line.gateway)
             json.member("state", line.event.state)
@@ -151,11 +151,11 @@ extension JSONWriter {
         }
     }
 
-    fileprivate mutating func relays(of machine: SiteRules) {
+    fileprivate mutating func relays(of engine: RuleEngine) {
         func word(_ isOn: Bool?) -> String? { isOn.map { $0 ? "on" : "off" } }
-        let overrides = machine.overrides
-        objects("relays", machine.relayStates.sorted { ($0.state.device, $0.gateway) < ($1.state.device, $1.gateway) })
-        { json, relay in
+        let overrides = engine.overrides
+        objects("relays", engine.relayStates.sorted { ($0.state.device, $0.gateway) < ($1.state.device, $1.gateway) }) {
+            json, relay in
             json.member("device", relay.state.device)
             json.member("gateway", relay.gateway)
             json.member("reported", word(relay.state.reported))

@@ -31,7 +31,10 @@ package final class DeviceDirectory: Sendable {
     /// Shared by all devices.
     package let pressure = RingPressure()
 
-    package init() {}
+    private let report: @Sendable ([SourceReport]) -> Void
+
+    /// - Parameter report: Gets those of all devices, and must not block.
+    package init(report: @escaping @Sendable ([SourceReport]) -> Void) { self.report = report }
 
     package subscript(id: DeviceID) -> Entry? { slots.withLock { $0[id]?.entry } }
 
@@ -47,7 +50,7 @@ package final class DeviceDirectory: Sendable {
         slots.withLock { slots in
             if let slot = slots[id] { return (slot.entry, false) }
             let device = Device(
-                id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
+                id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now, report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return (entry, true)
@@ -60,7 +63,9 @@ package final class DeviceDirectory: Sendable {
         slots.withLock { slots in
             let device =
                 slots[id]?.entry.device
-                ?? Device(id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now)
+                ?? Device(
+                    id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now,
+                    report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return entry

@@ -46,7 +46,10 @@ package final class Intake: Sendable {
 
     /// The port for the driver of `device`.
     package func port(for device: DeviceID, heartbeat: @escaping @Sendable () -> Void) -> DriverPort {
-        DriverPort(clock: clock, emit: { [weak self] in self?.offer($0, from: device) }, heartbeat: heartbeat)
+        DriverPort(
+            clock: clock, emit: { [weak self] in self?.offer($0, from: device) },
+            confirm: { [directory] sample in Task { await directory[device]?.device.confirm(sample) } },
+            heartbeat: heartbeat)
     }
 
     private func offer(_ samples: [Sample], from device: DeviceID) {

@@ -15,8 +15,8 @@ package import TOMLConfiguration
 extension GatewayConfiguration {
     package var duties: [Duty] {
         let notifiers = monitoring.notifiers.flatMap { [duty(of: $0), heartbeatDuty(of: $0)] }
-        let rules: [Duty?] =
-            monitoring.alarms.map { duty(of: $0) } + siteDerived.map(\.duty) + relays.map(duty(of:))
+        let derived = site == nil ? [] : monitoring.derived.map { duty(of: $0) }
+        let rules: [Duty?] = monitoring.alarms.map { duty(of: $0) } + derived + relays.map(duty(of:))
         return (devices.map { duty(of: $0) } + rules + notifiers + uploads.map { duty(of: $0) }).compactMap(\.self)
     }
 
@@ -30,12 +30,8 @@ extension GatewayConfiguration {
         return Duty("device \(device.id)", variant: "\(server)", group: "\(server)")
     }
 
-    /// A polled relay prefers the gateway that polls it, as only that one sees its state.
     private func duty(of relay: Relay) -> Duty {
-        guard case .polled(let server) = device(configuredAs: relay.device)?.source.reach else {
-            return .relay(relay.device)
-        }
-        return .relay(relay.device, group: "\(server)")
+        .relay(relay.device, polling: device(configuredAs: relay.device).flatMap(duty(of:)))
     }
 
     /// Without a site, gateways deliver for each other only if their settings are equal, and mean the same receiver.
@@ -52,8 +48,8 @@ extension GatewayConfiguration {
 
     private func duty(of alarm: AlarmRule) -> Duty { Duty("alarm \(alarm.name)", variant: alarm.series.pattern) }
 
-    private var siteDerived: [(duty: Duty, rule: DerivedSeries)] {
-        site == nil ? [] : monitoring.derived.map { (Duty("derived \($0.name)", variant: $0.function.rawValue), $0) }
+    private func duty(of series: DerivedSeries) -> Duty {
+        Duty("derived \(series.name)", variant: series.function.rawValue)
     }
 
     package func heartbeatDuty(of notifier: NotifierConfiguration) -> Duty? {
@@ -84,15 +80,15 @@ extension GatewayConfiguration {
         }
     }
 
-    package var siteRules: SiteRuleSet {
-        var rules = SiteRuleSet()
+    package var ruleSet: RuleSet {
+        var rules = RuleSet()
         rules.isSite = site != nil
         rules.siteName = site?.name
         rules.notifiers = monitoring.notifiers.map {
-            SiteRuleSet.Notifier($0.name, duty: duty(of: $0).id, faultDelay: $0.faultDelay)
+            RuleSet.Notifier($0.name, duty: duty(of: $0).id, faultDelay: $0.faultDelay)
         }
-        rules.alarms = monitoring.alarms.map { SiteRuleSet.Alarm($0, duty: duty(of: $0).id) }
-        rules.derived = siteDerived.map { ($0.duty.id, $0.rule) }
+        rules.alarms = monitoring.alarms.map { RuleSet.Alarm($0, duty: duty(of: $0).id) }
+        rules.derived = monitoring.derived.map { (duty(of: $0).id, $0) }
         rules.controls = monitoring.controls
         rules.relays = relays
         return rules

@@ -23,12 +23,16 @@ package struct DriverPort: Sendable {
     package let clock: any Clock
     /// Sends samples to the device's bounded mailbox. Samples that do not fit are dropped and counted there.
     package let emit: @Sendable ([Sample]) -> Void
+    /// Reports that the source still has the value of its last sample. That is no reading, but keeps the value current for rules.
+    package let confirm: @Sendable (Sample) -> Void
     /// Reports that the driver is alive. A driver without a heartbeat past its deadline is replaced.
     package let heartbeat: @Sendable () -> Void
 
     package init(
-        clock: any Clock, emit: @escaping @Sendable ([Sample]) -> Void, heartbeat: @escaping @Sendable () -> Void
+        clock: any Clock, emit: @escaping @Sendable ([Sample]) -> Void,
+        confirm: @escaping @Sendable (Sample) -> Void = { _ in }, heartbeat: @escaping @Sendable () -> Void
     ) {
+        self.confirm = confirm
         self.clock = clock
         self.emit = emit
         self.heartbeat = heartbeat

@@ -99,9 +99,11 @@ package final class GPIODriver: Driver {
             memory.missed = missedBefore + machine.missed
         }
         let readings = machine.drainReadings()
-        guard !readings.isEmpty else { return }
+        let confirmation = machine.takeConfirmation()
+        guard !readings.isEmpty || confirmation != nil else { return }
         let time = EdgeTime(sampling: port.clock)
-        port.emit(readings.map { sample($0, time) })
+        if !readings.isEmpty { port.emit(readings.map { sample($0, time) }) }
+        if let confirmation { port.confirm(sample(confirmation, time)) }
     }
 
     private func sample(_ reading: LineReading, _ time: EdgeTime) -> Sample {

@@ -48,6 +48,9 @@ package struct LineMachine: Sendable {
     private var reportedZero = false
     private var intervalStart: Int64
     private var nextLevelRead: Int64
+    private var lastContent: LineReading.Content?
+    /// The last level read that agreed with the edges.
+    private var confirmedAt: Int64?
 
     /// - Parameters:
     ///   - level: The level read right after the line was requested, between `from` and `until`.
@@ -78,6 +81,14 @@ package struct LineMachine: Sendable {
         let readings = pending
         pending.removeAll(keepingCapacity: true)
         return readings
+    }
+
+    /// Returns the last reading with the time of a later level read, once for each. A line that is read has not fallen silent.
+    package mutating func takeConfirmation() -> LineReading? {
+        guard let time = confirmedAt.take(), let last = lastContent else { return nil }
+        // With one edge, the last reading says nothing of the present level.
+        guard plan.mode != .level || plan.wanted == .both else { return nil }
+        return LineReading(last, quality: .good, nanoseconds: time)
     }
 
     /// When the next debounce, report or level read is due.
@@ -122,7 +133,7 @@ extension LineMachine {
             return append(.level(level), at: now)
         }
         switch tracker.levelRead(level, at: now) {
-        case .agrees: break
+        case .agrees: confirmedAt = now
         case .disagrees(let readAgainAt): nextLevelRead = min(nextLevelRead, readAgainAt)
         case .adopted: adopt(level, at: now)
         }
@@ -200,6 +211,7 @@ extension LineMachine {
         }
         pending.append(LineReading(content, quality: hasUnreportedMisses ? .edgesMissed : .good, nanoseconds: now))
         hasUnreportedMisses = false
+        lastContent = content
     }
 
     private func isWanted(_ level: Bool) -> Bool {

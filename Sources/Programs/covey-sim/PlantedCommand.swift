@@ -39,6 +39,7 @@ struct PlantedCommand: ParsableCommand {
                 bug.rawValue,
                 (1...10 * seeds).lazy.compactMap { SiteSimulation.run(seed: $0, bug: bug).violation }.first)
         }
+        for bug in PlantBug.allCases where !state { report(bug.rawValue, bug.detect(seeds: 1...seeds)) }
         if escaped > 0 { throw ExitCode(1) }
     }
 }

@@ -1,7 +1,7 @@
 // Pure.
 
 /// A device on the network that can lose its power. Raw values are the ids in the site file.
-package enum Device: String, Hashable, Sendable, CaseIterable {
+package enum PlantDevice: String, Hashable, Sendable, CaseIterable {
     /// A Tasmota relay.
     case pump
     /// A Modbus coil.
@@ -29,7 +29,7 @@ package struct Sensor: Hashable, Sendable {
 
 /// A quantity that a relay raises, and that falls by itself.
 package struct Loop: Sendable {
-    package let relay: Device
+    package let relay: PlantDevice
     package let sensor: Sensor
     /// The relay must go on below them, and off above them.
     let limits: ClosedRange<Double>

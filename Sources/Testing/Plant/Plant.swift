@@ -20,12 +20,12 @@ package struct Plant: Sendable {
 
     package let boards: Int
     package private(set) var now = Duration.zero
-    package private(set) var faults: Set<Fault> = []
+    package private(set) var faults: Set<PlantFault> = []
     /// In kWh.
     package private(set) var energy = 0.0
     private var values: [String: Double]
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
-    private var running: Set<Device> = []
+    private var running: Set<PlantDevice> = []
     private var isLoadOn = false
 
     package init(boards: Int) {
@@ -38,9 +38,9 @@ package struct Plant: Sendable {
 
     package func value(of sensor: Sensor) -> Double { values[sensor.name] ?? 0 }
 
-    package func isOn(_ relay: Device) -> Bool { running.contains(relay) }
+    package func isOn(_ relay: PlantDevice) -> Bool { running.contains(relay) }
 
-    package func hasPower(_ device: Device) -> Bool { faults.isDisjoint(with: [.deviceOff(device), .blackout]) }
+    package func hasPower(_ device: PlantDevice) -> Bool { faults.isDisjoint(with: [.deviceOff(device), .blackout]) }
 
     package func hasPower(board: Int) -> Bool { faults.isDisjoint(with: [.board(board, .powerCut), .blackout]) }
 
@@ -48,6 +48,12 @@ package struct Plant: Sendable {
 
     /// In kW. The load is behind the meter.
     package var power: Double { isLoadOn && hasPower(.meter) ? Self.fullLoad : 0 }
+
+    package func has(_ fault: BoardFault, on board: Int) -> Bool { faults.contains(.board(board, fault)) }
+
+    package func canSend(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.mute, on: board) }
+
+    package func canReceive(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.deaf, on: board) }
 
     /// The boards that run and reach the devices. They may lack their card or the time.
     var capableBoards: [Int] {
@@ -61,7 +67,7 @@ package struct Plant: Sendable {
 
     // MARK: Changes
 
-    package mutating func apply(_ event: Event) {
+    package mutating func apply(_ event: PlantEvent) {
         switch event {
         case .begin(let fault): faults.insert(fault)
         case .end(let fault): faults.remove(fault)
@@ -73,7 +79,7 @@ package struct Plant: Sendable {
         if faults.contains(.blackout) { lastSent = [:] }
     }
 
-    package mutating func switchRelay(_ relay: Device, isOn: Bool) {
+    package mutating func switchRelay(_ relay: PlantDevice, isOn: Bool) {
         if isOn, hasPower(relay) {
             running.insert(relay)
         } else {

@@ -8,17 +8,17 @@ final class SimulatedBoard {
     final class Process {
         var duties: DutyMachine
         var versions: VersionMachine
-        var rules: SiteRules
+        var rules: RuleEngine
         /// The duties whose work it does.
         var working: Set<DutyID> = []
         var applied: SiteVersion.Key?
         /// The peers that its membership has as alive, and since when each has been out of reach.
         var alive: [String] = []
         var unreachableSince: [String: Duration] = [:]
-        var isNotifying = false
-        var savedRevision: UInt64 = 0
+        /// The notification that it is delivering.
+        var delivery: (id: RuleLedger.EntryID, content: SiteNotification)?
 
-        init(duties: DutyMachine, versions: VersionMachine, rules: SiteRules) {
+        init(duties: DutyMachine, versions: VersionMachine, rules: RuleEngine) {
             self.duties = duties
             self.versions = versions
             self.rules = rules

@@ -20,6 +20,7 @@ struct SiteFile {
 
     static let temperature = Series(device: DeviceID("soil"), metric: "temperature")
     static let power = Series(device: DeviceID("meter"), metric: "power", unit: "W")
+    static let total = Series(device: .derived, metric: "energy", unit: "kWh")
     static let hold = Duration.seconds(12)
     static let silence = Duration.seconds(15)
 
@@ -44,7 +45,7 @@ struct SiteFile {
             + (hasPump ? [Self.pump] : [])
     }
 
-    var rules: SiteRuleSet {
+    var rules: RuleSet {
         var frost = AlarmRule(name: "frost", series: "soil/temperature")
         frost.below = Double(limit)
         frost.hold = Self.hold
@@ -61,11 +62,11 @@ struct SiteFile {
         var energy = DerivedSeries(name: "energy", function: .energy, inputs: ["meter/power"])
         energy.interval = .seconds(2)
         energy.maximumAge = .seconds(60)
-        var rules = SiteRuleSet()
+        var rules = RuleSet()
         rules.alarms = [(frost, Self.frost), (quiet, Self.quiet)].map {
-            SiteRuleSet.Alarm($0, duty: $1.id)
+            RuleSet.Alarm($0, duty: $1.id)
         }
-        rules.notifiers = [SiteRuleSet.Notifier("phone", duty: Self.phone.id, faultDelay: Self.faultDelay)]
+        rules.notifiers = [RuleSet.Notifier("phone", duty: Self.phone.id, faultDelay: Self.faultDelay)]
         rules.controls = [cooling]
         rules.relays = [Self.heater, Self.fan].map { Relay($0, isShared: true, safeLevel: false, timeout: .seconds(2)) }
         rules.siteName = "site"

@@ -126,7 +126,9 @@ extension SiteSimulation {
                 note("a person overrides \(device) on \(board.name)")
                 step(
                     board,
-                    rules: .order(.override(device: device, isOn: scheduler.chance(percent: 50), length: .seconds(10))))
+                    rules: .order(
+                        .override(device: device, isOn: scheduler.chance(percent: 50), length: .seconds(10)), ticket: 0)
+                )
             default:
                 temperature = scheduler.pick([nil, 0, 0, 10, 10])
                 broker = board.index

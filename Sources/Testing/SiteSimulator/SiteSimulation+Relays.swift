@@ -43,10 +43,8 @@ extension SiteSimulation {
 
     /// Each second.
     func lookAtRelays(from board: SimulatedBoard) {
-        for device in [SiteFile.heater, SiteFile.fan] {
-            step(board, rules: .relay(device, .notReadyReason(board.reachesDevices ? nil : "no connection")))
-            record(board.reachesDevices, for: .relay(device), at: board)
-        }
+        let obstacles = [SiteFile.heater: "no connection", SiteFile.fan: "no connection"]
+        step(board, rules: .readiness(board.reachesDevices ? [:] : obstacles))
     }
 
     /// Every ten seconds. The fan also reports its state then, as Tasmota does. The heater only answers.
@@ -57,6 +55,6 @@ extension SiteSimulation {
         let missing = boards.filter { $0 !== board && !process.alive.contains($0.name) && bug != .deathsNotReported }
         step(
             board,
-            rules: .conditions(missing.map { Condition(.peerMissing, $0.name, "") } + process.rules.relayConditions))
+            rules: .conditions(missing.map { Condition(.peerMissing, $0.name, "") } + process.rules.conditions))
     }
 }

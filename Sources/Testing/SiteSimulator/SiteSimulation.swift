@@ -6,7 +6,7 @@ import StateSimulator
 
 /// Two to five gateways of a site with a meter, a sensor, two alarms, two relays, an energy total and a phone. One seed gives one history.
 ///
-/// The machines are those of the daemon. This file has their shell and the network; `SiteSimulation+Episodes.swift` has the
+/// The machines are those of the daemon. This file connects them with the network and the card; `SiteSimulation+Episodes.swift` has the
 /// faults and the properties.
 package final class SiteSimulation {
     /// Mistakes between the machines and their environment that the properties must detect.
@@ -28,6 +28,7 @@ package final class SiteSimulation {
 
     /// The membership's time to a death.
     private static let deathTime = Duration.seconds(9)
+    private static let deliveryTicket: UInt64 = 1
 
     let scheduler: Scheduler
     let bug: PlantedBug?
@@ -67,6 +68,16 @@ package final class SiteSimulation {
 
     private func now(_ board: SimulatedBoard) -> Duration { scheduler.now + board.clockOffset }
 
+    private func stamp(_ board: SimulatedBoard) -> Stamp {
+        Stamp(
+            boot: BootID(high: 0, low: 0), uptime: Microseconds(now(board).nanoseconds / 1000),
+            wallOffset: Microseconds(-board.clockOffset.nanoseconds / 1000), isTrusted: true)
+    }
+
+    private func store(_ value: Double, of series: Series, at board: SimulatedBoard) {
+        step(board, rules: .inputs([.stored(Reading(series: series, stamp: stamp(board), value: .number(value)))]))
+    }
+
     private var wall: Milliseconds { Milliseconds(scheduler.now.nanoseconds / 1_000_000) }
 
     // MARK: Processes
@@ -79,7 +90,7 @@ package final class SiteSimulation {
             duties: DutyMachine(
                 name: board.name, run: scheduler.random(), isAlone: bug == .dutiesForgottenOnReturn, now: now(board)),
             versions: VersionMachine(stored: board.versions.map(\.header)),
-            rules: SiteRules(name: board.name, run: scheduler.random(), saved: board.savedRules))
+            rules: RuleEngine(name: board.name, run: scheduler.random(), saved: board.savedRules))
         board.process = process
         configure(board)
         repeating(on: board, every: .milliseconds(250)) { [self] in
@@ -92,7 +103,6 @@ package final class SiteSimulation {
             updateMembers(of: board, process)
             poll(from: board, process)
             lookAtRelays(from: board)
-            if process.rules.revision != process.savedRevision { save(board, process) }
         }
         repeating(on: board, every: .seconds(10)) { [self] in reportConditions(of: board, process) }
     }
@@ -120,11 +130,6 @@ package final class SiteSimulation {
             action()
             repeating(on: board, every: interval, action)
         }
-    }
-
-    private func save(_ board: SimulatedBoard, _ process: SimulatedBoard.Process) {
-        process.savedRevision = process.rules.revision
-        if bug != .ledgerNotSaved { board.savedRules = process.rules.saved }
     }
 
     // MARK: Network
@@ -192,17 +197,17 @@ package final class SiteSimulation {
         }
     }
 
-    func record(_ hasReached: Bool, for duty: Duty, at board: SimulatedBoard) {
-        if bug != .failuresNotReported { step(board, duties: .attempt(duty.id, hasReached: hasReached)) }
+    func record(_ hasReached: Bool, for duty: DutyID, at board: SimulatedBoard) {
+        if bug != .failuresNotReported { step(board, duties: .attempt(duty, hasReached: hasReached)) }
     }
 
     private func poll(from board: SimulatedBoard, _ process: SimulatedBoard.Process) {
         guard process.working.contains(SiteFile.meter.id) else { return }
-        record(board.reachesDevices, for: SiteFile.meter, at: board)
+        record(board.reachesDevices, for: SiteFile.meter.id, at: board)
         guard board.reachesDevices else { return }
         lastPoll = scheduler.now
         // One kWh in each second.
-        step(board, rules: .stored([SiteReading(SiteSeries(SiteFile.power), .number(3_600_000), at: now(board))]))
+        store(3_600_000, of: SiteFile.power, at: board)
     }
 
     /// The sensor sends to the board with the address, which moves when that board is off.
@@ -211,42 +216,50 @@ package final class SiteSimulation {
         if boards[broker].process == nil { broker = scheduler.pick(boards).index }
         guard let temperature else { return }
         let board = boards[broker]
-        on(board, after: .zero) { [self] in
-            step(
-                board,
-                rules: .stored([SiteReading(SiteSeries(SiteFile.temperature), .number(temperature), at: now(board))]))
-        }
+        on(board, after: .zero) { [self] in store(temperature, of: SiteFile.temperature, at: board) }
     }
 
     // MARK: Rules
 
-    func step(_ board: SimulatedBoard, rules event: SiteRules.Event) {
+    func step(_ board: SimulatedBoard, rules event: RuleEngine.Event) {
         guard let process = board.process else { return }
-        for directive in process.rules.step(event, duties: process.duties, now: now(board), wall: wall) {
+        let directives = process.rules.step(event, duties: process.duties, at: stamp(board))
+        if let machine = process.rules.brokenInvariant { violations.append("invariant: \(machine) of \(board.name)") }
+        for directive in directives {
             switch directive {
             case .send(let bytes, let peer):
-                guard bug != (bytes[0] == 0 ? .readingsNotForwarded : .ruleStateNotSent) else { break }
+                // The first byte is 1 for a state.
+                guard bug != (bytes[0] == 1 ? .ruleStateNotSent : .readingsNotForwarded) else { break }
                 transmit(from: board, to: peer) { self.step($0, rules: .message(bytes, from: board.name)) }
+            case .save(let bytes, let revision):
+                on(board, after: .milliseconds(5)) { [self] in
+                    if bug != .ledgerNotSaved { board.savedRules = bytes }
+                    step(board, rules: .saved(revision: revision))
+                }
+            case .store(let readings, _):
+                guard let total = readings.last(where: { $0.series.device == .derived })?.value.asNumber else { break }
+                board.storedTotal = total
+                totals.append((total, scheduler.now))
             case .alarm(let change): note("\(board.name): \(change.text)")
-            case .switchRelay(let device, let isOn):
-                save(board, process)
-                switchRelay(device, isOn: isOn, from: board)
+            case .switchRelay(let device, let isOn): switchRelay(device, isOn: isOn, from: board)
             case .audit(let device, let text, let source): note("\(board.name): \(device) \(text), for \(source)")
-            case .command, .refuse: break
-            case .derived(_, let value):
-                board.storedTotal = value
-                totals.append((value, scheduler.now))
+            case .attempt(let duty, let hasReached): record(hasReached, for: duty, at: board)
+            case .answer(Self.deliveryTicket, _): deliver(from: board, process)
+            case .answer, .command: break
             }
         }
     }
 
     private func notify(from board: SimulatedBoard) {
-        guard let process = board.process, process.working.contains(SiteFile.phone.id), !process.isNotifying,
-            let (id, notification) = process.rules.nextNotification(for: SiteFile.phone.id)
+        guard let process = board.process, process.working.contains(SiteFile.phone.id), process.delivery == nil,
+            let next = process.rules.nextNotification(for: SiteFile.phone.id)
         else { return }
-        process.isNotifying = true
-        step(board, rules: .sending(id))
-        save(board, process)
+        process.delivery = next
+        step(board, rules: .sending(next.id, ticket: Self.deliveryTicket))
+    }
+
+    private func deliver(from board: SimulatedBoard, _ process: SimulatedBoard.Process) {
+        guard let (id, notification) = process.delivery else { return }
         let isDelivered = board.reachesPhone
         if isDelivered {
             note("\(board.name) delivers \(notification.members["text"] ?? "")")
@@ -256,8 +269,9 @@ package final class SiteSimulation {
         }
         on(board, after: isDelivered ? scheduler.time(upTo: .milliseconds(hasFaults ? 3000 : 50)) : .seconds(1)) {
             [self] in
-            process.isNotifying = false
-            record(isDelivered, for: SiteFile.phone, at: board)
+            process.delivery = nil
+            record(isDelivered, for: SiteFile.phone.id, at: board)
+            if isDelivered { step(board, rules: .receiverAnswered) }
             if isDelivered || bug == .finishedWithoutDelivery { step(board, rules: .finished(id)) }
         }
     }
@@ -293,14 +307,14 @@ package final class SiteSimulation {
         process.applied = version.header.key
         step(board, versions: .applied(process.applied, fault: nil))
         step(board, duties: .offer(SiteFile(version).duties))
-        step(board, rules: .rules(SiteFile(version).rules))
-        let total = board.storedTotal.map {
-            SiteReading(SiteSeries(Series(device: .derived, metric: "energy", unit: "kWh")), .number($0), at: .zero)
+        var ring = RingSnapshot()
+        let stored = [(SiteFile.temperature, 0), (SiteFile.total, board.storedTotal)]
+        for case (let series, let value?) in stored {
+            ring.latest.append(
+                RingSnapshot.Entry(
+                    SiteSeries(series), .number(value), quality: .good, time: Milliseconds(0), storer: .thisGateway))
         }
-        step(
-            board,
-            rules: .recalled(
-                [SiteReading(SiteSeries(SiteFile.temperature), .number(0), at: .zero)] + [total].compactMap(\.self)))
+        step(board, rules: .rules(SiteFile(version).rules, ring))
     }
 
     private func step(_ board: SimulatedBoard, versions event: VersionMachine.Event) {

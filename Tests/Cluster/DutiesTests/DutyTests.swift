@@ -57,6 +57,38 @@ private struct Gateways {
         #expect(site.holders == survivor)
     }
 
+    @Test func `a polled relay moves with its device, also away from an earlier version`() {
+        var site = Gateways()
+        let relay = Duty.relay("meter", polling: Gateways.meter)
+        let earlier = site.holders[0]
+        for name in Gateways.names {
+            site.step(name, .offer([Gateways.meter, name == earlier ? .relay("meter") : relay]))
+        }
+        site.run(for: .seconds(10))
+        #expect(site.machines[earlier]?.holders(of: relay.id) == [earlier])
+        for _ in 1...2 { site.step(earlier, .attempt(Gateways.meter.id, hasReached: false)) }
+        site.run(for: .seconds(5))
+        #expect(site.holders != [earlier] && site.machines[earlier]?.holders(of: relay.id) == site.holders)
+    }
+
+    @Test(arguments: [false, true]) func `a board without peers keeps the address only if it receives something`(
+        receives: Bool
+    ) throws {
+        var site = Gateways()
+        var address = AddressMachine(now: site.now)
+        func lease(packets: UInt64, after seconds: Int) throws -> AddressMachine.Lease {
+            site.run(for: .seconds(seconds))
+            let look = AddressMachine.Look(
+                isBrokerConnected: true, hasDisk: true, isHolder: true, receivedPackets: packets)
+            return address.step(look, duties: try #require(site.machines["east"]), now: site.now).lease
+        }
+        site.separated = "east"
+        #expect(try lease(packets: 7, after: 5) == .renewed)
+        #expect(try lease(packets: receives ? 8 : 7, after: 15) == (receives ? .renewed : .revoked))
+        #expect(try lease(packets: 9, after: 1) == .renewed)
+        #expect(try lease(packets: 9, after: 600) == .renewed)
+    }
+
     @Test func `a gateway that stops hands over without a timeout`() {
         var site = Gateways()
         let first = site.holders[0]

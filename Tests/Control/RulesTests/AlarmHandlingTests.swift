@@ -7,7 +7,7 @@ import Testing
         var site = LoneRules(alarms: [LoneRules.frost])
         let reading = site.reading(1.5)
         site.run(5)
-        site.step(.stored([reading]))
+        site.store(reading)
         let message = try #require(site.messages().first)
         #expect(["value", "unit", "limit", "severity"].map { message[$0] } == ["1.5", "°C", "2", "warning"])
         #expect(message["measured"] == Milliseconds(0).iso8601 && message["time"] == Milliseconds(5000).iso8601)
@@ -23,7 +23,7 @@ import Testing
         #expect(site.states() == ["active"] && site.states("boss").isEmpty)
         site.run(30, at: 0)
         #expect(site.states("boss") == ["active"])
-        site.step(.order(.acknowledge("frost")))
+        site.order(.acknowledge("frost"))
         site.run(300, at: 0)
         #expect(site.states().isEmpty && site.states("boss").isEmpty)
         site.run(1, at: 5)
@@ -43,7 +43,7 @@ import Testing
 
     @Test func `a silenced alarm switches its relay, and is told if it outlasts the silence`() {
         var site = LoneRules(alarms: [LoneRules.frost])
-        site.step(.order(.silence("frost", length: .seconds(100))))
+        site.order(.silence("frost", length: .seconds(100)))
         site.run(10, at: 0)
         site.run(10, at: 5)
         site.run(70, at: 0)
@@ -70,7 +70,7 @@ import Testing
             .acknowledge("frost"), .silence("frots", length: hour), .override(device: "fan", isOn: true, length: hour),
             .endOverride(device: "heater"),
         ]
-        for order in orders { site.step(.order(order)) }
+        for order in orders { site.order(order) }
         #expect(site.refusals.count == orders.count && site.machine.history.isEmpty)
     }
 
@@ -101,31 +101,48 @@ import Testing
     }
 
     @Test func `old readings are one message of history, also if they come again`() {
-        var backlog = Backlog()
-        backlog.setRules([LoneRules.frost])
-        let series = Series(device: DeviceID("air"), metric: "t")
-        func history(at now: Duration) -> [String] {
+        var site = LoneRules(alarms: [LoneRules.frost])
+        func history(age: Int) -> [String] {
             for (hour, value) in [0.0, 5, 1, 5, -1, 5].enumerated() {
-                let isAdmitted = backlog.admit(
-                    Observation(series, .number(value), at: .seconds(hour * 3600)), isQueued: false, now: now)
-                #expect(!isAdmitted)
+                site.store(site.reading(value, age: .seconds(age - hour * 3600)))
             }
-            return backlog.tick(now: now + .seconds(2)).history.map(\.detail)
+            site.run(2)
+            return site.messages().compactMap { $0["text"]?.split(separator: ", at ").first.map(String.init) }
         }
-        #expect(history(at: .seconds(86_400)) == ["was -1, below 2, the last of 3 times"])
-        #expect(history(at: .seconds(90_000)).isEmpty)
+        #expect(history(age: 86_400) == ["north: history frost: air/t was -1 °C, below 2, the last of 3 times"])
+        #expect(history(age: 86_402).isEmpty)
+        #expect(site.sent.isEmpty)
     }
 
     @Test func `only the last reading of a broker's queue counts as current`() {
-        var backlog = Backlog()
-        backlog.setRules([LoneRules.frost])
-        let series = Series(device: DeviceID("air"), metric: "t")
+        var site = LoneRules(alarms: [LoneRules.frost])
         for (place, value) in [0.0, 5, 6].enumerated() {
-            _ = backlog.admit(
-                Observation(series, .number(value), at: .milliseconds(place * 5)), isQueued: true,
-                now: .milliseconds(20))
+            site.store(site.reading(value, quality: .stale, age: .milliseconds(20 - place * 5)))
         }
-        let (current, history) = backlog.tick(now: .seconds(2))
-        #expect(current.map(\.value) == [.number(6)] && history.count == 1)
+        site.run(2)
+        #expect(site.states() == ["history"])
+        site.store(site.reading(1, quality: .stale))
+        site.run(2)
+        #expect(site.states() == ["active"])
+    }
+
+    @Test func `a gateway that stops keeps its waiting notifications`() {
+        var site = LoneRules(alarms: [LoneRules.frost])
+        site.store(site.reading(0))
+        site.giveUpDuties()
+        site.step(.tick)
+        site.restart()
+        #expect(site.states() == ["active"])
+    }
+
+    @Test func `a relay waits until its alarm is on the disk, but not for a disk that hangs`() {
+        var site = LoneRules(alarms: [LoneRules.frost])
+        site.diskAnswers = false
+        site.run(5, at: 0)
+        #expect(site.sent.isEmpty)
+        site.run(1, at: 0)
+        #expect(site.isOn)
+        site.run(1, at: 5)
+        #expect(!site.isOn)
     }
 }

@@ -1,72 +1,126 @@
 import Duties
 import Model
 import Rules
+import Testing
 
-/// The rules of a site with one gateway, the notifiers `phone` and `boss`, and a relay `heater`.
+/// The rules of one gateway, with the notifiers `phone` and `boss`, a relay `heater`, and a ring.
 struct LoneRules {
-    private(set) var machine = SiteRules(name: "north", run: 1, saved: nil)
+    private(set) var machine = RuleEngine(name: "north", run: 1, saved: nil)
     private var duties = DutyMachine(name: "north", run: 1, isAlone: true, now: .zero)
-    private var set = SiteRuleSet()
+    private var set = RuleSet()
+    private var saved: [UInt8]?
     private(set) var now = Duration.zero
     /// The states that were sent to the relay.
     private(set) var sent: [Bool] = []
     private(set) var refusals: [String] = []
+    /// The changes of alarms, each after its second.
+    private(set) var log: [String] = []
+    /// What the rules have stored.
+    private(set) var stored: [Reading] = []
+    var ring = RingSnapshot()
     var relayAnswers = true
+    var diskAnswers = true
     var isClockTrusted = true
 
     var isOn: Bool { sent.last ?? false }
-    var conditions: [String] { machine.relayConditions.map(\.code) }
+    var conditions: [String] { machine.conditions.map(\.code) }
+    var derived: [Double] { stored.filter { $0.series.device == .derived }.compactMap(\.value.asNumber) }
 
-    init(alarms: [AlarmRule] = [], controls: [ControlRule] = []) {
-        set.alarms = alarms.map { SiteRuleSet.Alarm($0, duty: Duty($0.name).id) }
+    init(
+        alarms: [AlarmRule] = [], controls: [ControlRule] = [], derived: [DerivedSeries] = [], isSite: Bool = true,
+        ring: RingSnapshot = RingSnapshot()
+    ) {
+        self.ring = ring
+        set.isSite = isSite
+        set.alarms = alarms.map { RuleSet.Alarm($0, duty: Duty($0.name).id) }
         set.notifiers = [
-            SiteRuleSet.Notifier("phone", duty: Duty("phone").id, faultDelay: .seconds(60)),
-            SiteRuleSet.Notifier("boss", duty: Duty("boss").id),
+            RuleSet.Notifier("phone", duty: Duty("phone").id, faultDelay: .seconds(60)),
+            RuleSet.Notifier("boss", duty: Duty("boss").id),
         ]
         set.controls = controls
+        set.derived = derived.map { (Duty($0.name).id, $0) }
         set.exists = { $0.board == nil }
         set.relays = [Relay("heater", isShared: false, safeLevel: false, timeout: .seconds(2))]
-        _ = duties.step(
-            .offer((alarms.map(\.name) + ["phone", "boss"]).map { Duty($0) } + [.relay("heater")]), now: now)
+        let names = alarms.map(\.name) + derived.map(\.name) + ["phone", "boss"]
+        _ = duties.step(.offer(names.map { Duty($0) } + [.relay("heater")]), now: now)
         restart()
     }
 
+    /// A clean stop, and a start.
     mutating func restart(controls: [ControlRule]? = nil) {
         set.controls = controls ?? set.controls
-        machine = SiteRules(name: "north", run: UInt64(now.nanoseconds) + 1, saved: machine.saved)
-        step(.rules(set))
-        step(.relay("heater", .notReadyReason(nil)))
+        saved = machine.unsavedState ?? saved
+        machine = RuleEngine(name: "north", run: UInt64(now.nanoseconds) + 1, saved: saved)
+        step(.rules(set, ring))
+        step(.readiness([:]))
     }
 
-    mutating func step(_ event: SiteRules.Event) {
-        let wall = Milliseconds(now.nanoseconds / 1_000_000)
-        for directive in machine.step(event, duties: duties, now: now, wall: wall, isClockTrusted: isClockTrusted) {
-            if case .refuse(let reason) = directive { refusals.append(reason) }
-            guard case .switchRelay(_, let isOn) = directive else { continue }
-            sent.append(isOn)
-            if relayAnswers { step(.relay("heater", .state(isOn: isOn))) }
+    mutating func giveUpDuties() { _ = duties.step(.offer([]), now: now) }
+
+    var stamp: Stamp { stamp(at: now) }
+
+    private func stamp(at time: Duration) -> Stamp {
+        Stamp(
+            boot: BootID(high: 0, low: 0), uptime: Microseconds(time.nanoseconds / 1000), wallOffset: Microseconds(0),
+            isTrusted: isClockTrusted)
+    }
+
+    mutating func step(_ event: RuleEngine.Event) {
+        let directives = machine.step(event, duties: duties, at: stamp)
+        #expect(machine.brokenInvariant == nil)
+        for directive in directives {
+            switch directive {
+            case .answer(_, let refusal?): refusals.append(refusal)
+            case .alarm(let change): log.append("\(now.components.seconds) \(change.text)")
+            case .store(let readings, _): stored += readings
+            case .save(let bytes, let revision) where diskAnswers:
+                saved = bytes
+                step(.saved(revision: revision))
+            case .switchRelay(_, let isOn):
+                sent.append(isOn)
+                if relayAnswers { step(.relay("heater", .state(isOn: isOn))) }
+            default: break
+            }
         }
     }
+
+    mutating func order(_ order: RuleOrder) { step(.order(order, ticket: 0)) }
+
+    mutating func store(_ readings: Reading...) { step(.inputs(readings.map(RuleInput.stored))) }
 
     /// Lets seconds pass. In each, the sensor `air/t` sends its value, and the gateway looks at its conditions.
     mutating func run(_ seconds: Int, at value: Double? = nil, conditions: [Condition] = []) {
         for _ in 0..<seconds {
             now += .seconds(1)
-            if let value { step(.stored([reading(value)])) }
+            if let value { store(reading(value)) }
             step(.conditions(conditions))
             step(.tick)
         }
     }
 
-    func reading(_ value: Double) -> SiteReading {
-        SiteReading(SiteSeries(Series(device: DeviceID("air"), metric: "t", unit: "°C")), .number(value), at: now)
+    func reading(
+        _ value: Double, of device: String = "air", unit: String = "°C", quality: Quality = .good, age: Duration = .zero
+    ) -> Reading {
+        Reading(
+            series: Series(device: DeviceID(device), metric: "t", unit: unit), stamp: stamp(at: now - age),
+            value: .number(value), quality: quality)
+    }
+
+    /// A peer without a site has stored the reading.
+    mutating func copy(_ reading: Reading) {
+        ring.latest = [
+            RingSnapshot.Entry(
+                SiteSeries(reading.series), reading.value, quality: reading.quality, time: reading.stamp.wall,
+                storer: .outsider)
+        ]
+        step(.ring(ring))
     }
 
     /// Delivers what waits for a notifier.
     mutating func messages(_ notifier: String = "phone") -> [[String: String]] {
         var messages: [[String: String]] = []
         while let (id, notification) = machine.nextNotification(for: Duty(notifier).id) {
-            step(.sending(id))
+            step(.sending(id, ticket: 0))
             step(.finished(id))
             messages.append(notification.members)
         }
@@ -81,6 +135,14 @@ struct LoneRules {
         rule.notify = ["phone"]
         rule.command = ["heater", "on"]
         rule.clearCommand = ["heater", "off"]
+        return rule
+    }
+
+    static var thermostat: ControlRule {
+        var rule = ControlRule(name: "heating", device: "heater")
+        rule.series = "air/t"
+        rule.limits = ControlRule.Limits(on: .number(18), off: .number(20), raisesValue: true)
+        rule.maximumAge = .seconds(60)
         return rule
     }
 }

@@ -4,14 +4,6 @@ import Settings
 import Testing
 
 @Suite struct WantedStateTests {
-    private static var thermostat: ControlRule {
-        var rule = ControlRule(name: "heating", device: "heater")
-        rule.series = "air/t"
-        rule.limits = ControlRule.Limits(on: .number(18), off: .number(20), raisesValue: true)
-        rule.maximumAge = .seconds(60)
-        return rule
-    }
-
     @Test func `the state of an alarm is repeated until it is confirmed, and then no more`() {
         var site = LoneRules(alarms: [LoneRules.frost])
         site.relayAnswers = false
@@ -49,7 +41,7 @@ import Testing
     @Test func `an override lasts for its time, also through a restart`() {
         var site = LoneRules(alarms: [LoneRules.frost])
         site.run(5, at: 0)
-        site.step(.order(.override(device: "heater", isOn: false, length: .seconds(100))))
+        site.order(.override(device: "heater", isOn: false, length: .seconds(100)))
         site.run(50, at: 0)
         site.restart()
         site.run(45, at: 0)
@@ -59,7 +51,7 @@ import Testing
     }
 
     @Test func `a control switches at its two limits`() {
-        var site = LoneRules(controls: [Self.thermostat])
+        var site = LoneRules(controls: [LoneRules.thermostat])
         let states = [19.0, 17, 19, 21, 19].map { value in
             site.run(5, at: value)
             return site.isOn
@@ -68,14 +60,14 @@ import Testing
     }
 
     @Test func `a sensor that is unseen, bad or silent gives the safe state`() {
-        var rule = Self.thermostat
+        var rule = LoneRules.thermostat
         rule.safeLevel = true
         var site = LoneRules(controls: [rule])
         site.run(5)
         #expect(site.isOn && site.conditions.isEmpty)
         site.run(5, at: 25)
         #expect(!site.isOn)
-        site.step(.bad([site.reading(25)]))
+        site.store(site.reading(25, quality: .bad))
         #expect(site.isOn && site.conditions == ["control-unable"])
         site.run(5, at: 25)
         site.run(55)
@@ -85,7 +77,7 @@ import Testing
     }
 
     @Test func `no repetition, restart or bad value extends the longest run`() {
-        var rule = Self.thermostat
+        var rule = LoneRules.thermostat
         (rule.longestRun, rule.rest) = (.seconds(100), .seconds(50))
         var site = LoneRules(controls: [rule])
         site.run(40, at: 10)
@@ -94,7 +86,7 @@ import Testing
         site.restart()
         site.run(2)
         site.run(10, at: 10)
-        site.step(.bad([site.reading(10)]))
+        site.store(site.reading(10, quality: .bad))
         site.run(3)
         site.run(25, at: 19)
         #expect(site.isOn)
@@ -106,7 +98,7 @@ import Testing
 
     @Test(arguments: [("18,5", true), ("12", false), ("warm", nil), ("25", nil), ("1,000", nil)] as [(String, Bool?)])
     func `a limit comes from a bucket`(text: String, isOn: Bool?) {
-        var rule = Self.thermostat
+        var rule = LoneRules.thermostat
         rule.limits = ControlRule.Limits(on: .state("limits/on"), off: .number(20), raisesValue: true)
         var site = LoneRules(controls: [rule])
         site.step(.setpoints(["limits/on": text]))
@@ -115,7 +107,7 @@ import Testing
     }
 
     @Test func `a run that reaches its limit during the rest is over`() {
-        var rule = Self.thermostat
+        var rule = LoneRules.thermostat
         (rule.longestRun, rule.rest) = (.seconds(20), .seconds(50))
         var site = LoneRules(controls: [rule])
         site.run(50, at: 10)
@@ -127,7 +119,7 @@ import Testing
     }
 
     @Test func `a control that is removed during a restart leaves the safe state`() {
-        var site = LoneRules(controls: [Self.thermostat])
+        var site = LoneRules(controls: [LoneRules.thermostat])
         site.run(5, at: 10)
         site.restart(controls: [])
         site.run(1)
@@ -135,7 +127,7 @@ import Testing
     }
 
     @Test func `a relay that goes offline is reported, and gets its state when it returns`() {
-        var site = LoneRules(controls: [Self.thermostat])
+        var site = LoneRules(controls: [LoneRules.thermostat])
         site.run(5, at: 10)
         site.relayAnswers = false
         site.step(.relay("heater", .presenceChanged))
@@ -147,7 +139,7 @@ import Testing
     }
 
     @Test func `a control leaves the relay to others outside its schedule`() throws {
-        var day = Self.thermostat
+        var day = LoneRules.thermostat
         day.schedule = Schedule([try #require(Schedule.Period("Mon, Tue 06:00 - 18:00"))], zone: .utc)
         var site = LoneRules(alarms: [LoneRules.frost], controls: [day])
         site.run(5, at: 0)

@@ -49,6 +49,37 @@ import Testing
         #expect(outcome.readings.map(\.value.asNumber) == [20, 20.3, 1] && outcome.counts.dropped[.deadband] == 3)
     }
 
+    @Test(arguments: [false, true]) func `a value within the deadband confirms the stored one, unless it was queued`(
+        isQueued: Bool
+    ) {
+        let outcome = process(["20", "20.1"], isQueued: isQueued) { $0.deadband = 0.2 }
+        let confirmed = outcome.sourceReports.map {
+            if case .unchanged(let reading) = $0 { reading.value.asNumber } else { nil }
+        }
+        #expect(confirmed == (isQueued ? [] : [20]))
+    }
+
+    @Test func `a line confirms its last reading, but not a change that was dropped`() {
+        var rule = ValueRule("level")
+        (rule.rename, rule.minimumInterval) = ("full", .seconds(60))
+        var state = DeviceState(id: DeviceID("d"), policy: DevicePolicy(rules: [rule]), createdAt: Self.start)
+        let (up, down) = (
+            Sample(metric: "level", value: .flag(true), stamp: stamp(0)),
+            Sample(metric: "level", value: .flag(false), stamp: stamp(1))
+        )
+        let stored = state.process(samples: [up, down], now: Self.start).readings
+        #expect(stored.count == 1 && state.confirm(up) == .stillHolds(stored[0]) && state.confirm(down) == nil)
+    }
+
+    @Test(arguments: ["", "probes/3"]) func `three failed reads of a driver end its values`(topic: String) {
+        var state = DeviceState(id: DeviceID("d"), createdAt: Self.start)
+        let failure = RoutedMessage(
+            message: Message(topic: topic, payload: []),
+            decoder: Decoded(rejections: [Rejection(.readFailed, "no answer")]), stamp: stamp(0))
+        let counts = (1...4).map { _ in state.process([failure], now: Self.start).sourceReports.count }
+        #expect(counts == (topic.isEmpty ? [0, 0, 1, 0] : [0, 0, 0, 0]))
+    }
+
     @Test(arguments: [false, true]) func `the minimum interval spares a broker's queue`(isQueued: Bool) {
         let outcome = process(["0", "1", "2", "3"], isQueued: isQueued) { $0.minimumInterval = .seconds(2) }
         #expect(outcome.readings.map(\.value.asNumber) == (isQueued ? [0, 1, 2, 3] : [0, 2]))

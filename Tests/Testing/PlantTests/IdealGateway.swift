@@ -17,7 +17,7 @@ struct IdealGateway {
     private(set) var judge: Judge
     private let mistake: Mistake?
     private var readings: [String: (value: Double, at: Duration)] = [:]
-    private var wanted: [Device: Bool] = [:]
+    private var wanted: [PlantDevice: Bool] = [:]
     private var phone: [String: BedState] = [:]
     private var servedSince = Duration.zero
     private var power = 0.0
@@ -25,7 +25,7 @@ struct IdealGateway {
 
     private var plant: Plant { judge.plant }
 
-    init(_ scenario: Scenario, mistake: Mistake? = nil) {
+    init(_ scenario: PlantScenario, mistake: Mistake? = nil) {
         judge = Judge(boards: scenario.boards)
         self.mistake = mistake
         var events = scenario.events[...]

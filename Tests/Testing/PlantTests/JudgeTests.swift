@@ -3,24 +3,24 @@ import Testing
 @testable import Plant
 
 @Suite struct JudgeTests {
-    @Test(arguments: Scenario.scripted.map(\.name))
+    @Test(arguments: PlantScenario.scripted.map(\.name))
     func `an ideal gateway passes the scripted scenarios`(name: String) throws {
-        let scenario = try #require(Scenario.scripted.first { $0.name == name })
+        let scenario = try #require(PlantScenario.scripted.first { $0.name == name })
         #expect(IdealGateway(scenario).judge.violations.map(\.description) == [])
     }
 
     @Test(arguments: 1...3)
     func `an ideal gateway passes random scenarios`(boards: Int) {
         for seed in 1...UInt64(6) {
-            let scenario = Scenario.random(seed: seed, boards: boards, length: .seconds(1800))
+            let scenario = PlantScenario.random(seed: seed, boards: boards, length: .seconds(1800))
             #expect(IdealGateway(scenario).judge.violations.map(\.description) == [], "seed \(seed)")
         }
     }
 
     @Test(arguments: IdealGateway.Mistake.allCases)
     func `each mistake violates its property and no other`(mistake: IdealGateway.Mistake) {
-        let deadProbe = Fault.deadProbe(Plant.tank.sensor.name)
-        let (scenario, property): (Scenario, Property) =
+        let deadProbe = PlantFault.deadProbe(Plant.tank.sensor.name)
+        let (scenario, property): (PlantScenario, PlantProperty) =
             switch mistake {
             case .relayNotRestored: (Self.lasting(.deviceOff(.pump), seconds: 8, thenSeconds: 80), .noHarm)
             case .relayOnWithoutSensor: (Self.lasting(deadProbe), .noHarm)
@@ -43,21 +43,23 @@ import Testing
     }
 
     @Test func `random scenarios have every kind of fault, and end without any`() {
-        let events = (1...UInt64(6)).flatMap { Scenario.random(seed: $0, boards: 2, length: .seconds(1800)).events }
+        let events = (1...UInt64(6)).flatMap {
+            PlantScenario.random(seed: $0, boards: 2, length: .seconds(1800)).events
+        }
         var plant = Plant(boards: 2)
-        var seen: Set<Fault> = []
+        var seen: Set<PlantFault> = []
         for (_, event) in events {
             plant.apply(event)
             seen.formUnion(plant.faults)
         }
         #expect(plant.faults.isEmpty)
-        #expect(seen.isSuperset(of: Device.allCases.map(Fault.deviceOff) + [.blackout]))
+        #expect(seen.isSuperset(of: PlantDevice.allCases.map(PlantFault.deviceOff) + [.blackout]))
         #expect(BoardFault.allCases.allSatisfy { !seen.isDisjoint(with: [.board(0, $0), .board(1, $0)]) })
     }
 
     /// The fault begins while the pump and the load run.
-    private static func lasting(_ fault: Fault, seconds: Int = 150, thenSeconds: Int = 30) -> Scenario {
-        var scenario = Scenario("one fault", boards: 2)
+    private static func lasting(_ fault: PlantFault, seconds: Int = 150, thenSeconds: Int = 30) -> PlantScenario {
+        var scenario = PlantScenario("one fault", boards: 2)
         scenario.add(.set(Plant.tank.sensor, 0), .load(isOn: true))
         scenario.wait(20)
         scenario.during(fault) { $0.wait(seconds) }

@@ -28,7 +28,10 @@ struct ActiveAlarm: Hashable, Sendable {
 
     var name: String { members["alarm"] ?? "" }
     /// Its metric in the device `(alarms)`.
-    var metric: String { AlarmMachine.metric(AlarmRule(name: name, series: ""), key.subject) }
+    var metric: String { AlarmRule.metric(name: name, subject: key.subject) }
+
+    /// The pattern may match the name of its rule, or its metric.
+    func matches(_ pattern: String) -> Bool { [name, metric].contains(where: Glob(pattern).matches) }
 }
 
 /// What has happened to an active alarm.

@@ -1,4 +1,5 @@
 import Duties
+import Model
 
 /// The entries of a ledger by their kinds, each list with the oldest first.
 struct LedgerIndex: Sendable {
@@ -32,6 +33,17 @@ struct LedgerIndex: Sendable {
     func mark(_ kind: AlarmMark.Kind, of key: AlarmKey) -> RuleLedger.Entry? {
         marks[key]?.last { $0.content == kind }?.entry
     }
+
+    /// `true` if the relay has confirmed the state that the alarm wants.
+    func isConfirmed(_ key: AlarmKey) -> Bool {
+        guard let place = alarmPlaces[key] else { return false }
+        return confirmations.contains { $0.content == alarms[place].entry.id }
+    }
+
+    func isSilenced(_ alarm: ActiveAlarm) -> Bool { silences.contains { alarm.matches($0.content.pattern) } }
+
+    /// - Parameter name: That of an alarm's rule, or the code of a fault.
+    func isSilenced(_ name: String) -> Bool { silences.contains { Glob($0.content.pattern).matches(name) } }
 
     mutating func add(_ entry: RuleLedger.Entry) {
         switch entry.content {

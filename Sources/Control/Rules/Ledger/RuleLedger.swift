@@ -56,7 +56,7 @@ package struct RuleLedger: Hashable, Sendable {
 
     /// Runs without entries that are remembered. A gateway that was away for more of them may repeat a notification.
     private static let originLimit = 64
-    private static let entryLimit = 8 * AlarmMachine.limit
+    private static let entryLimit = 8 * AlarmRule.alarmLimit
 
     /// Ascending.
     private(set) var entries: [Entry] = []

@@ -51,6 +51,8 @@ struct RelayDrive: Sendable {
         var maintains = false
         var isOverride = false
         var isRelease = false
+        /// `true` if the state must not be sent yet, as a peer may have had a reason to end it.
+        var isDoubted = false
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
     }

@@ -32,8 +32,8 @@ extension RuleOrder {
     }
 
     private static func length(_ text: String, least: Duration) throws(Refusal) -> Duration {
-        guard let length = Duration(text: text), (least...SiteRules.longestOrder).contains(length) else {
-            throw Refusal("the duration must be \(least.text) to \(SiteRules.longestOrder.text), such as 2h")
+        guard let length = Duration(text: text), (least...RuleOrder.longestTime).contains(length) else {
+            throw Refusal("the duration must be \(least.text) to \(RuleOrder.longestTime.text), such as 2h")
         }
         return length
     }

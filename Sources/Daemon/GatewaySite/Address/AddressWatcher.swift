@@ -11,10 +11,9 @@ package import Supervision
 import Synchronization
 import TOMLConfiguration
 
-/// Follows the site's address, and tells keepalived whether this board may hold it.
+/// The shell of ``AddressMachine``. It follows the site's address, and tells keepalived whether this board may hold it.
 ///
-/// The lease is a file with a number: the uptime in seconds until which the board may hold the address. So it keeps the address
-/// through a short restart of the gateway, and loses it when the gateway hangs.
+/// The lease is a file with a number: the uptime in seconds until which the board may hold the address.
 package final class AddressWatcher: Sendable {
     private struct State {
         var holders: [String] = []
@@ -26,9 +25,6 @@ package final class AddressWatcher: Sendable {
         var leaseReadAt: Duration?
     }
 
-    private static let leaseSeconds: Int64 = 15
-    /// A broker that is restarted, or a gateway that has just started, needs a moment to connect.
-    private static let brokerPatience = Duration.seconds(2)
     /// A worn card stalls for seconds now and then, and peers store the broker's messages meanwhile.
     private static let diskPatience = Duration.seconds(15)
     /// Longer than a move, and than the start of keepalived.
@@ -79,9 +75,8 @@ package final class AddressWatcher: Sendable {
 
     func run() async throws {
         async let _ = checkSetup()
-        var connectedAt: Duration?
+        var machine = AddressMachine(now: site.clock.uptime)
         var lease: Int64?
-        let start = site.clock.uptime
         for await _ in site.duties.updates() {
             let (configuration, now) = (site.context.configuration, site.clock.uptime)
             guard let address = configuration.site?.address?.host else {
@@ -93,18 +88,20 @@ package final class AddressWatcher: Sendable {
             }
             let wasRead = unlink(BrokerSetup.markFile(of: BrokerSetup.leaseFile(of: configuration))) == 0
             state.withLock { if wasRead || $0.leaseReadAt == nil { $0.leaseReadAt = now } }
-            if isBrokerConnected() { connectedAt = now }
-            let hasBroker = connectedAt.map { now - $0 < Self.brokerPatience } ?? false
             let hasDisk = await hasDisk
-            let isHolder = PeerAddress.interfaceHosts().contains(address)
-            site.duties.handle(.address(AddressState(isHolder: isHolder, isReady: hasBroker && hasDisk)))
+            let duties = site.duties.machine
+            let look = AddressMachine.Look(
+                isBrokerConnected: isBrokerConnected(), hasDisk: hasDisk,
+                isHolder: PeerAddress.interfaceHosts().contains(address),
+                // Only a board without peers needs it.
+                receivedPackets: duties.presentPeers.isEmpty ? receivedPackets(inNetworkOf: address) : nil)
+            let decision = machine.step(look, duties: duties, now: now)
+            site.duties.handle(.address(decision.state))
             let states = site.duties.machine.addressStates
             follow(states.filter(\.state.isHolder).map(\.gateway).sorted(), at: address, now: now)
-            // The lease of the previous process counts until this one has had its chance.
-            guard connectedAt != nil || now - start > Self.brokerPatience * 2 else { continue }
-            // Without its disk a gateway still uploads, which is better than no broker at all.
-            let mayHold = hasBroker && (hasDisk || !states.contains(where: \.state.isReady))
-            let end = mayHold ? site.clock.stamp.uptime.rawValue / 1_000_000 + Self.leaseSeconds : 0
+            guard decision.lease != .unchanged else { continue }
+            let uptime = site.clock.stamp.uptime.rawValue / 1_000_000
+            let end = decision.lease == .renewed ? uptime + AddressMachine.leaseTime.components.seconds : 0
             if end != lease, write(lease: end, to: BrokerSetup.leaseFile(of: configuration)) { lease = end }
         }
     }

@@ -6,12 +6,16 @@ package import Model
 package actor Device {
     package nonisolated let id: DeviceID
     private let budget: SeriesBudget
+    private let report: @Sendable ([SourceReport]) -> Void
     private var state: DeviceState
 
+    /// - Parameter report: Must not block.
     package init(
         id: DeviceID, policy: DevicePolicy = DevicePolicy(), series budget: SeriesBudget = SeriesBudget(),
-        pressure: RingPressure = RingPressure(), createdAt now: MonotonicInstant
+        pressure: RingPressure = RingPressure(), createdAt now: MonotonicInstant,
+        report: @escaping @Sendable ([SourceReport]) -> Void = { _ in }
     ) {
+        self.report = report
         self.id = id
         self.budget = budget
         state = DeviceState(id: id, policy: policy, series: budget, pressure: pressure, createdAt: now)
@@ -26,12 +30,22 @@ package actor Device {
 
     /// See ``DeviceState/process(_:now:)``.
     package func process(_ messages: [RoutedMessage], now: MonotonicInstant) -> DeviceOutcome {
-        state.process(messages, now: now)
+        reported(state.process(messages, now: now))
     }
 
     /// See ``DeviceState/process(samples:now:)``.
     package func process(samples: [Sample], now: MonotonicInstant) -> DeviceOutcome {
-        state.process(samples: samples, now: now)
+        reported(state.process(samples: samples, now: now))
+    }
+
+    /// See ``DeviceState/confirm(_:)``.
+    package func confirm(_ sample: Sample) {
+        if let confirmation = state.confirm(sample) { report([confirmation]) }
+    }
+
+    private func reported(_ outcome: DeviceOutcome) -> DeviceOutcome {
+        if !outcome.sourceReports.isEmpty { report(outcome.sourceReports) }
+        return outcome
     }
 
     /// See ``DeviceState/checkSilence(now:)`` and ``DeviceState/nextSilenceCheck(after:)``.

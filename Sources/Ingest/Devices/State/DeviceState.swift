@@ -19,6 +19,8 @@ package struct DeviceState: Sendable {
     private var lastRejection: (rejection: Rejection, at: MonotonicInstant)?
     /// Number of messages in a row that gave only rejections.
     private var unreadInRow = 0
+    /// Number of attempts in a row in which the driver could not read the device.
+    private var failedReads = 0
     /// Number of messages that gave neither a value nor a rejection.
     private var emptyMessages = 0
     /// `true` once a message has given a value.
@@ -39,6 +41,8 @@ package struct DeviceState: Sendable {
     /// Number of unreadable messages in a row before the device is reported as unreadable. A single bad message is no
     /// fault.
     private static let unreadNoticed = 3
+    /// Microseconds. A fast sensor within its `deadband` must not fill the queue of the rules.
+    private static let unchangedInterval: Int64 = 500_000
 
     package init(
         id: DeviceID, policy: DevicePolicy = DevicePolicy(), series budget: SeriesBudget = SeriesBudget(),
@@ -71,6 +75,7 @@ package struct DeviceState: Sendable {
         for (index, input) in messages.enumerated() {
             var decoded = input.decoder.decode(input.message)
             if !decoded.asBatch.isEmpty, isBatch(decoded, input) { decoded.measurements = decoded.asBatch }
+            countFailedRead(decoded, input, &outcome)
             ErrorMarkers.remove(from: &decoded)
             let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))
             outcome.rejections = []
@@ -88,6 +93,13 @@ package struct DeviceState: Sendable {
             outcome.ends.append(outcome.readings.count)
         }
         return finished(outcome, now)
+    }
+
+    /// Only a driver's message, which has no topic, speaks for the whole device.
+    private mutating func countFailedRead(_ decoded: Decoded, _ input: RoutedMessage, _ outcome: inout DeviceOutcome) {
+        let hasFailed = decoded.measurements.isEmpty && decoded.rejections.contains { $0.reason == .readFailed }
+        failedReads = hasFailed && input.message.topic.isEmpty ? failedReads + 1 : 0
+        if failedReads == Self.unreadNoticed { outcome.sourceReports.append(.unreachable(id, input.stamp)) }
     }
 
     private func isBatch(_ decoded: Decoded, _ input: RoutedMessage) -> Bool {
@@ -120,7 +132,7 @@ package struct DeviceState: Sendable {
             let reading = Reading(
                 series: series[found].series, stamp: sample.stamp, value: value.value, quality: sample.quality)
             if let reason = rule?.reasonToDrop(reading, after: series[found].latest) {
-                outcome.counts.dropped.add(1, reason)
+                drop(reading, in: found, for: reason, &outcome)
                 markActive(age: .zero, &outcome, now)
             } else if spend(1, &outcome, now) {
                 setLatest(reading, in: found)
@@ -129,6 +141,31 @@ package struct DeviceState: Sendable {
             }
         }
         return finished(outcome, now)
+    }
+
+    /// Compares a value that the driver has read again with the last reading. Returns `nil` if they differ, as a limit may have
+    /// dropped the change.
+    package func confirm(_ sample: Sample) -> SourceReport? {
+        var value = Measurement(metric: sample.metric, unit: sample.unit, value: sample.value)
+        let rule = policy.rules.rule(for: sample.metric)
+        do throws(Rejection) { try rule?.convert(&value) } catch { return nil }
+        guard let last = series.latest(metric: value.metric),
+            last.value == value.value || rule?.isWithinDeadband(value.value, of: last.value) == true
+        else { return nil }
+        return .stillHolds(Reading(series: last.series, stamp: sample.stamp, value: last.value))
+    }
+
+    private mutating func drop(_ reading: Reading, in slot: Int, for reason: DropReason, _ outcome: inout DeviceOutcome)
+    {
+        outcome.counts.dropped.add(1, reason)
+        guard reason == .deadband, reading.quality != .stale, reading.quality != .bad, let last = series[slot].latest
+        else { return }
+        let uptime = reading.stamp.uptime
+        if let earlier = series[slot].reportedUnchangedAt, uptime.rawValue - earlier.rawValue < Self.unchangedInterval {
+            return
+        }
+        series[slot].reportedUnchangedAt = uptime
+        outcome.sourceReports.append(.unchanged(Reading(series: last.series, stamp: reading.stamp, value: last.value)))
     }
 
     private mutating func accept(
@@ -178,7 +215,7 @@ package struct DeviceState: Sendable {
                 continue
             }
             if !rules.isEmpty, let reason = rules[index]?.reasonToDrop(reading, after: sibling ?? series[slot].latest) {
-                outcome.counts.dropped.add(1, reason)
+                drop(reading, in: slot, for: reason, &outcome)
                 markActive(age: moment.age, &outcome, now)
                 continue
             }

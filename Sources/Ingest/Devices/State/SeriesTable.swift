@@ -31,6 +31,8 @@ struct SeriesTable: Sendable {
     struct Slot: Sendable {
         let series: Series
         var latest: Reading?
+        /// The uptime of the last ``SourceReport/unchanged(_:)``.
+        var reportedUnchangedAt: Microseconds?
         var type = SeriesType.unknown
         /// The hash of the first ``Decoded/origin``.
         var origin: UInt64?
@@ -71,6 +73,9 @@ struct SeriesTable: Sendable {
 
     /// `true` if the device has ever sent a value of this name.
     func contains(metric: String) -> Bool { latestOfMetric[metric] != nil }
+
+    /// The last reading of the newest series of this name.
+    func latest(metric: String) -> Reading? { latestOfMetric[metric].flatMap { slots[$0].latest } }
 
     /// The configuration has changed, so the series may have other senders and types from now on.
     mutating func forgetSenders() {

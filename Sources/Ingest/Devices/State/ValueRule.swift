@@ -63,11 +63,13 @@ package struct ValueRule: Hashable, Sendable {
         {
             return .minInterval
         }
-        guard let deadband, reading.quality == last.quality else { return nil }
-        if case .number(let new) = reading.value, case .number(let old) = last.value {
-            return new.scaled(by: 1, offset: -old).magnitude <= deadband ? .deadband : nil
-        }
-        return reading.value == last.value ? .deadband : nil
+        return reading.quality == last.quality && isWithinDeadband(reading.value, of: last.value) ? .deadband : nil
+    }
+
+    func isWithinDeadband(_ value: Value, of last: Value) -> Bool {
+        guard let deadband else { return false }
+        guard case .number(let new) = value, case .number(let old) = last else { return value == last }
+        return new.scaled(by: 1, offset: -old).magnitude <= deadband
     }
 }
 

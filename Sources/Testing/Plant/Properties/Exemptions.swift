@@ -26,6 +26,14 @@ package struct Exemptions: Sendable, CustomStringConvertible {
     private var times: [Kind: Duration] = [:]
     private var total = Duration.zero
 
+    package init() {}
+
+    /// Adds the times of another run.
+    package mutating func add(_ other: Exemptions) {
+        total += other.total
+        times.merge(other.times, uniquingKeysWith: +)
+    }
+
     mutating func count(_ elapsed: Duration, of plant: Plant) {
         total += elapsed
         if let kind = Kind.allCases.first(where: { $0.applies(to: plant) }) { times[kind, default: .zero] += elapsed }

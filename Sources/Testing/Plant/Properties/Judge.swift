@@ -2,7 +2,7 @@
 import Model
 
 /// What the gateways promise for a plant. Raw values are the names in reports.
-package enum Property: String, Hashable, Sendable, CaseIterable {
+package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
     /// Level and temperature stay within their limits, widened by what the reaction time allows.
     case noHarm = "no harm"
     /// No relay starts against the newest delivered reading, or much more often than without faults.
@@ -16,7 +16,7 @@ package enum Property: String, Hashable, Sendable, CaseIterable {
 }
 
 package struct Violation: Sendable, CustomStringConvertible {
-    package let property: Property
+    package let property: PlantProperty
     package let time: Duration
     let text: String
 
@@ -40,7 +40,7 @@ package struct Judge: Sendable {
 
     package init(boards: Int) { plant = Plant(boards: boards) }
 
-    package mutating func apply(_ event: Event) {
+    package mutating func apply(_ event: PlantEvent) {
         plant.apply(event)
         switching.apply(event)
         total.apply(event)
@@ -85,7 +85,7 @@ package struct Judge: Sendable {
     }
 
     /// - Parameter text: `nil` if the property holds.
-    private mutating func record(_ property: Property, _ subject: String, _ text: String?) {
+    private mutating func record(_ property: PlantProperty, _ subject: String, _ text: String?) {
         guard let text, violated.insert([property.rawValue, subject]).inserted else { return }
         violations.append(Violation(property: property, time: plant.now, text: text))
     }

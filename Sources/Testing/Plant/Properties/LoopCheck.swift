@@ -1,6 +1,6 @@
 // Pure.
 
-/// Checks ``Property/noHarm`` for one relay, and finds the troubles of ``Property/noFalseOK``.
+/// Checks ``PlantProperty/noHarm`` for one relay, and finds the troubles of ``PlantProperty/noFalseOK``.
 ///
 /// It counts the time in which the value is beyond a limit and moves further away. That is the same as a widened limit, and also
 /// holds after an outage, which may leave the value anywhere.

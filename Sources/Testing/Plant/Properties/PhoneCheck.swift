@@ -5,7 +5,7 @@ package enum BedState: String, Hashable, Sendable, CaseIterable {
     case normal, frozen, silent
 }
 
-/// Checks ``Property/phoneIsRight`` for one bed.
+/// Checks ``PlantProperty/phoneIsRight`` for one bed.
 struct PhoneCheck: Sendable {
     let bed: Sensor
     private var truth = BedState.normal

@@ -4,7 +4,7 @@
 package enum Sighting: Sendable {
     /// A broker has passed the reading on to its subscribers.
     case delivered(sensor: String, value: Double)
-    case switched(Device, isOn: Bool)
+    case switched(PlantDevice, isOn: Bool)
     /// The phone has got a notification of the frost alarm.
     case notified(bed: String, BedState)
     case heartbeat(isOK: Bool)

@@ -1,20 +1,20 @@
 // Pure.
 
-/// Checks ``Property/noNeedlessSwitching``.
+/// Checks ``PlantProperty/noNeedlessSwitching``.
 struct SwitchingCheck: Sendable {
     /// A command may cross a reading.
     private static let crossingTime = Duration.seconds(3)
 
     /// The same plant without faults, with controls that act at once.
     private var twin = Plant(boards: 1)
-    private var twinStarts: [Device: Int] = [:]
-    private var starts: [Device: Int] = [:]
+    private var twinStarts: [PlantDevice: Int] = [:]
+    private var starts: [PlantDevice: Int] = [:]
     /// Each may cost one start, as a relay that has lost its power or its sensor begins again.
     private var faults = 0
     /// For each sensor whose newest delivered reading is above its limits: that value, and since when they have been.
     private var highReadings: [String: (value: Double, since: Duration)] = [:]
 
-    mutating func apply(_ event: Event) {
+    mutating func apply(_ event: PlantEvent) {
         switch event {
         case .begin: faults += 1
         case .end: break
@@ -39,7 +39,7 @@ struct SwitchingCheck: Sendable {
     }
 
     /// Returns why the start was needless; `nil` if it was not.
-    mutating func started(_ relay: Device, at time: Duration) -> String? {
+    mutating func started(_ relay: PlantDevice, at time: Duration) -> String? {
         let count = starts[relay, default: 0] + 1
         starts[relay] = count
         if let sensor = Plant.loops.first(where: { $0.relay == relay })?.sensor.name, let high = highReadings[sensor],

@@ -1,7 +1,7 @@
 // Pure.
 import Model
 
-/// Checks ``Property/trueTotals``. It compares the growth of the total with that of the plant's energy, in a sliding window, so that
+/// Checks ``PlantProperty/trueTotals``. It compares the growth of the total with that of the plant's energy, in a sliding window, so that
 /// the tolerances of a long run do not add up.
 struct TotalCheck: Sendable {
     private struct Report: Sendable {
@@ -25,7 +25,7 @@ struct TotalCheck: Sendable {
     /// basis for a comparison.
     private var calmTime = Duration.zero
 
-    mutating func apply(_ event: Event) {
+    mutating func apply(_ event: PlantEvent) {
         switch event {
         case .begin, .end: tolerance += Self.energy(of: Self.takeoverTime)
         case .load: tolerance += Self.energy(of: Self.delay)

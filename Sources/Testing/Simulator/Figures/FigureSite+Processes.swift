@@ -64,7 +64,7 @@ extension FigureSite {
         case .frame(let bytes, let sender): step(index, .frame(bytes, from: sender))
         case .unreachable(let peer): step(index, .unreachable(peer))
         case .worked(let work): step(index, .readCompleted(work.perform(on: disk, cache: &gateways[index].blocks)))
-        case .clockSynchronized, .storeKeys, .link, .site: break
+        case .clockSynchronized, .storeKeys, .link, .site, .rules: break
         }
     }
 

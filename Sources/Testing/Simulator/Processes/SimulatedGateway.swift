@@ -27,6 +27,7 @@ enum ProcessEvent {
     /// The next turn of the link to a broker.
     case link(source: Int, turn: Int)
     case site(SiteEvent)
+    indirect case rules(RuleProcess.Event)
 }
 
 /// Faults that damaged or replaced a disk. Checks that need a sound disk skip its gateway.
@@ -57,6 +58,8 @@ final class SimulatedProcess {
     var core: GatewayCore
     /// `nil` unless the gateways read a common broker.
     var site: SiteLink?
+    /// `nil` unless the gateways run a plant.
+    var rules: RuleProcess?
     /// Larger than the daemon's, as the small chunks of a history come back to each block far more often.
     var blocks = BlockCache(bytes: 8 * BlockCache.standardBytes)
 

@@ -10,8 +10,9 @@ extension World {
     func recordReading(_ stored: StoredReading, from gateway: SimulatedGateway) {
         if reference.logHistory(stored.log)?.has(stored) ?? false { return }
         if stored.reading.series.isDownsampled { return recordWindow(window: stored, from: gateway) }
-        guard case .number(let number) = stored.reading.value, number >= 0, number < Double(reference.createdAt.count)
-        else {
+        // The readings of a plant are not numbered.
+        let number: Double? = plant == nil ? stored.reading.value.asNumber ?? -1 : nil
+        if let number, !(0..<Double(reference.createdAt.count)).contains(number) {
             return fail(.noRottenReading, gateway, "\(Key(stored)) came from no source: \(stored.reading)")
         }
         let book =
@@ -20,6 +21,7 @@ extension World {
             return fail(.sameKeySameBytes, gateway, "\(Key(stored)): \(before.reading), then \(stored.reading)")
         }
         book.note(stored.offset.rawValue, stored.reading)
+        guard let number else { return }
         let key = Key(stored)
         if let other = reference.keyOfValue[Int(number)] {
             checkDouble(key, other, from: gateway)

@@ -48,6 +48,9 @@ package struct Property: Hashable, Sendable {
     static let arrivesInTime = Property(
         "L8", "what a receiver would accept arrives in bounded time, and in order if it needs that")
 
+    /// Only for the histories of a plant, whose own properties are those of its judge.
+    static let invariantsHold = Property("invariants", "each machine of the rules keeps its invariants")
+
     package static let all: [Property] = [
         acknowledgedSurvives, sameKeySameBytes, watermarkIsTrue, noSilentEviction, noDuplicates, noSilentGap,
         logsAreNew, ownIncarnation, nothingGoesBack, strangersChangeNothing, replicasAgree, isBounded,

@@ -16,6 +16,8 @@ enum SimulatedEvent {
     case datagram([UInt8], from: Int, to: Int)
     case frame(Frame)
     case fault(FaultKind)
+    /// A moment passes for the plant, its devices and keepalived.
+    case plant
     /// A condition that a fault caused ends.
     case faultEnd(FaultEnd)
     /// A gateway that is about to leave its cluster tries the next step.

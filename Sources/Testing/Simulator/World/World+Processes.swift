@@ -65,6 +65,7 @@ extension World {
         loadKeys(of: gateway)
         openSiteLink(of: gateway)
         checkAll(gateway)
+        if let plant { return startRules(on: gateway, plant) }
         guard !gateway.clock.isTrusted else { return }
         schedule(streams.clocks.draw(1, 90) * SimulatedTime.second, .faultEnd(.clock(gateway.index)))
     }
@@ -179,7 +180,8 @@ extension World {
             exchangeUploads(of: gateway)
         case .tick(let number): if number == gateway.tickNumber { step(gateway, .tick) }
         case .datagram(let bytes, let sender): step(gateway, .datagram(bytes, from: sender))
-        case .frame(let bytes, let sender): step(gateway, .frame(bytes, from: sender))
+        case .frame(let bytes, let sender):
+            if !receiveSiteFrame(bytes, from: sender, at: gateway) { step(gateway, .frame(bytes, from: sender)) }
         case .unreachable(let peer):
             lostStream(of: gateway, to: peer)
             step(gateway, .unreachable(peer))
@@ -190,6 +192,7 @@ extension World {
             step(gateway, .clockTrusted(gateway.clock.anchor(time)))
         case .link(let source, let turn): takeTurn(gateway, source, turn)
         case .site(let event): perform(event, of: gateway)
+        case .rules(let event): perform(event, of: gateway)
         }
     }
 
@@ -211,7 +214,9 @@ extension World {
             case .brokers(let news): if site != nil { schedule(0, gateway, .site(.news(news))) }
             case .query: break
             case .acknowledge(let tickets): if !(has(.lostTicket) && isTurn(10)) { acknowledge(tickets, of: gateway) }
-            case .stored(let readings): stored(readings, at: gateway)
+            case .stored(let readings):
+                stored(readings, at: gateway)
+                if plant != nil { schedule(0, gateway, .rules(.stored(readings.map(\.reading)))) }
             case .send(let sink, let request, let source):
                 gateway.process?.sends.append(sink)
                 trace.note(request.log.rawValue ^ request.range.lowerBound.rawValue << 8 ^ UInt64(sink))

@@ -31,6 +31,8 @@ package final class World {
     var network: Network
     /// `nil` unless the gateways read a common broker.
     var site: SharedSite?
+    /// `nil` unless the gateways run a plant, which is then their only load, and has all the faults.
+    let plant: PlantSite?
     /// Index of the gateway at each address.
     let places: [PeerAddress: Int]
     let addresses: [PeerAddress]
@@ -45,10 +47,15 @@ package final class World {
     /// The required sinks, a bit for each; 0 if there are none. A reading that all of them have may leave a ring.
     let requiredSinks: UInt8
 
-    package init(seed: UInt64, options: RunOptions = RunOptions()) {
+    package convenience init(seed: UInt64, options: RunOptions = RunOptions()) {
+        self.init(Scenario(seed: seed, options: options), options: options, plant: nil)
+    }
+
+    init(_ scenario: Scenario, options: RunOptions, plant: PlantSite?) {
         self.options = options
-        streams = Streams(seed: seed)
-        scenario = Scenario(seed: seed, options: options)
+        self.scenario = scenario
+        self.plant = plant
+        streams = Streams(seed: scenario.seed)
         var ringOptions = RingOptions()
         ringOptions.geometry = Geometry(segmentBytes: 64 << 10, blockBytes: 16 << 10)
         // Half of it must hold the largest chunk from a peer.
@@ -74,6 +81,7 @@ package final class World {
             }
             if index < scenario.configuredNodes { gateway.configuredNode = NodeID(using: &streams.cores) }
             drawBrokers(of: gateway)
+            if plant != nil { gateway.sources = [] }
             if options.records { gateway.recording = Recording(of: gateway.disk, options: ringOptions) }
             gateways.append(gateway)
             heap.push(.start(index), at: streams.processes.draw(0, 2) * SimulatedTime.second)
@@ -105,6 +113,7 @@ package final class World {
         case .datagram(let bytes, let sender, let receiver): arrive(bytes, from: sender, to: receiver)
         case .frame(let frame): arrive(frame)
         case .fault(let kind): inject(kind)
+        case .plant: if let plant { advance(plant) }
         case .faultEnd(let relief): endFault(relief)
         case .leaving(let index, let life): goOnLeaving(gateways[index], life: life)
         }

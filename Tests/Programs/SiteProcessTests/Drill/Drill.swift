@@ -6,7 +6,7 @@ import Testing
 
 /// Runs a scenario of the plant in real time, with real gateways, mosquitto and keepalived.
 final class Drill {
-    private let scenario: Scenario
+    private let scenario: PlantScenario
     private let network: LabNetwork
     private let directory: String
     private let boards: [DrillBoard]
@@ -17,7 +17,7 @@ final class Drill {
     private var totals = 0
     private var heartbeats = 0
 
-    init(_ scenario: Scenario, program: String) async throws {
+    init(_ scenario: PlantScenario, program: String) async throws {
         self.scenario = scenario
         judge = Judge(boards: scenario.boards)
         let network = try await LabNetwork(scenario.boards + DrillDevices.places)
@@ -130,7 +130,7 @@ extension Sighting {
             guard let value = Double(words[2]) else { return nil }
             self = .delivered(sensor: words[1], value: value)
         case ("switched", 3):
-            guard let device = Device(rawValue: words[1]) else { return nil }
+            guard let device = PlantDevice(rawValue: words[1]) else { return nil }
             self = .switched(device, isOn: words[2] == "on")
         case ("total", 2):
             guard let value = Double(words[1]) else { return nil }

@@ -31,7 +31,7 @@ final class DrillBoard {
 
     /// Begins and ends the faults in which the board differs from the plant.
     func follow(_ plant: Plant) async throws {
-        var wanted = Set(BoardFault.allCases.filter { plant.faults.contains(.board(index, $0)) })
+        var wanted = Set(BoardFault.allCases.filter { plant.has($0, on: index) })
         if !plant.hasPower(board: index) { wanted.insert(.powerCut) }
         let begun = wanted.subtracting(faults)
         let ended = faults.subtracting(wanted)
@@ -39,8 +39,7 @@ final class DrillBoard {
         let changed = begun.union(ended)
         if !changed.isDisjoint(with: [.cableOut, .deaf, .mute]) {
             try await network.setCable(
-                of: board.place, sends: wanted.isDisjoint(with: [.cableOut, .mute]),
-                receives: wanted.isDisjoint(with: [.cableOut, .deaf]))
+                of: board.place, sends: plant.canSend(board: index), receives: plant.canReceive(board: index))
         }
         if begun.contains(.powerCut) { try await cutPower() }
         if changed.contains(.noClock) { try setClock(hasTime: !wanted.contains(.noClock)) }

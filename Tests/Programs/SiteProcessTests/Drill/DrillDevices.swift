@@ -9,17 +9,17 @@ final class DrillDevices {
         let waiting = Mutex<[String]>([])
     }
 
-    static let places = Device.allCases.count
+    static let places = PlantDevice.allCases.count
     private static let modbusPort = 502
     private static let phonePort = 8080
 
     private let network: LabNetwork
-    private let places: [Device: LabNetwork.Place]
+    private let places: [PlantDevice: LabNetwork.Place]
     private let address: String
     private let directory: String
     private let lines = Lines()
     private var sensorPassword = ""
-    private var running: [Device: ChildProcess] = [:]
+    private var running: [PlantDevice: ChildProcess] = [:]
     /// The programs that never lose their power.
     private var others: [ChildProcess] = []
     private var sensorPipe: FileHandle?
@@ -28,19 +28,19 @@ final class DrillDevices {
     /// - Parameter address: That of the site.
     init(_ network: LabNetwork, places: [LabNetwork.Place], address: String, in directory: String) {
         self.network = network
-        self.places = Dictionary(uniqueKeysWithValues: zip(Device.allCases, places))
+        self.places = Dictionary(uniqueKeysWithValues: zip(PlantDevice.allCases, places))
         self.address = address
         self.directory = directory
     }
 
     var phoneURL: String { "http://\(network.address(.outside)):\(Self.phonePort)/" }
 
-    func server(of device: Device) -> String { "\(network.address(place(of: device))):\(Self.modbusPort)" }
+    func server(of device: PlantDevice) -> String { "\(network.address(place(of: device))):\(Self.modbusPort)" }
 
     func startServers() throws {
         others.append(try start(["phone", network.address(.outside), "\(Self.phonePort)"]))
         try setMeter(to: 0)
-        for device in [Device.heater, .meter] { try powerOn(device) }
+        for device in [PlantDevice.heater, .meter] { try powerOn(device) }
     }
 
     /// Returns when they are connected to the site's address.
@@ -64,7 +64,7 @@ final class DrillDevices {
     /// Gives the devices the power and the load that the plant has.
     func follow(_ plant: Plant) async throws {
         try setMeter(to: plant.power)
-        for device in Device.allCases where plant.hasPower(device) != (running[device] != nil) {
+        for device in PlantDevice.allCases where plant.hasPower(device) != (running[device] != nil) {
             // The cable is dead before the program is, so that no connection is closed.
             let hasPower = plant.hasPower(device)
             try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
@@ -83,7 +83,7 @@ final class DrillDevices {
     /// What the programs have printed since the last call.
     func takeLines() -> [String] { lines.waiting.withLock { exchange(&$0, with: []) } }
 
-    private func place(of device: Device) -> LabNetwork.Place { places[device] ?? .outside }
+    private func place(of device: PlantDevice) -> LabNetwork.Place { places[device] ?? .outside }
 
     private var meterFile: String { directory + "/meter" }
 
@@ -92,7 +92,7 @@ final class DrillDevices {
         try Data("\(Int(kilowatts))".utf8).write(to: URL(fileURLWithPath: meterFile), options: .atomic)
     }
 
-    private func powerOn(_ device: Device) throws {
+    private func powerOn(_ device: PlantDevice) throws {
         let server = [network.address(place(of: device)), "\(Self.modbusPort)"]
         let arguments =
             switch device {

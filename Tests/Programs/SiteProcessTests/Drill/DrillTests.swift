@@ -10,7 +10,7 @@ struct DrillTests {
 
     private static var scenarios: [String] {
         environment["COVEY_DRILLS"]?.split(separator: " ").map(String.init)
-            ?? Scenario.scripted.map(\.name) + ["random-2", "random-3"]
+            ?? PlantScenario.scripted.map(\.name) + ["random-2", "random-3"]
     }
 
     @Test(arguments: scenarios)
@@ -23,9 +23,9 @@ struct DrillTests {
     }
 
     /// `random-3` has random faults on three boards.
-    private static func scenario(named name: String) throws -> Scenario {
-        if let scripted = Scenario.scripted.first(where: { $0.name == name }) { return scripted }
-        let names = Scenario.scripted.map(\.name) + ["random-1", "random-2", "random-3"]
+    private static func scenario(named name: String) throws -> PlantScenario {
+        if let scripted = PlantScenario.scripted.first(where: { $0.name == name }) { return scripted }
+        let names = PlantScenario.scripted.map(\.name) + ["random-1", "random-2", "random-3"]
         try #require(names.contains(name), "the drills are \(names)")
         let boards = try #require(Int(name.suffix(1)))
         let seed = try #require(UInt64(environment["COVEY_DRILL_SEED"] ?? "1"))

@@ -1,0 +1,167 @@
+import Duties
+import Model
+
+/// Carries out the verdicts of the ``AlarmMachine``: in the ledger, in the ring, to notifiers and to devices.
+struct AlarmAnnouncer: Sendable {
+    /// The metrics of the device `(alarms)` whose last reading in this gateway's log is `true`; `nil` until the ring was read.
+    private var stored: Set<String>?
+    /// The revision of the ledger with which ``stored`` was last compared.
+    private var comparedRevision: UInt64?
+
+    /// Only the first call counts, as later states may still be on their way to the ring.
+    mutating func restore(stored: Set<String>) { self.stored = self.stored ?? stored }
+
+    func isStored(_ metric: String) -> Bool { stored?.contains(metric) == true }
+
+    /// Begins an alarm, or announces its new cause. That is news to somebody who has acknowledged the old one.
+    mutating func raise(
+        _ change: AlarmChange, _ key: AlarmKey, of source: SiteSeries?, as state: AlarmState, _ step: inout Step
+    ) {
+        let isNew = step.index.alarm(key) == nil
+        let wasNotified = !isNew && step.index.mark(.withheld, of: key) == nil
+        let wasEscalated = step.index.mark(.escalated, of: key) != nil
+        let isServed = !isNew && step.index.isConfirmed(key)
+        let isAcknowledged = endAlarmsOfAbsentOwners(key, &step)
+        step.ledger.end(key)
+        let alarm = enter(change, key, of: source, as: state, isServed: isServed, &step)
+        if isAcknowledged { step.add(.mark(AlarmMark(key: key, kind: .acknowledged))) }
+        if wasEscalated { step.add(.mark(AlarmMark(key: key, kind: .escalated))) }
+        if isNew {
+            store(alarm.metric, isActive: true, &step)
+            if alarm.demand == nil, !change.command.isEmpty {
+                step.directives.append(.command(change.command, for: nil))
+            }
+        }
+        step.directives.append(.alarm(change))
+        step.record(alarm.members)
+        if !step.index.isSilenced(alarm) {
+            let escalation = wasEscalated ? step.rules.duties(ofNotifiers: change.rule.escalation) : []
+            let notifiers = alarm.notifiers + escalation.filter { !alarm.notifiers.contains($0) }
+            Outbox.notify(notifiers, alarm.members, about: key, &step)
+        } else if !wasNotified {
+            step.add(.mark(AlarmMark(key: key, kind: .withheld)))
+        }
+    }
+
+    /// Enters an alarm that is active by the ring, and that the ledger lacks. Its command is not repeated.
+    func resume(_ key: AlarmKey, of source: SiteSeries, by rule: AlarmRule, notifies: Bool, _ step: inout Step) {
+        let change = AlarmChange(rule: rule, series: key.subject, isActive: true, detail: "is still active")
+        let alarm = enter(
+            change, key, of: source, as: rule.hasThreshold ? .beyondLimit : .silent, isServed: true, &step)
+        guard notifies else { return }
+        step.directives.append(.alarm(change))
+        step.record(alarm.members)
+        if step.index.isSilenced(alarm) {
+            step.add(.mark(AlarmMark(key: key, kind: .withheld)))
+        } else {
+            Outbox.notify(alarm.notifiers, alarm.members, about: key, &step)
+        }
+    }
+
+    mutating func clear(_ change: AlarmChange, _ key: AlarmKey, _ step: inout Step) {
+        let alarm = step.index.alarm(key)
+        let escalation = step.index.mark(.escalated, of: key) == nil ? [] : change.rule.escalation
+        var notifiers = step.rules.duties(ofNotifiers: change.rule.notify + escalation + (alarm?.notifierNames ?? []))
+        notifiers += (alarm?.notifiers ?? []).filter { former in
+            !notifiers.contains(former)
+                && (step.duties.isOffered(former) || step.rules.notifiers.contains { $0.duty == former })
+        }
+        let wasNotified = step.index.mark(.withheld, of: key) == nil
+        if [nil, step.name].contains(key.owner) {
+            endAlarmsOfAbsentOwners(key, &step)
+            store(AlarmRule.metric(name: change.rule.name, subject: key.subject), isActive: false, &step)
+        }
+        step.ledger.end(key)
+        step.directives.append(.alarm(change))
+        if let demand = Demand(change.command, of: change.rule, preferring: key.owner ?? alarm?.source?.board, step) {
+            Demands.release(demand, &step)
+        } else if !change.command.isEmpty {
+            step.directives.append(.command(change.command, for: nil))
+        }
+        let members = change.members(now: step.now, wall: step.wall)
+        step.record(members)
+        if wasNotified { Outbox.notify(notifiers, members, about: key, &step) }
+    }
+
+    mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {
+        var rule = AlarmRule(members: alarm.members)
+        rule.clearCommand = alarm.clearCommand
+        let change = AlarmChange(
+            rule: rule, series: alarm.key.subject, isActive: false, detail: "is not watched any more")
+        clear(change, alarm.key, &step)
+    }
+
+    /// Without a site: another gateway reads the series now, and continues its alarm.
+    mutating func handOver(_ key: AlarmKey, metric: String, _ step: inout Step) {
+        step.ledger.end(key)
+        if isStored(metric) { store(metric, isActive: false, &step) }
+    }
+
+    /// Stores the end of the alarms that another gateway has ended, or whose rules are gone. Gateways without a site go by their logs.
+    mutating func endStoredAlarms(_ step: inout Step) {
+        guard let stored, !stored.isEmpty,
+            exchange(&comparedRevision, with: step.ledger.revision) != step.ledger.revision
+        else { return }
+        let active = step.index.alarms.map(\.content).filter { step.rules.isSite || $0.key.owner == step.name }
+        for metric in stored.subtracting(active.map(\.metric)).sorted() { store(metric, isActive: false, &step) }
+    }
+
+    private mutating func store(_ metric: String, isActive: Bool, _ step: inout Step) {
+        if isActive {
+            stored?.insert(metric)
+        } else {
+            stored?.remove(metric)
+        }
+        step.readings.append(
+            Reading(series: Series(device: .alarms, metric: metric), stamp: step.stamp, value: .flag(isActive)))
+    }
+
+    /// - Parameter isServed: `true` if the relay has got the state that the alarm wants.
+    private func enter(
+        _ change: AlarmChange, _ key: AlarmKey, of source: SiteSeries?, as state: AlarmState, isServed: Bool,
+        _ step: inout Step
+    ) -> ActiveAlarm {
+        let rule = change.rule
+        var demand = Demand(rule.command, of: rule, preferring: key.owner ?? source?.board, step)
+        demand?.maintains = rule.maintains
+        let alarm = ActiveAlarm(
+            key: key, source: source, isSilence: state == .silent,
+            notifiers: step.rules.duties(ofNotifiers: rule.notify),
+            notifierNames: rule.notify, members: change.members(now: step.now, wall: step.wall), demand: demand,
+            clearCommand: rule.clearCommand)
+        let id = step.add(.alarm(alarm))
+        if demand != nil, isServed { step.add(.confirmed(id)) }
+        return alarm
+    }
+
+    /// Without a site, a dead gateway cannot end its own alarm. Returns `true` if somebody has acknowledged one of them.
+    @discardableResult
+    private func endAlarmsOfAbsentOwners(_ key: AlarmKey, _ step: inout Step) -> Bool {
+        var isAcknowledged = false
+        for peer in step.duties.knownPeers where key.owner != nil && !step.isPresent(peer) {
+            let theirs = AlarmKey(duty: key.duty, subject: key.subject, owner: peer)
+            isAcknowledged = isAcknowledged || step.index.mark(.acknowledged, of: theirs) != nil
+            step.ledger.end(theirs)
+        }
+        return isAcknowledged
+    }
+}
+
+extension AlarmRule {
+    /// As much of a rule as its notification has.
+    init(members: [String: String]) {
+        self.init(name: members["alarm"] ?? "", series: "")
+        severity = Severity(rawValue: members["severity"] ?? "") ?? .warning
+    }
+}
+
+extension Demand {
+    /// `nil` unless the command is `on` or `off`.
+    fileprivate init?(_ command: [String], of rule: AlarmRule, preferring gateway: String?, _ step: Step) {
+        guard command.count == 2, command[1] == "on" || command[1] == "off" else { return nil }
+        self.init(
+            device: command[0], board: Demands.board(of: command[0], preferring: gateway, step),
+            isOn: command[1] == "on",
+            source: "alarm \(rule.name)")
+    }
+}

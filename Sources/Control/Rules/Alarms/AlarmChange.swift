@@ -1,0 +1,45 @@
+import Model
+
+/// The beginning or end of an alarm.
+package struct AlarmChange: Hashable, Sendable {
+    /// The value that an alarm has compared.
+    struct Measurement: Hashable, Sendable {
+        let value: Double
+        let unit: String?
+        /// On the clock of the machines' `now`.
+        let time: Duration
+    }
+
+    package let rule: AlarmRule
+    package let series: String
+    package let isActive: Bool
+    /// `is 1.5 °C, below 2`
+    package let detail: String
+    var measurement: Measurement?
+
+    /// The command to send; empty for none.
+    var command: [String] { isActive ? rule.command : rule.clearCommand }
+
+    package var text: String {
+        let subject = series == rule.absence ? "" : series + " "
+        return "\(isActive ? "ALARM" : "cleared") \(rule.name): \(subject)\(detail)"
+    }
+
+    /// The members of its notification, except those that name the sender.
+    func members(now: Duration, wall: Milliseconds) -> [String: String] {
+        var members = [
+            "alarm": rule.name, "series": series, "state": isActive ? "active" : "cleared", "text": text,
+            "severity": rule.severity.rawValue,
+        ]
+        guard let measurement else { return members }
+        members["value"] = AlarmRule.text(of: measurement.value)
+        members["unit"] = measurement.unit
+        members["limit"] = rule.limit(near: measurement.value).map(AlarmRule.text)
+        members["measured"] = wall.earlier(by: now - measurement.time).iso8601
+        return members
+    }
+}
+
+extension Milliseconds {
+    func earlier(by duration: Duration) -> Milliseconds { Milliseconds(rawValue &- duration.nanoseconds / 1_000_000) }
+}

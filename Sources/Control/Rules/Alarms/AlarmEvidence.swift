@@ -1,0 +1,176 @@
+import Model
+
+/// Whether an alarm is active, and why.
+enum AlarmState: Sendable {
+    case normal
+    case beyondLimit
+    case silent
+}
+
+/// The timers and the window of one alarm. What people were told of it is in the ``RuleLedger``.
+///
+/// | announced | evidence | verdict |
+/// |---|---|---|
+/// | any | no reading for `silent`, while the gateway could hear | silent |
+/// | any | no reading since the start | unchanged |
+/// | normal | beyond a limit for `hold` | beyond the limit |
+/// | beyond the limit | back by the hysteresis | normal |
+/// | silent | beyond a limit for `hold`, or within the hysteresis of the alarm from before the silence | beyond the limit |
+/// | silent | beyond a limit for less than `hold` | unchanged |
+/// | silent | within the limits | normal |
+struct AlarmEvidence: Sendable {
+    /// Without a site, who stores the series, and therefore decides.
+    enum Reader: Sendable {
+        case thisGateway
+        case peer
+        /// This gateway has just taken the series from a peer that has the alarm as active.
+        case successor
+    }
+
+    /// A violation that began and ended while this gateway did not decide. Its holder may have been dead already.
+    struct Missed: Sendable {
+        let detail: String
+        let measurement: AlarmChange.Measurement?
+        let endedAt: Duration
+    }
+
+    /// Longer than a takeover.
+    private static let missedTime = Duration.seconds(10)
+
+    private(set) var source: SiteSeries
+    /// The last reading, or the beginning of the watch if there was none.
+    private(set) var heardAt: Duration
+    private(set) var hasReading = false
+    /// The last value within the `deadband`. It is no reading, but ends a silence.
+    private var repeatedAt: Duration?
+    /// The value that is compared, which may be that of a window.
+    private var value: Double?
+    /// Without hysteresis.
+    private var violatedSince: Duration?
+    /// `true` if the alarm was beyond its limit when the sensor fell silent.
+    private var wasBeyondLimit = false
+    private var window = Window()
+    var reader = Reader.thisGateway
+    var missed: Missed?
+
+    init(_ source: SiteSeries, now: Duration) {
+        self.source = source
+        heardAt = now
+    }
+
+    func accepts(_ reading: Observation) -> Bool { !hasReading || heardAt - CurrentValues.tolerance <= reading.time }
+
+    /// - Parameter mayBeMissed: `true` if the alarm is not active, and another gateway decides.
+    mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, now: Duration) {
+        hear(reading)
+        guard var number = reading.number else { return }
+        if let length = rule.window {
+            guard let aggregate = window.add(number, at: heardAt, length: length, rule.aggregate), aggregate.isFinite
+            else { return }
+            number = aggregate
+        }
+        if rule.isViolated(by: number, isActive: false) {
+            violatedSince = violatedSince ?? heardAt
+        } else if let since = violatedSince.take(), mayBeMissed, heardAt - since >= rule.hold {
+            missed = Missed(detail: detail(rule, isBeyond: true), measurement: measurement, endedAt: now)
+        }
+        value = number
+    }
+
+    mutating func repeated(at time: Duration) { repeatedAt = max(repeatedAt ?? time, time) }
+
+    /// Without a site: a peer has stored the reading.
+    mutating func handOver(_ reading: Observation) {
+        hear(reading)
+        reader = .peer
+        violatedSince = nil
+    }
+
+    private mutating func hear(_ reading: Observation) {
+        heardAt = hasReading ? max(heardAt, reading.time) : reading.time
+        hasReading = true
+        source = reading.source
+    }
+
+    /// Compares the last value with the limits of a rule that has replaced `old`.
+    mutating func adapt(to rule: AlarmRule, from old: AlarmRule, now: Duration) {
+        if rule.window != old.window || rule.aggregate != old.aggregate {
+            window = Window()
+            value = nil
+        }
+        violatedSince = isViolated(rule) ? violatedSince ?? now : nil
+    }
+
+    private func isViolated(_ rule: AlarmRule, isActive: Bool = false) -> Bool {
+        value.map { rule.isViolated(by: $0, isActive: isActive) } == true
+    }
+
+    /// The state that the alarm should have at `time`.
+    ///
+    /// - Parameter heardUntil: See ``Contact/heardUntil(now:)``.
+    mutating func verdict(_ rule: AlarmRule, announced: AlarmState, at time: Duration, heardUntil: Duration)
+        -> AlarmState
+    {
+        if announced != .silent { wasBeyondLimit = announced == .beyondLimit }
+        // A silence that is known does not end because this gateway cannot confirm it.
+        let end = announced == .silent ? time : min(time, heardUntil)
+        if let silence = rule.silence, end - max(heardAt, repeatedAt ?? heardAt) > silence { return .silent }
+        guard hasReading else { return announced }
+        guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
+        if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
+        guard let violatedSince else { return .normal }
+        return time - violatedSince >= rule.hold ? .beyondLimit : announced
+    }
+
+    func detail(_ rule: AlarmRule, isBeyond: Bool) -> String {
+        rule.detail(of: value.map { ($0, source.series.unit) }, isBeyond: isBeyond)
+    }
+
+    var measurement: AlarmChange.Measurement? {
+        value.map { AlarmChange.Measurement(value: $0, unit: source.series.unit, time: heardAt) }
+    }
+
+    /// A violation that the holder may have missed. It is returned once.
+    mutating func takeMissed(now: Duration) -> Missed? {
+        missed.take().flatMap { now - $0.endedAt < Self.missedTime ? $0 : nil }
+    }
+
+    /// Adds what another gateway knows: a later reading, or an earlier beginning of the present violation or silence.
+    mutating func merge(_ other: AlarmEvidence, by rule: AlarmRule) {
+        guard other.hasReading else {
+            if !hasReading { heardAt = min(heardAt, other.heardAt) }
+            return
+        }
+        if !hasReading || other.heardAt > heardAt + CurrentValues.tolerance {
+            hasReading = true
+            heardAt = other.heardAt
+            value = other.value
+            // The other gateway may have other limits for a moment.
+            violatedSince = isViolated(rule) ? other.violatedSince ?? heardAt : nil
+        } else if let ours = violatedSince, let theirs = other.violatedSince,
+            heardAt - other.heardAt < CurrentValues.tolerance
+        {
+            violatedSince = min(ours, theirs)
+        }
+    }
+
+    // MARK: Encoding
+
+    /// The window is left out: a gateway that has just started fills its own.
+    func write(to bytes: inout [UInt8]) {
+        bytes.append(source: source)
+        bytes.append(duration: heardAt)
+        bytes.append(flag: hasReading)
+        bytes.append(optional: value) { $0.append(double: $1) }
+        bytes.append(optional: violatedSince) { $0.append(duration: $1) }
+    }
+
+    /// - Parameter offset: This gateway's clock minus that of the writer.
+    init(from reader: inout ByteReader, offset: Duration) throws {
+        source = try reader.siteSeries()
+        heardAt = try reader.duration() + offset
+        hasReading = try reader.flag()
+        value = try reader.optional { try $0.double() }
+        violatedSince = try reader.optional { try $0.duration() + offset }
+    }
+}

@@ -1,0 +1,116 @@
+import Duties
+import Model
+
+/// What people do with alarms, and what follows if they do nothing. All of its state is in the ledger.
+enum AlarmHandling {
+    /// `covey query '(alarms)'` has the earlier ones.
+    static let historyLimit = 100
+    private static let silenceLimit = 64
+
+    // MARK: Orders
+
+    /// Returns why it cannot be done; `nil` for success.
+    static func acknowledge(_ pattern: String, _ step: inout Step) -> String? {
+        let alarms = step.index.alarms.map(\.content).filter { $0.matches(pattern) }
+        guard !alarms.isEmpty else { return "no active alarm matches \"\(pattern)\"" }
+        for alarm in alarms where step.index.mark(.acknowledged, of: alarm.key) == nil {
+            step.add(.mark(AlarmMark(key: alarm.key, kind: .acknowledged)))
+            step.record(
+                "acknowledged", alarm: alarm.name, series: alarm.key.subject, text: "acknowledged \(alarm.metric)")
+        }
+        return nil
+    }
+
+    /// Returns why it cannot be done; `nil` for success.
+    static func silence(_ pattern: String, for length: Duration, _ step: inout Step) -> String? {
+        let earlier = step.index.silences.filter { $0.content.pattern == pattern }.map(\.entry)
+        guard length > .zero else {
+            guard !earlier.isEmpty else { return "there is no silence of \"\(pattern)\"" }
+            step.remove(earlier)
+            step.record("silenced", alarm: pattern, series: "", text: "the silence of \(pattern) is ended")
+            return nil
+        }
+        let name = Glob(String(pattern.prefix { $0 != ":" }))
+        let names = step.rules.alarms.map(\.rule.name) + step.index.alarms.map(\.content.name) + FaultMachine.codes
+        guard names.contains(where: name.matches) else { return "no alarm or fault matches \"\(pattern)\"" }
+        guard step.index.silences.count - earlier.count < silenceLimit else {
+            return "there are \(silenceLimit) silences already"
+        }
+        step.remove(earlier)
+        step.add(.silence(pattern: pattern, length: length))
+        step.record("silenced", alarm: pattern, series: "", text: "silenced \(pattern) for \(length.text)")
+        return nil
+    }
+
+    // MARK: Time
+
+    /// Ends silences, and repeats and escalates the alarms that nobody has acknowledged.
+    static func tick(_ step: inout Step) {
+        step.remove(step.index.silences.filter { step.age(of: $0.entry) >= $0.content.length }.map(\.entry))
+        step.remove(step.index.events.dropLast(historyLimit).map(\.entry))
+        // The other part of a partition may have ended the alarm.
+        for (key, marks) in step.index.marks where step.index.alarm(key) == nil { step.remove(marks.map(\.entry)) }
+        let known = Dictionary(step.rules.alarms.map { ($0.duty, $0.rule) }) { first, _ in first }
+        for (entry, alarm) in step.index.alarms {
+            let key = alarm.key
+            guard let rule = known[key.duty],
+                key.owner.map({ step.isPresent($0) }) ?? false ? key.owner == step.name : step.decides(key.duty),
+                !step.index.isSilenced(alarm), step.index.mark(.acknowledged, of: key) == nil
+            else { continue }
+            tend(alarm, entry, by: rule, &step)
+        }
+    }
+
+    private static func tend(_ alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, _ step: inout Step) {
+        let key = alarm.key
+        let (reminded, withheld) = (step.index.mark(.reminded, of: key), step.index.mark(.withheld, of: key))
+        var recipients: [DutyID] = []
+        let wasEscalated = step.index.mark(.escalated, of: key) != nil
+        if withheld != nil || rule.repeatInterval.map({ step.age(of: reminded ?? entry) >= $0 }) ?? false {
+            step.remove(
+                (step.index.marks[key] ?? []).filter { $0.content == .reminded || $0.content == .withheld }.map(\.entry)
+            )
+            step.add(.mark(AlarmMark(key: key, kind: .reminded)))
+            // Reminders must not pile up behind a dead uplink.
+            recipients = step.rules.duties(ofNotifiers: rule.notify + (wasEscalated ? rule.escalation : [])).filter {
+                notifier in
+                withheld != nil
+                    || !step.index.pending.contains { $0.content.notifier == notifier && $0.content.alarm == key }
+            }
+        }
+        if !rule.escalation.isEmpty, !wasEscalated, step.age(of: entry) >= rule.escalationDelay {
+            step.add(.mark(AlarmMark(key: key, kind: .escalated)))
+            step.record(
+                "escalated", alarm: alarm.name, series: key.subject,
+                text: "escalated \(alarm.metric) to \(rule.escalation.joined(separator: ", "))")
+            recipients += step.rules.duties(ofNotifiers: rule.escalation).filter { !recipients.contains($0) }
+        }
+        guard !recipients.isEmpty else { return }
+        var members = alarm.members
+        members["since"] = entry.time.iso8601
+        let time = step.age(of: entry).wholeUnits.text
+        members["text"] = "\(alarm.members["text"] ?? "") (\(time) ago; still active and not acknowledged)"
+        Outbox.notify(recipients, members, about: key, &step)
+    }
+
+    // MARK: History
+
+    static func notifyHistory(_ change: AlarmChange, _ step: inout Step) {
+        var members = change.members(now: step.now, wall: step.wall)
+        members["state"] = "history"
+        members["text"] =
+            "history \(change.rule.name): \(change.series) \(change.detail), at \(members["measured"] ?? "")"
+        step.record(members)
+        guard !step.index.isSilenced(change.rule.name), !step.index.isSilenced(change.metric) else { return }
+        Outbox.notify(step.rules.duties(ofNotifiers: change.rule.notify), members, about: nil, &step)
+    }
+}
+
+extension Duration {
+    /// Without the parts that people do not ask for: seconds of minutes, minutes of days.
+    var wholeUnits: Duration {
+        let seconds = components.seconds
+        let unit: Int64 = seconds < 120 ? 1 : seconds < 7200 ? 60 : 3600
+        return .seconds(seconds / unit * unit)
+    }
+}

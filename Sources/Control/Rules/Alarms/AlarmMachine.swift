@@ -1,0 +1,287 @@
+import Duties
+import Model
+
+/// Decides when alarms begin and end. Every gateway collects the evidence. The *owner* of an alarm compares it with the ledger, and
+/// announces the difference. A takeover, a restart and the end of a partition are thus the same case.
+///
+/// In a site, the owner is the holder of the rule's duty. Otherwise it is the gateway that stores the series.
+///
+/// Invariant: there are at most ``AlarmRule/alarmLimit`` alarms, and one for each rule and series.
+struct AlarmMachine: Sendable {
+    private struct Alarm: Sendable {
+        let key: AlarmKey
+        /// In the device `(alarms)`.
+        let metric: String
+        var evidence: AlarmEvidence
+    }
+
+    /// The alarms of one rule.
+    private struct Watch: Sendable {
+        let duty: DutyID
+        let rule: AlarmRule
+        let since: Duration
+        var alarms: [Alarm] = []
+        /// By the subject of the key.
+        var places: [String: Int] = [:]
+    }
+
+    private(set) var isOverLimit = false
+    /// Without a site: the metrics of the alarms that peers have stored as active.
+    var peerAlarms: Set<String> = []
+    private var watches: [Watch] = []
+    private var announcer = AlarmAnnouncer()
+    /// `true` until the alarms from before the site are taken over.
+    private var mayInherit: Bool
+
+    /// - Parameter hasLedger: `false` if no earlier process has left one.
+    init(hasLedger: Bool) { mayInherit = !hasLedger }
+
+    private var count: Int { watches.reduce(0) { $0 + $1.alarms.count } }
+
+    var isConsistent: Bool {
+        count <= AlarmRule.alarmLimit && watches.allSatisfy { $0.places.count == $0.alarms.count }
+    }
+
+    /// The series of which alarms have got readings.
+    var heardSeries: [Series] { watches.flatMap(\.alarms).filter(\.evidence.hasReading).map(\.evidence.source.series) }
+
+    var evidence: [(duty: DutyID, evidence: [AlarmEvidence])] { watches.map { ($0.duty, $0.alarms.map(\.evidence)) } }
+
+    // MARK: Rules
+
+    /// Alarms of a rule that keeps its name and series go on with their timers.
+    ///
+    /// - Parameters:
+    ///   - recalled: The series in the ring. They are watched from now on.
+    ///   - stored: The alarms that are active by the ring.
+    mutating func setRules(recalled: [SiteSeries], stored: Set<String>, wasSite: Bool, _ step: inout Step) {
+        let isSite = step.rules.isSite
+        announcer.restore(stored: stored)
+        // The alarms of a gateway that joins or leaves a site are entered anew from their stored states.
+        let own = step.index.alarms.filter { $0.entry.author == step.name && ($0.content.key.owner == nil) != isSite }
+        for alarm in own { step.ledger.end(alarm.content.key) }
+        mayInherit = mayInherit || !isSite || !own.isEmpty
+        isOverLimit = false
+        let earlier = exchange(&watches, with: [])
+        for (index, alarm) in step.rules.alarms.enumerated() {
+            let old = earlier.first {
+                wasSite == isSite && $0.duty == alarm.duty && $0.rule.watchesSame(as: alarm.rule)
+            }
+            var watch = Watch(duty: alarm.duty, rule: alarm.rule, since: old?.since ?? step.now)
+            for var kept in old?.alarms ?? []
+            where kept.evidence.reader == .peer || step.rules.exists(kept.evidence.source) {
+                if let old, old.rule != alarm.rule {
+                    kept.evidence.adapt(to: alarm.rule, from: old.rule, now: step.now)
+                }
+                watch.places[kept.key.subject] = watch.alarms.count
+                watch.alarms.append(kept)
+            }
+            watches.insert(watch, at: index)
+        }
+        watch(recalled, step)
+        if isSite, exchange(&mayInherit, with: false) { inherit(&step) }
+    }
+
+    /// Begins to count the silence of these series.
+    mutating func watch(_ sources: [SiteSeries], _ step: Step) {
+        for index in watches.indices {
+            for source in sources where matches(source, index) && step.rules.exists(source) {
+                _ = place(of: source, in: index, step)
+            }
+        }
+    }
+
+    private func matches(_ source: SiteSeries, _ watch: Int) -> Bool {
+        source.series.device != .alarms && watches[watch].rule.series.matches(source.series)
+    }
+
+    /// The index of a series' alarm, which is added if it is new; `nil` if there is no room.
+    private mutating func place(of source: SiteSeries, in watch: Int, _ step: Step) -> Int? {
+        let subject = source.description
+        if let place = watches[watch].places[subject] { return place }
+        guard count < AlarmRule.alarmLimit else {
+            isOverLimit = true
+            return nil
+        }
+        let metric = AlarmRule.metric(name: watches[watch].rule.name, subject: subject)
+        watches[watch].places[subject] = watches[watch].alarms.count
+        watches[watch].alarms.append(
+            Alarm(key: key(subject, watch, step), metric: metric, evidence: AlarmEvidence(source, now: step.now)))
+        return watches[watch].alarms.count - 1
+    }
+
+    private func key(_ subject: String, _ watch: Int, _ step: Step) -> AlarmKey {
+        AlarmKey(duty: watches[watch].duty, subject: subject, owner: step.rules.isSite ? nil : step.name)
+    }
+
+    /// People were told of these before the gateway joined the site, and their commands were sent.
+    private mutating func inherit(_ step: inout Step) {
+        for watch in watches {
+            for alarm in watch.alarms where [nil, step.name].contains(alarm.evidence.source.board) {
+                let source = alarm.evidence.source
+                guard announcer.isStored(AlarmRule.metric(name: watch.rule.name, subject: source.series.description)),
+                    step.index.alarm(alarm.key) == nil
+                else { continue }
+                announcer.resume(alarm.key, of: source, by: watch.rule, notifies: false, &step)
+            }
+        }
+    }
+
+    // MARK: Evidence
+
+    /// - Parameter duties: Those of the rules that match the series.
+    mutating func observe(_ reading: Observation, for duties: [DutyID], _ step: inout Step) {
+        let isHandedOver = !step.rules.isSite && reading.origin == .peer
+        guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
+        for index in watches.indices where duties.contains(watches[index].duty) {
+            let rule = watches[index].rule
+            guard isHandedOver || step.now - reading.time <= rule.maximumAge,
+                let place = place(of: reading.source, in: index, step),
+                watches[index].alarms[place].evidence.accepts(reading)
+            else { continue }
+            let key = watches[index].alarms[place].key
+            guard reading.kind != .repeated else {
+                watches[index].alarms[place].evidence.repeated(at: reading.time)
+                continue
+            }
+            guard !isHandedOver else {
+                watches[index].alarms[place].evidence.handOver(reading)
+                announcer.handOver(key, metric: watches[index].alarms[place].metric, &step)
+                continue
+            }
+            if watches[index].alarms[place].evidence.reader == .peer {
+                let isActive = peerAlarms.contains(watches[index].alarms[place].metric)
+                watches[index].alarms[place].evidence.reader = isActive ? .successor : .thisGateway
+            }
+            let isOwner = owns(index, step)
+            watches[index].alarms[place].evidence.observe(
+                reading, by: rule, mayBeMissed: !isOwner && step.index.alarm(key) == nil, now: step.now)
+            if isOwner { evaluate(place, in: index, at: reading.time, &step) }
+        }
+    }
+
+    /// Adds the evidence of a peer of the site.
+    mutating func merge(_ lists: [(duty: DutyID, evidence: [AlarmEvidence])], _ step: Step) {
+        for (duty, evidence) in lists {
+            guard let index = watches.firstIndex(where: { $0.duty == duty }) else { continue }
+            for other in evidence where matches(other.source, index) && step.rules.exists(other.source) {
+                guard let place = place(of: other.source, in: index, step) else { continue }
+                watches[index].alarms[place].evidence.merge(other, by: watches[index].rule)
+            }
+        }
+    }
+
+    /// An alarm that a merge has changed shows that its holder has seen what this gateway has seen.
+    mutating func ledgerMerged(from earlier: LedgerIndex, _ step: Step) {
+        for index in watches.indices {
+            for (place, alarm) in watches[index].alarms.enumerated() where alarm.evidence.missed != nil {
+                guard step.index.alarm(alarm.key) != earlier.alarm(alarm.key) else { continue }
+                watches[index].alarms[place].evidence.missed = nil
+            }
+        }
+    }
+
+    // MARK: Verdicts
+
+    private func owns(_ watch: Int, _ step: Step) -> Bool { !step.rules.isSite || step.decides(watches[watch].duty) }
+
+    mutating func tick(_ step: inout Step) {
+        guard step.isInformed || !step.rules.isSite else { return }
+        for (entry, alarm) in step.index.alarms { checkSubject(of: alarm, raisedBy: entry.author, &step) }
+        for watch in watches.indices where owns(watch, step) {
+            for place in watches[watch].alarms.indices { evaluate(place, in: watch, at: step.now, &step) }
+            checkAbsence(watch, &step)
+        }
+        step.ledger.commit()
+        announcer.endStoredAlarms(&step)
+    }
+
+    private mutating func evaluate(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) {
+        let reader = watches[watch].alarms[place].evidence.reader
+        guard reader != .peer else { return }
+        watches[watch].alarms[place].evidence.reader = .thisGateway
+        let rule = watches[watch].rule
+        let key = watches[watch].alarms[place].key
+        let source = watches[watch].alarms[place].evidence.source
+        if let missed = watches[watch].alarms[place].evidence.takeMissed(now: step.now), step.index.alarm(key) == nil {
+            let change = AlarmChange(
+                rule: rule, series: key.subject, isActive: true, detail: missed.detail, measurement: missed.measurement)
+            announcer.raise(change, key, of: source, as: .beyondLimit, &step)
+        }
+        // A peer has taken this gateway for dead, or a power cut has come between the ring and the ledger.
+        if !step.rules.isSite, step.index.alarm(key) == nil, announcer.isStored(watches[watch].alarms[place].metric) {
+            announcer.resume(key, of: source, by: rule, notifies: true, &step)
+        }
+        // The former reader may be dead, and what its command has switched on must still be switched off.
+        let announced = reader == .successor ? .beyondLimit : step.index.alarm(key)?.state(under: rule) ?? .normal
+        let verdict = watches[watch].alarms[place].evidence.verdict(
+            rule, announced: announced, at: time, heardUntil: step.contact.heardUntil(now: step.now))
+        guard verdict != announced || reader == .successor else { return }
+        let evidence = watches[watch].alarms[place].evidence
+        let detail =
+            verdict == .silent
+            ? "is silent for \(rule.silence?.text ?? "")" : evidence.detail(rule, isBeyond: verdict == .beyondLimit)
+        let change = AlarmChange(
+            rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
+            measurement: verdict == .silent ? nil : evidence.measurement)
+        if verdict == .normal {
+            announcer.clear(change, key, &step)
+        } else {
+            announcer.raise(change, key, of: source, as: verdict, &step)
+        }
+    }
+
+    /// Raises the alarm that no series has matched a rule with `silent`.
+    private mutating func checkAbsence(_ watch: Int, _ step: inout Step) {
+        let rule = watches[watch].rule
+        guard let silence = rule.silence, watches[watch].alarms.isEmpty,
+            step.contact.heardUntil(now: step.now) - watches[watch].since > silence
+        else { return }
+        let key = key(rule.absence, watch, step)
+        guard step.index.alarm(key) == nil else { return }
+        let detail = "no sensor matching \(rule.series.pattern) has reported"
+        announcer.raise(
+            AlarmChange(rule: rule, series: key.subject, isActive: true, detail: detail), key, of: nil, as: .silent,
+            &step)
+    }
+
+    /// Ends an alarm whose rule, device or gateway is gone, and watches the series of one that this gateway has not seen.
+    private mutating func checkSubject(of alarm: ActiveAlarm, raisedBy author: String, _ step: inout Step) {
+        let key = alarm.key
+        if let owner = key.owner, owner != step.name {
+            let known = step.duties.knownPeers
+            if step.isInformed, !known.isEmpty, !known.contains(owner), step.isResponsible(for: owner) {
+                announcer.clearUnwatched(alarm, &step)
+            }
+            return
+        }
+        let isOfThisScope = (key.owner == nil) == step.rules.isSite
+        guard isOfThisScope, let watch = watches.firstIndex(where: { $0.duty == key.duty }) else {
+            if key.owner != nil || step.isInformed && step.isAbandoned(key.duty, of: author) {
+                announcer.clearUnwatched(alarm, &step)
+            }
+            return
+        }
+        guard owns(watch, step), watches[watch].places[key.subject] == nil else { return }
+        let rule = watches[watch].rule
+        if key.subject == rule.absence {
+            guard !watches[watch].alarms.isEmpty || rule.silence == nil else { return }
+            let detail =
+                rule.silence == nil
+                ? "\(rule.series.pattern) is not watched for silence any more"
+                : "a sensor matching \(rule.series.pattern) now reports"
+            announcer.clear(AlarmChange(rule: rule, series: key.subject, isActive: false, detail: detail), key, &step)
+        } else if let source = alarm.source, matches(source, watch), step.rules.exists(source) {
+            _ = place(of: source, in: watch, step)
+        } else {
+            announcer.clearUnwatched(alarm, &step)
+        }
+    }
+}
+
+extension ActiveAlarm {
+    /// Without a site, earlier versions saved neither the series nor the cause. Only their silences have no value.
+    fileprivate func state(under rule: AlarmRule) -> AlarmState {
+        isSilence || source == nil && members["value"] == nil && rule.silence != nil ? .silent : .beyondLimit
+    }
+}

@@ -1,0 +1,47 @@
+import Model
+
+extension AlarmRule {
+    var hasThreshold: Bool { above != nil || below != nil }
+
+    /// Stands for the series in the alarm that no series has matched the rule.
+    var absence: String { "no \(series.pattern)" }
+
+    /// The metric of an alarm in the device `(alarms)`.
+    static func metric(name: String, subject: String) -> String {
+        var metric = "\(name): \(subject)"
+        guard metric.utf8.count > Limits.metricNameBytes else { return metric }
+        let hash = "~" + String(metric.stableHash, radix: 16)
+        while metric.utf8.count + hash.utf8.count > Limits.metricNameBytes { metric.removeLast() }
+        return metric + hash
+    }
+
+    /// - Parameter isActive: An active alarm lasts until the value has returned by the hysteresis.
+    func isViolated(by value: Double, isActive: Bool) -> Bool {
+        let margin = isActive ? hysteresis : 0
+        return value > (above ?? .infinity) - margin || value < (below ?? -.infinity) + margin
+    }
+
+    /// `is 1.5 °C, below 2`
+    func detail(of value: (number: Double, unit: String?)?, isBeyond: Bool, isPast: Bool = false) -> String {
+        guard let (number, unit) = value else { return "sends again" }
+        let amount = Self.text(of: number) + (unit.map { " " + $0 } ?? "")
+        let state =
+            window.map { "\(isPast ? "had" : "has") a \(aggregate.rawValue) of \(amount) in \($0.text)" }
+            ?? "\(isPast ? "was" : "is") \(amount)"
+        guard isBeyond else { return state }
+        if let above, number > above { return "\(state), above \(Self.text(of: above))" }
+        return state + (below.map { ", below \(Self.text(of: $0))" } ?? "")
+    }
+
+    /// `true` if both watch the same values, so that timers and windows may go on after a change from one to the other.
+    func watchesSame(as other: AlarmRule) -> Bool { name == other.name && series == other.series }
+
+    /// The limit that is nearest to a value.
+    func limit(near value: Double) -> Double? {
+        [above, below].compactMap(\.self).min { abs($0 - value) < abs($1 - value) }
+    }
+
+    static func text(of number: Double) -> String {
+        String(decoding: Value.number((number * 1e4).rounded() / 1e4).plainText, as: UTF8.self)
+    }
+}

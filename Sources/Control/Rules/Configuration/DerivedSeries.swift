@@ -1,0 +1,25 @@
+/// One `[[derived]]`.
+package struct DerivedSeries: Hashable, Sendable {
+    /// Raw values are the words of the configuration.
+    package enum Function: String, Hashable, Sendable, CaseIterable {
+        case sum
+        /// The first input minus all others.
+        case difference
+        /// The integral of the sum of powers in W or kW, in kWh.
+        case energy
+    }
+
+    package var name: String
+    package var function: Function
+    /// `DEVICE/METRIC` of each input.
+    package var inputs: [String]
+    package var interval = Duration.seconds(10)
+    /// An input that is older counts as unknown.
+    package var maximumAge = Duration.seconds(600)
+
+    package init(name: String, function: Function, inputs: [String]) {
+        self.name = name
+        self.function = function
+        self.inputs = inputs
+    }
+}

@@ -1,0 +1,47 @@
+package import Duties
+package import Model
+
+/// The rules of one gateway, with their duties.
+package struct RuleSet: Sendable {
+    package struct Alarm: Hashable, Sendable {
+        let duty: DutyID
+        let rule: AlarmRule
+
+        package init(_ rule: AlarmRule, duty: DutyID) {
+            self.rule = rule
+            self.duty = duty
+        }
+    }
+
+    package struct Notifier: Hashable, Sendable {
+        let name: String
+        let duty: DutyID
+        /// How long a fault must last before it is told; `nil` if none is.
+        let faultDelay: Duration?
+
+        package init(_ name: String, duty: DutyID, faultDelay: Duration? = nil) {
+            self.name = name
+            self.duty = duty
+            self.faultDelay = faultDelay
+        }
+    }
+
+    /// In a site, the holder of a rule's duty decides for all series. Otherwise each gateway decides for the series that it stores.
+    package var isSite = true
+    package var alarms: [Alarm] = []
+    package var derived: [(duty: DutyID, rule: DerivedSeries)] = []
+    package var notifiers: [Notifier] = []
+    package var controls: [ControlRule] = []
+    /// The devices of this gateway that have the verbs on and off.
+    package var relays: [Relay] = []
+    /// The name in notifications; `nil` for that of the gateway.
+    package var siteName: String?
+    /// Returns `false` for the series of a device that was removed, whose silence is no alarm.
+    package var exists: @Sendable (SiteSeries) -> Bool = { _ in true }
+    /// Returns `true` for a device of this gateway whose series belong to the site, and not to this board.
+    package var isOfSite: @Sendable (DeviceID) -> Bool = { _ in true }
+
+    package init() {}
+
+    func duties(ofNotifiers names: [String]) -> [DutyID] { notifiers.filter { names.contains($0.name) }.map(\.duty) }
+}

@@ -1,0 +1,169 @@
+import Duties
+import Model
+
+/// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where another has
+/// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does.
+///
+/// Invariant: energy joins a total only while ``Contact/isUpToDate(now:)``. Until then it is a guess, which a peer's total replaces.
+struct DerivationMachine: Sendable {
+    private struct Derivation: Sendable {
+        let duty: DutyID
+        var rule: DerivedSeries
+        var due: Duration
+        var integratedUntil: Duration
+        /// In kWh, since the last total that this gateway has stored or received.
+        var pending = 0.0
+
+        /// `true` for a reading of its own result.
+        func hasResult(_ series: Series) -> Bool { series.device == .derived && series.metric == rule.name }
+    }
+
+    /// Stored totals are rounded, so smaller gains prove nothing.
+    private static let roundingError = 1e-5
+
+    /// Derived series with an input that several boards have.
+    private(set) var ambiguousInputs: [(name: String, input: String)] = []
+    /// Increases when this gateway has changed a total.
+    private(set) var revision: UInt64 = 0
+    private var derivations: [Derivation] = []
+    private var totalsByDuty: [DutyID: EnergyTotal]
+
+    init(totals: [(duty: DutyID, total: EnergyTotal)]) { totalsByDuty = Dictionary(totals.map { ($0, $1) }) { $1 } }
+
+    var totals: [(duty: DutyID, total: EnergyTotal)] {
+        derivations.compactMap { derivation in totalsByDuty[derivation.duty].map { (derivation.duty, $0) } }
+    }
+
+    /// A series that keeps its name and function keeps its total.
+    mutating func setRules(_ values: CurrentValues, _ step: Step) {
+        for index in derivations.indices { integrate(index, until: step.now, values) }
+        derivations = step.rules.derived.map { duty, rule in
+            let due = step.now + rule.interval
+            var derivation =
+                derivations.first { $0.duty == duty }
+                ?? Derivation(duty: duty, rule: rule, due: due, integratedUntil: step.now)
+            derivation.rule = rule
+            derivation.due = min(derivation.due, due)
+            return derivation
+        }
+    }
+
+    /// Call it before the table gets a new value of an input, as each power holds until the next.
+    ///
+    /// - Parameter duties: Those of the rules that have the input.
+    mutating func inputWillChange(at time: Duration, for duties: [DutyID], _ values: CurrentValues) {
+        for index in derivations.indices where duties.contains(derivations[index].duty) {
+            integrate(index, until: time, values)
+        }
+    }
+
+    // MARK: Totals
+
+    /// Continues from a total that the ring has. It may be later than the saved one, or from before the site.
+    mutating func recall(_ reading: Observation, _ values: CurrentValues, _ step: Step) {
+        guard let value = reading.number, reading.series.unit == "kWh" else { return }
+        for index in derivations.indices where derivations[index].hasResult(reading.series) {
+            let known = totalsByDuty[derivations[index].duty]
+            guard derivations[index].rule.function == .energy else { continue }
+            if step.rules.isSite {
+                let known = known ?? EnergyTotal()
+                guard max(value - known.imported, -value - known.exported) > Self.roundingError else { continue }
+                setTotal(known.merged(with: EnergyTotal(value: value)), of: index, now: step.now)
+            } else if reading.origin == .peer ? firstInput(of: index, values)?.origin == .peer : known == nil {
+                setTotal(EnergyTotal(value: value), of: index, now: step.now)
+            }
+        }
+    }
+
+    /// Adds the totals of a peer of the site.
+    mutating func merge(_ totals: [(duty: DutyID, total: EnergyTotal)], now: Duration) {
+        for (duty, total) in totals {
+            guard let index = derivations.firstIndex(where: { $0.duty == duty }) else { continue }
+            let merged = total.merged(with: totalsByDuty[duty] ?? total)
+            if merged != totalsByDuty[duty] { setTotal(merged, of: index, now: now) }
+        }
+    }
+
+    /// A peer has read the input while this gateway has heard nothing, so its total has the energy of that time.
+    mutating func dropGuesses(for duties: [DutyID], now: Duration) {
+        for index in derivations.indices where duties.contains(derivations[index].duty) {
+            derivations[index].pending = 0
+            derivations[index].integratedUntil = now
+        }
+    }
+
+    /// The total includes the energy that this gateway has counted meanwhile.
+    private mutating func setTotal(_ total: EnergyTotal, of index: Int, now: Duration) {
+        totalsByDuty[derivations[index].duty] = total
+        dropGuesses(for: [derivations[index].duty], now: now)
+    }
+
+    // MARK: Results
+
+    mutating func tick(_ values: CurrentValues, _ step: inout Step) {
+        ambiguousInputs = derivations.compactMap { derivation in
+            let rule = derivation.rule
+            return rule.inputs.first { sources(of: $0, for: rule, at: step.now, values).count > 1 }.map {
+                (rule.name, $0)
+            }
+        }
+        guard step.contact.isUpToDate(now: step.now) else { return }
+        for index in derivations.indices where derivations[index].due <= step.now {
+            derivations[index].due = max(derivations[index].due + derivations[index].rule.interval, step.now)
+            integrate(index, until: step.now, values)
+            let isOwner =
+                step.rules.isSite
+                ? step.decides(derivations[index].duty) : firstInput(of: index, values)?.origin == .thisGateway
+            if isOwner, let inputs = inputs(of: derivations[index].rule, at: step.now, values) {
+                store(index, from: inputs, &step)
+            }
+        }
+    }
+
+    private mutating func store(_ index: Int, from inputs: [Observation], _ step: inout Step) {
+        let rule = derivations[index].rule
+        let numbers = inputs.compactMap(\.number)
+        var unit = Set(inputs.map(\.series.unit)).count == 1 ? inputs[0].series.unit : nil
+        let value: Double
+        switch rule.function {
+        case .sum: value = numbers.reduce(0, +)
+        case .difference: value = numbers.dropFirst().reduce(numbers[0], -)
+        case .energy:
+            var total = totalsByDuty[derivations[index].duty] ?? EnergyTotal()
+            total.add(exchange(&derivations[index].pending, with: 0))
+            if totalsByDuty.updateValue(total, forKey: derivations[index].duty) != total { revision += 1 }
+            value = total.value
+            unit = "kWh"
+        }
+        let rounded = (value * 1e6).rounded() / 1e6
+        guard rounded.isFinite else { return }
+        let series = Series(device: .derived, metric: rule.name, unit: unit)
+        step.readings.append(Reading(series: series, stamp: step.stamp, value: .number(rounded)))
+    }
+
+    private mutating func integrate(_ index: Int, until time: Duration, _ values: CurrentValues) {
+        let rule = derivations[index].rule
+        let start = derivations[index].integratedUntil
+        derivations[index].integratedUntil = max(start, time)
+        guard rule.function == .energy, time > start, let inputs = inputs(of: rule, at: start, values) else { return }
+        let end = inputs.reduce(time) { min($0, $1.time + rule.maximumAge) }
+        let kilowatts = inputs.reduce(0) { $0 + ($1.number ?? 0) / ($1.series.unit == "kW" ? 1 : 1000) }
+        derivations[index].pending += kilowatts * ((end - start) / .seconds(3600))
+    }
+
+    /// `nil` unless each input has a number that is not older than `max_age`, from one board.
+    private func inputs(of rule: DerivedSeries, at time: Duration, _ values: CurrentValues) -> [Observation]? {
+        let inputs = rule.inputs.map { sources(of: $0, for: rule, at: time, values) }
+        return inputs.allSatisfy { $0.count == 1 && $0[0].number != nil } ? inputs.map { $0[0] } : nil
+    }
+
+    private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
+        -> [Observation]
+    {
+        values[input].compactMap(\.newest).filter { time - $0.time <= rule.maximumAge }
+    }
+
+    private func firstInput(of index: Int, _ values: CurrentValues) -> Observation? {
+        values[derivations[index].rule.inputs[0]].first?.newest
+    }
+}

@@ -1,0 +1,53 @@
+package import Duties
+package import Model
+
+extension RuleEngine {
+    package enum Event: Sendable {
+        /// Send it first, and after each change of the configuration or of the devices of the site.
+        case rules(RuleSet, RingSnapshot)
+        case inputs([RuleInput])
+        /// Send it once a second while ``RuleEngine/needsRing(hasOutsiders:at:)``.
+        case ring(RingSnapshot)
+        /// The conditions of this gateway. Send them about every ten seconds.
+        case conditions([Condition])
+        /// The texts of the keys that controls name, by `BUCKET/KEY`.
+        case setpoints([String: String])
+        case relay(String, RelayReport)
+        /// The devices to which nothing can be sent, with the reason. Send it once a second.
+        case readiness([String: String])
+        /// The command of ``Directive/command(_:for:)`` is done.
+        case commanded(RuleLedger.EntryID)
+        case order(RuleOrder, ticket: UInt64)
+        case message([UInt8], from: String)
+        /// An attempt to deliver the notification begins once the ticket is answered.
+        case sending(RuleLedger.EntryID, ticket: UInt64)
+        /// A notification was delivered, or is given up.
+        case finished(RuleLedger.EntryID)
+        /// The receiver of a notification or a heartbeat has answered.
+        case receiverAnswered
+        /// The state of ``Directive/save(_:revision:)`` is on the disk, or cannot be written.
+        case saved(revision: UInt64)
+        /// Send it about four times a second, and when duties have changed.
+        case tick
+    }
+
+    package enum Directive: Sendable {
+        case send([UInt8], to: String)
+        /// The states of alarms, which are urgent, and derived values.
+        case store([Reading], isUrgent: Bool)
+        /// Write the state for the next start. It replaces one that is still waiting.
+        case save([UInt8], revision: UInt64)
+        /// For the log.
+        case alarm(AlarmChange)
+        /// Send device, verb and argument as a command, at most once. Report success if there is an entry.
+        case command([String], for: RuleLedger.EntryID?)
+        /// Send the state to a relay of this gateway, without a claim.
+        case switchRelay(String, isOn: Bool)
+        /// A line for the audit trail of a relay, and who is behind it.
+        case audit(device: String, String, source: String)
+        /// For ``DutyMachine/Event/attempt(_:hasReached:)``.
+        case attempt(DutyID, hasReached: Bool)
+        /// An order is on the disk, or a notification may be sent. With a refusal, the order was not carried out.
+        case answer(ticket: UInt64, refusal: String?)
+    }
+}

@@ -1,0 +1,205 @@
+import Duties
+import Model
+
+// The way of a value: from a device, the ring or a peer, to the table, the alarms and the other gateways.
+extension RuleEngine {
+    /// Between two readings for peers of a series that is only watched for silence.
+    private static let thinnedInterval = Duration.milliseconds(250)
+
+    mutating func receive(_ inputs: [RuleInput], _ step: inout Step) {
+        var observations: [Observation] = []
+        for input in inputs {
+            switch input {
+            case .stored(let reading):
+                guard !reading.series.isDownsampled else { continue }
+                let source = source(of: reading.series, step)
+                noteAnswer(reading, of: source, &step)
+                if let observation = intake.admit(reading, of: source, now: step.now) {
+                    observations.append(observation)
+                }
+            case .unchanged(let reading):
+                let source = source(of: reading.series, step)
+                noteAnswer(reading, of: source, &step)
+                observations.append(
+                    Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .repeated))
+            case .lineRead(let reading):
+                let source = source(of: reading.series, step)
+                observations.append(
+                    Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .held))
+            case .unreachable(let device, let stamp):
+                // Earlier readings of this batch must be in the table first.
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                observations = values.all.compactMap(\.newest).filter { known in
+                    known.series.device == device && known.kind != .ended
+                        && known.source == source(of: known.series, step)
+                }.map { Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .ended) }
+            }
+        }
+        observeAndForward(observations, &step)
+    }
+
+    /// A new reading of a device of the site has come over the network.
+    private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
+        let device = source.series.device
+        guard source.board == nil, reading.quality != .stale, device != .derived, device != .alarms else { return }
+        step.contact.answered(at: reading.stamp.sinceBoot, now: step.now)
+    }
+
+    private func source(of series: Series, _ step: Step) -> SiteSeries {
+        SiteSeries(series, board: !step.rules.isSite || step.rules.isOfSite(series.device) ? nil : name)
+    }
+
+    mutating func observeAndForward(_ observations: [Observation], _ step: inout Step) {
+        var forwarded: [RuleMessage.Addressed] = []
+        let peers = step.rules.isSite ? step.duties.presentPeers : []
+        for observation in observations {
+            guard let match = observe(observation, &step), !peers.isEmpty else { continue }
+            if match.isThinned {
+                let sentAt = thinnedAt[observation.source]
+                if observation.kind == .held || sentAt.map({ observation.time - $0 < Self.thinnedInterval }) == true {
+                    continue
+                }
+                if sentAt != nil || thinnedAt.count < Limits.series { thinnedAt[observation.source] = observation.time }
+            }
+            let duties =
+                switch observation.kind {
+                case .sent: match.duties + match.controls
+                case .undated: match.duties
+                case .held, .repeated, .ended: match.controls
+                }
+            forwarded.append((observation, duties))
+        }
+        for bytes in messages(.readings, of: forwarded, now: step.now) {
+            step.directives += peers.map { .send(bytes, to: $0) }
+        }
+    }
+
+    /// Returns the rules that read the series; `nil` if there are none.
+    @discardableResult
+    private mutating func observe(_ observation: Observation, _ step: inout Step) -> Interests.Match? {
+        let match = interests.match(observation.series, step.rules)
+        guard match.isWanted else { return nil }
+        if !observation.kind.isConfirmation || values[observation.source]?.current?.number == nil {
+            derivation.inputWillChange(at: observation.time, for: match.duties, values)
+        }
+        values.observe(observation, named: match.name)
+        alarms.observe(observation, for: match.duties, &step)
+        if !match.controls.isEmpty { hasNewValues = true }
+        return match
+    }
+
+    // MARK: The ring
+
+    mutating func read(_ ring: RingSnapshot, _ step: inout Step) {
+        alarms.peerAlarms = ring.peerAlarms
+        if step.rules.isSite, intake.isRecalling(now: step.now) {
+            let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
+            alarms.watch(recalled.map(\.source), step)
+            recall(recalled, step)
+        }
+        let copies = intake.copies(in: ring, at: step.stamp)
+        // Each gateway may have its own derived series of one name.
+        for copy in copies where copy.series.device != .derived { observe(copy, &step) }
+        for copy in copies where copy.series.device == .derived && !step.rules.isSite {
+            derivation.recall(copy, values, step)
+        }
+    }
+
+    /// Earlier readings give inputs and totals, but raise no alarm and start no relay.
+    mutating func recall(_ recalled: [Observation], _ step: Step) {
+        for observation in recalled.sorted(by: { $0.time > $1.time }) {
+            derivation.recall(observation, values, step)
+            let match = interests.match(observation.series, step.rules)
+            guard match.isWanted, values[observation.source] == nil, step.rules.exists(observation.source) else {
+                continue
+            }
+            derivation.inputWillChange(at: step.now, for: match.duties, values)
+            values.observe(observation, named: match.name)
+        }
+    }
+
+    // MARK: Peers
+
+    mutating func receive(_ bytes: [UInt8], from peer: String, _ step: inout Step) {
+        let now = step.now
+        guard
+            let message = try? RuleMessage(bytes, offset: { exchange.offset(of: peer, run: $0, sentAt: $1, now: now) })
+        else {
+            ignoredMessages += 1
+            return
+        }
+        switch message {
+        case .state(let state, let wantsAnswer): merge(state, of: peer, wantsAnswer: wantsAnswer, &step)
+        // A gateway that has not got the site file yet goes by the copies of logs.
+        case _ where !step.rules.isSite: break
+        case .readings(let readings): for reading in readings { observe(reading, &step) }
+        case .readingsOfEarlierVersion(let readings):
+            for (reading, duties) in readings { observe(withKind(reading, duties: duties, step), &step) }
+        case .currentValues(let readings): learn(readings, &step)
+        }
+    }
+
+    /// Earlier versions send an undated reading only to alarms and derived series, and the end of a value only to controls.
+    private mutating func withKind(_ reading: Observation, duties: [DutyID], _ step: Step) -> Observation {
+        let controls = interests.match(reading.series, step.rules).controls
+        var reading = reading
+        if !controls.isEmpty, !controls.contains(where: duties.contains) {
+            reading.kind = .undated
+        } else if reading.value == .text("bad") {
+            reading.kind = .ended
+        }
+        return reading
+    }
+
+    private mutating func learn(_ readings: [Observation], _ step: inout Step) {
+        let heardUntil = step.contact.heardUntil(now: step.now)
+        for reading in readings where reading.source.board != name {
+            if reading.kind != .ended, reading.time > heardUntil + CurrentValues.tolerance {
+                derivation.dropGuesses(for: interests.match(reading.series, step.rules).duties, now: step.now)
+            }
+            if values.isNews(reading) { observe(reading, &step) }
+        }
+    }
+
+    private mutating func merge(_ state: RuleMessage.State, of peer: String, wantsAnswer: Bool, _ step: inout Step) {
+        interests.set(state.interests, of: peer, knownPeers: step.duties.knownPeers)
+        if step.rules.isSite {
+            alarms.merge(state.evidence, step)
+            derivation.merge(state.saved.totals, now: step.now)
+        }
+        let earlier = step.index
+        let revision = step.ledger.revision
+        step.ledger.merge(state.saved.ledger)
+        if step.ledger.revision != revision { alarms.ledgerMerged(from: earlier, step) }
+        exchange.receivedState(from: peer, wantsAnswer: wantsAnswer)
+        step.awaitsPeer = exchange.isWaiting
+    }
+
+    /// The ledger never travels without the evidence: a holder would end an alarm of which it has no readings. The current values
+    /// go first, as a peer may act once it has the state.
+    mutating func stateMessages(now: Duration) -> [Directive] {
+        let due = exchange.takeDue(now: now)
+        guard !due.isEmpty else { return [] }
+        let state = RuleMessage.State(
+            saved: savedRules, evidence: rules.isSite ? alarms.evidence : [],
+            interests: rules.isSite ? interests.own : []
+        ).encoded
+        let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
+        let table = messages(.currentValues, of: dated.map { ($0, []) }, now: now)
+        exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
+        isTooLarge = state.count > RuleMessage.stateLimit
+        return due.flatMap { peer in
+            let header = RuleMessage.header(.state, run: run, now: now) + [peer.wantsAnswer ? 1 : 0]
+            return ((peer.needsValues ? table : []) + (isTooLarge ? [] : [header + state])).map {
+                .send($0, to: peer.name)
+            }
+        }
+    }
+
+    private func messages(_ kind: RuleMessage.Kind, of readings: [RuleMessage.Addressed], now: Duration) -> [[UInt8]] {
+        stride(from: 0, to: readings.count, by: RuleMessage.readingsPerMessage).map { start in
+            RuleMessage.header(kind, run: run, now: now)
+                + RuleMessage.body(of: readings[start...].prefix(RuleMessage.readingsPerMessage))
+        }
+    }
+}

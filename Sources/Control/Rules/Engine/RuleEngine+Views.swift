@@ -1,0 +1,122 @@
+package import Duties
+package import Model
+
+/// An active alarm, for people.
+package struct AlarmView: Hashable, Sendable {
+    /// Its metric in the device `(alarms)`.
+    package let metric: String
+    /// The gateway that has raised it.
+    package let gateway: String
+    package let since: Milliseconds
+    /// Those of its first notification.
+    package let members: [String: String]
+    package let acknowledgedAt: Milliseconds?
+    package let isSilenced: Bool
+    package let isEscalated: Bool
+}
+
+// What the shell and people ask of the rules.
+extension RuleEngine {
+    /// Increases with each change of the alarms, notifications and relays.
+    package var revision: UInt64 { ledger.revision }
+
+    /// The state to write at a stop; `nil` if the disk has it.
+    package var unsavedState: [UInt8]? { ledger.revision == saving.durableRevision ? nil : savedRules.encoded }
+
+    /// `true` while the rules read the copies of other gateways' logs.
+    ///
+    /// - Parameter hasOutsiders: `true` if the cluster may have a ``RingSnapshot/Entry/Storer/outsider``.
+    package func needsRing(hasOutsiders: Bool, at stamp: Stamp) -> Bool {
+        let readsSeries = !interests.own.isEmpty
+        return readsSeries && (hasOutsiders || rules.isSite && intake.isRecalling(now: stamp.sinceBoot))
+    }
+
+    /// `true` once this gateway has learned what its peers know.
+    package func isInformed(_ duties: DutyMachine) -> Bool { !duties.isLearning && !exchange.isWaiting }
+
+    /// The machine whose invariant does not hold; `nil` if all do. Tests and simulators ask after each step.
+    package var brokenInvariant: String? {
+        if !ledger.isCommitted { return "LedgerReplica" }
+        if !alarms.isConsistent { return "AlarmMachine" }
+        return saving.isConsistent ? nil : "SaveMachine"
+    }
+
+    /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
+    package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
+
+    package var conditions: [Condition] {
+        var conditions = relays.conditions
+        conditions += silences.map {
+            Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
+        }
+        conditions += derivation.ambiguousInputs.map {
+            Condition(.inputAmbiguous, $0.name, "derived \($0.name) has no result, as several boards have \($0.input)")
+        }
+        if isTooLarge {
+            let text = "so many alarms are active that the other gateways no longer learn of them"
+            conditions.append(Condition(.alarmLimit, "state", text))
+        }
+        if alarms.isOverLimit {
+            let text = "alarms match more than \(AlarmRule.alarmLimit) series, and ignore the others"
+            conditions.append(Condition(.alarmLimit, "", text))
+        }
+        return conditions
+    }
+
+    // MARK: Alarms
+
+    /// The oldest first.
+    package var activeAlarms: [AlarmView] {
+        let index = ledger.index
+        return index.alarms.map { entry, alarm in
+            AlarmView(
+                metric: alarm.metric, gateway: entry.author, since: entry.time, members: alarm.members,
+                acknowledgedAt: index.mark(.acknowledged, of: alarm.key)?.time, isSilenced: index.isSilenced(alarm),
+                isEscalated: index.mark(.escalated, of: alarm.key) != nil)
+        }
+    }
+
+    /// The oldest first.
+    package var history: [(time: Milliseconds, gateway: String, event: AlarmEvent)] {
+        ledger.index.events.suffix(AlarmHandling.historyLimit).map { ($0.entry.time, $0.entry.author, $0.content) }
+    }
+
+    package var silences: [(pattern: String, until: Milliseconds)] {
+        ledger.index.silences.map { ($0.content.pattern, $0.entry.time.earlier(by: .zero - $0.content.length)) }
+    }
+
+    // MARK: Notifications
+
+    /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
+    package var lostNotifications: UInt64 { outbox.lost }
+
+    /// The notification to deliver next; `nil` if there is none, or while a peer may know that it was delivered.
+    package func nextNotification(for notifier: DutyID) -> (id: RuleLedger.EntryID, content: SiteNotification)? {
+        guard !exchange.isWaiting else { return nil }
+        return ledger.index.pending.first { $0.content.notifier == notifier }.map { ($0.entry.id, $0.content) }
+    }
+
+    /// `true` if the notifier has got an alarm or a fault that has not ended.
+    package func hasTrouble(for notifier: DutyID) -> Bool {
+        let index = ledger.index
+        return index.alarms.contains { Outbox.isNotified(notifier, of: $0.content, index, rules) }
+            || index.toldFaults.contains { $0.content.notifier == notifier }
+    }
+
+    /// `true` if another gateway of the site that is present has a fault.
+    package var hasFaultOfPeer: Bool {
+        rules.isSite && ledger.index.faults.contains { relays.presentPeers.contains($0.entry.author) }
+    }
+
+    // MARK: Relays
+
+    package var relayStates: [(gateway: String, state: RelayState)] {
+        ledger.index.relays.filter { $0.entry.author == name || relays.presentPeers.contains($0.entry.author) }.map {
+            ($0.entry.author, $0.content)
+        }
+    }
+
+    package var overrides: [(device: String, until: Milliseconds)] {
+        ledger.index.overrides.map { ($0.content.demand.device, $0.entry.time.earlier(by: .zero - $0.content.length)) }
+    }
+}

@@ -1,0 +1,187 @@
+package import Duties
+package import Model
+
+/// The alarms, controls, derived series, relays and notifications of one gateway. Pure.
+///
+/// A step passes one event through these machines, which share the replicated ``RuleLedger``:
+///
+///     Intake ─▶ CurrentValues ─┬▶ AlarmMachine ─▶ Demands ─▶ RelayMachine
+///                     ▲        ├▶ DerivationMachine             ▲
+///      peers ─────────┘        └────────────────────────────────┘
+///     AlarmMachine, FaultMachine ─▶ Outbox, LastWords
+///
+/// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a site, each gateway
+/// decides for the series that it stores, and gets those of others from the copies of their logs.
+package struct RuleEngine: Sendable {
+    /// Messages that could not be read.
+    package internal(set) var ignoredMessages = 0
+    /// `true` if the state of an earlier run could not be read.
+    package let hasLostSavedState: Bool
+
+    let name: String
+    let run: UInt64
+    var rules = RuleSet()
+    var ledger = LedgerReplica()
+    var intake = Intake()
+    var interests = Interests()
+    var values = CurrentValues()
+    var alarms: AlarmMachine
+    var derivation: DerivationMachine
+    var relays = RelayMachine()
+    var faults = FaultMachine()
+    var outbox = Outbox()
+    var exchange = StateExchange()
+    /// `true` while the state does not fit a message to a peer.
+    var isTooLarge = false
+    /// When each series that is only watched for silence was last sent to peers.
+    var thinnedAt: [SiteSeries: Duration] = [:]
+    /// `true` if a relay may need another state because of a value of this step.
+    var hasNewValues = false
+    private var lastWords = LastWords()
+    private var contact = Contact()
+    private(set) var saving: SaveMachine
+    private var formerDuties: Set<DutyID> = []
+
+    /// - Parameters:
+    ///   - run: Random.
+    ///   - saved: What an earlier run has saved.
+    package init(name: String, run: UInt64, saved: [UInt8]?) {
+        self.name = name
+        self.run = run
+        var reader = ByteReader(saved ?? [])
+        let state = try? SavedRules(from: &reader)
+        hasLostSavedState = saved != nil && state == nil
+        if let state { ledger.merge(state.ledger) }
+        alarms = AlarmMachine(hasLedger: state != nil)
+        derivation = DerivationMachine(totals: state?.totals ?? [])
+        saving = SaveMachine(saved: saved, revision: ledger.revision)
+    }
+
+    package mutating func step(_ event: Event, duties: DutyMachine, at stamp: Stamp) -> [Directive] {
+        let now = stamp.sinceBoot
+        exchange.setPeers(duties.presentPeers, now: now)
+        contact.update(hasPeers: exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite, now: now)
+        let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
+        var step = Step(
+            name: name, run: run, duties: duties, stamp: stamp, now: now, rules: rules, formerDuties: formerDuties,
+            contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
+        handle(event, &step)
+        step.ledger.commit()
+        step.ledger.stampEntries(now: now)
+        if Swift.exchange(&hasNewValues, with: false) || step.ledger.revision != before.all || !event.isFrequent {
+            relays.steer(values, &step)
+            step.ledger.commit()
+            step.ledger.stampEntries(now: now)
+        }
+        rules = step.rules
+        formerDuties = step.formerDuties
+        contact = step.contact
+        ledger = step.ledger
+        if ledger.ownRevision != before.own || rules.isSite && derivation.revision != before.totals {
+            exchange.markChanged()
+        }
+        var directives = step.directives
+        if !step.readings.isEmpty {
+            directives.append(.store(step.readings, isUrgent: step.readings.contains { $0.series.device == .alarms }))
+        }
+        return directives + stateMessages(now: now) + save(after: event, for: step.durableDirectives, now: now)
+    }
+
+    private mutating func handle(_ event: Event, _ step: inout Step) {
+        switch event {
+        case .rules(let new, let ring): setRules(new, ring, &step)
+        case .inputs(let inputs): receive(inputs, &step)
+        case .ring(let ring): read(ring, &step)
+        case .conditions(let conditions): faults.record(conditions, &step)
+        case .setpoints(let texts): relays.setpoints = texts
+        case .relay(let device, let report): relays.receive(report, of: device, &step)
+        case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
+        case .commanded(let id): Demands.confirm([id], &step)
+        case .order(let order, let ticket):
+            if let refusal = perform(order, &step) {
+                step.directives.append(.answer(ticket: ticket, refusal: refusal))
+            } else {
+                step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
+            }
+        case .message(let bytes, let peer): receive(bytes, from: peer, &step)
+        case .sending(let id, let ticket):
+            lastWords.recordSending(id, &step)
+            // Its alarm must get its `cleared` after any power cut.
+            if saving.maySaveAtOnce(now: step.now) {
+                step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
+            } else {
+                step.directives.append(.answer(ticket: ticket, refusal: nil))
+            }
+        case .finished(let id): lastWords.recordFinished(id, &step)
+        case .receiverAnswered: step.contact.answered(at: step.now, now: step.now)
+        case .saved(let revision): saving.saved(revision: revision)
+        case .tick: tick(&step)
+        }
+    }
+
+    private mutating func setRules(_ new: RuleSet, _ ring: RingSnapshot, _ step: inout Step) {
+        let old = Swift.exchange(&step.rules, with: new)
+        step.formerDuties.formUnion(old.alarms.map(\.duty) + old.notifiers.map(\.duty))
+        interests.setRules(new)
+        intake.setRules(new, now: step.now)
+        relays.setRules(after: old, &step)
+        derivation.setRules(values, step)
+        values.keepBoards(where: new.exists)
+        let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
+        alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, &step)
+        recall(recalled, step)
+        exchange.markChanged()
+    }
+
+    private mutating func tick(_ step: inout Step) {
+        let (current, history) = intake.tick(now: step.now)
+        for change in history { AlarmHandling.notifyHistory(change, &step) }
+        observeAndForward(current, &step)
+        derivation.tick(values, &step)
+        alarms.tick(&step)
+        guard step.isInformed else { return }
+        AlarmHandling.tick(&step)
+        faults.tick(&step)
+        outbox.review(&step)
+        lastWords.correct(&step)
+    }
+
+    /// Returns why it cannot be done; `nil` for success.
+    private func perform(_ order: RuleOrder, _ step: inout Step) -> String? {
+        switch order {
+        case .acknowledge(let pattern): AlarmHandling.acknowledge(pattern, &step)
+        case .silence(let pattern, let length): AlarmHandling.silence(pattern, for: length, &step)
+        case .override(let device, let isOn, let length): Demands.override(device, isOn: isOn, for: length, &step)
+        case .endOverride(let device): Demands.endOverride(of: device, &step)
+        }
+    }
+
+    /// Without a site, totals continue from the ring.
+    var savedRules: SavedRules { SavedRules(ledger: ledger.set, totals: rules.isSite ? derivation.totals : []) }
+
+    private mutating func save(after event: Event, for waiting: [Directive], now: Duration) -> [Directive] {
+        let isDue =
+            switch event {
+            case .tick: saving.isDue(revision: ledger.revision, now: now)
+            case .finished: saving.maySaveAtOnce(now: now)
+            default: false
+            }
+        var directives: [Directive] = []
+        if isDue || !waiting.isEmpty,
+            let save = saving.save(savedRules.encoded, revision: ledger.revision, hasTotals: rules.isSite, now: now)
+        {
+            directives.append(save)
+        }
+        return directives + saving.release(adding: waiting, now: now)
+    }
+}
+
+extension RuleEngine.Event {
+    /// These come thousands of times a second.
+    fileprivate var isFrequent: Bool {
+        switch self {
+        case .inputs, .message: true
+        default: false
+        }
+    }
+}

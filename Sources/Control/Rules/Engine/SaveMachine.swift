@@ -1,0 +1,74 @@
+/// Decides when the state of the rules is saved, and holds back the directives that need it on the disk. A relay that is switched
+/// or an alarm that is notified before that would never be taken back after a power cut.
+///
+/// Invariant: no revision is durable before it was requested.
+struct SaveMachine: Sendable {
+    private enum Disk {
+        case responsive
+        /// A save has missed its deadline. Nothing waits for further ones until one is done.
+        case slow
+    }
+
+    private struct Held: Sendable {
+        let directive: RuleEngine.Directive
+        let revision: UInt64
+        let deadline: Duration
+    }
+
+    /// A disk that hangs must not keep an alarm from people.
+    static let patience = Duration.seconds(5)
+    /// A change is saved at once, but a flapping sensor or thousands of alarms must not wear out the card.
+    private static let bytesPerSecond = 32 << 10
+    /// Totals change all the time, and the ring has them too.
+    private static let totalsPause = Duration.seconds(60)
+
+    private var bytes: [UInt8]?
+    private var requestedRevision: UInt64
+    private var requestedAt = Duration.zero
+    /// The last revision that was written, or could not be.
+    private(set) var durableRevision: UInt64
+    private var disk = Disk.responsive
+    private var held: [Held] = []
+
+    var isConsistent: Bool { durableRevision <= requestedRevision }
+
+    init(saved: [UInt8]?, revision: UInt64) {
+        bytes = saved
+        requestedRevision = revision
+        durableRevision = revision
+    }
+
+    private var pause: Duration { .seconds(1 + (bytes?.count ?? 0) / Self.bytesPerSecond) }
+
+    func isDue(revision: UInt64, now: Duration) -> Bool {
+        now - requestedAt >= (revision == requestedRevision ? Self.totalsPause : pause)
+    }
+
+    /// A large state is not written for each of its notifications.
+    func maySaveAtOnce(now: Duration) -> Bool { pause == .seconds(1) || now - requestedAt >= pause }
+
+    /// Returns the directive that writes the state; `nil` if the disk has it.
+    ///
+    /// - Parameter hasTotals: `true` if the state may differ from the last one although the revision does not.
+    mutating func save(_ state: [UInt8], revision: UInt64, hasTotals: Bool, now: Duration) -> RuleEngine.Directive? {
+        let isNew = revision != requestedRevision || hasTotals && state != bytes
+        bytes = state
+        requestedRevision = revision
+        requestedAt = now
+        return isNew ? .save(state, revision: revision) : nil
+    }
+
+    mutating func saved(revision: UInt64) {
+        durableRevision = max(durableRevision, revision)
+        disk = .responsive
+    }
+
+    /// Adds directives that wait for the last save, and returns all that need wait no longer, in their order.
+    mutating func release(adding new: [RuleEngine.Directive], now: Duration) -> [RuleEngine.Directive] {
+        held += new.map { Held(directive: $0, revision: requestedRevision, deadline: now + Self.patience) }
+        if held.contains(where: { $0.revision > durableRevision && $0.deadline <= now }) { disk = .slow }
+        let ready = held.prefix { disk == .slow || $0.revision <= durableRevision }.map(\.directive)
+        held.removeFirst(ready.count)
+        return ready
+    }
+}

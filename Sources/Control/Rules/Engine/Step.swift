@@ -1,0 +1,89 @@
+import Duties
+import Model
+
+/// What the machines of a ``RuleEngine`` share during one of its steps: the time, the peers, the ledger and the output.
+struct Step {
+    let name: String
+    let run: UInt64
+    let duties: DutyMachine
+    let stamp: Stamp
+    let now: Duration
+    var rules: RuleSet
+    /// Duties that this gateway had earlier in this run.
+    var formerDuties: Set<DutyID>
+    var contact: Contact
+    /// `true` while a peer that has just become present may know better.
+    var awaitsPeer: Bool
+    var ledger: LedgerReplica
+    var directives: [RuleEngine.Directive] = []
+    /// These wait until the ledger is on the disk.
+    var durableDirectives: [RuleEngine.Directive] = []
+    /// Readings for the ring.
+    var readings: [Reading] = []
+
+    var wall: Milliseconds { stamp.wall }
+    var index: LedgerIndex { ledger.index }
+
+    // MARK: The ledger
+
+    @discardableResult
+    mutating func add(_ content: RuleLedger.Content) -> RuleLedger.EntryID {
+        let id = ledger.set.nextID(origin: run)
+        ledger.add(RuleLedger.Entry(id: id, author: name, time: wall, isTimeTrusted: stamp.isTrusted, content: content))
+        return id
+    }
+
+    mutating func remove(_ entries: [RuleLedger.Entry]) { ledger.remove(entries.map(\.id)) }
+
+    /// The time since an entry was added. Where clocks are not trusted, it counts from its arrival or this gateway's start.
+    func age(of entry: RuleLedger.Entry) -> Duration {
+        let seen = now - (ledger.arrival(of: entry.id) ?? now)
+        guard entry.id.origin != run, entry.isTimeTrusted, stamp.isTrusted else { return seen }
+        return max(seen, .milliseconds(wall.rawValue &- entry.time.rawValue))
+    }
+
+    /// Adds a line to the history of alarms.
+    mutating func record(_ state: String, alarm: String, series: String, text: String) {
+        add(.event(AlarmEvent(state: state, alarm: alarm, series: series, text: text)))
+    }
+
+    /// - Parameter members: Those of a notification.
+    mutating func record(_ members: [String: String]) {
+        record(
+            members["state"] ?? "", alarm: members["alarm"] ?? "", series: members["series"] ?? "",
+            text: members["text"] ?? "")
+    }
+
+    // MARK: Peers
+
+    /// `true` once this gateway has learned what its peers know.
+    var isInformed: Bool { !duties.isLearning && !awaitsPeer }
+
+    func decides(_ duty: DutyID) -> Bool { duties.holds(duty) && !awaitsPeer }
+
+    func isPresent(_ gateway: String) -> Bool { gateway == name || duties.presentPeers.contains(gateway) }
+
+    /// `true` if this gateway looks after an entry of `author`: it is the author, or the first present gateway if that is away.
+    func isResponsible(for author: String) -> Bool {
+        let peers = duties.presentPeers
+        return author == name || !peers.contains(author) && peers.allSatisfy { name < $0 }
+    }
+
+    /// `true` if the membership has given it up. One that is only out of reach may get a removal through others, and undo it.
+    func isDead(_ gateway: String) -> Bool {
+        guard !isPresent(gateway) else { return false }
+        return !duties.knownPeers.contains(gateway)
+            || index.faults.contains { entry, fault in
+                entry.author == name && fault.code == ConditionKind.peerMissing.code && fault.subject == gateway
+            }
+    }
+
+    /// `true` if no present gateway has the duty any more, and this one must clear up the entries of `author`. A duty that only a
+    /// gateway which is away has had is not gone.
+    func isAbandoned(_ duty: DutyID, of author: String) -> Bool {
+        !duties.isOffered(duty) && isResponsible(for: author) && (author == name || formerDuties.contains(duty))
+    }
+
+    /// The present gateways that can switch the device.
+    func offerers(of device: String) -> [String] { duties.offerers(of: Duty.relay(device).id) }
+}

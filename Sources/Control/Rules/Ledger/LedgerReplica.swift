@@ -1,0 +1,83 @@
+import Model
+
+/// This gateway's copy of the ``RuleLedger``, with its index. Removals take effect at ``commit()``, so that thousands of them in one
+/// step cost one pass.
+///
+/// Invariant: between two steps, no removal waits.
+struct LedgerReplica: Sendable {
+    private(set) var set = RuleLedger()
+    private(set) var index = LedgerIndex(RuleLedger())
+    /// Increases with each change.
+    private(set) var revision: UInt64 = 0
+    /// Increases with each change that this gateway has made.
+    private(set) var ownRevision: UInt64 = 0
+    private var removed: Set<RuleLedger.EntryID> = []
+    /// The entries of these alarms from before that id go with the next commit.
+    private var endedAlarms: [AlarmKey: RuleLedger.EntryID] = [:]
+    private var firstSeen: [RuleLedger.EntryID: Duration] = [:]
+    private var stampedRevision: UInt64?
+
+    var isCommitted: Bool { removed.isEmpty && endedAlarms.isEmpty }
+
+    /// When the entry has appeared here; `nil` if that was in this step.
+    func arrival(of id: RuleLedger.EntryID) -> Duration? { firstSeen[id] }
+
+    mutating func add(_ entry: RuleLedger.Entry) {
+        set.add(entry)
+        index.add(entry)
+        markChanged()
+    }
+
+    mutating func remove(_ ids: [RuleLedger.EntryID]) { removed.formUnion(ids) }
+
+    /// Removes an alarm with its marks. Both parts of a partition may have raised it.
+    mutating func end(_ key: AlarmKey) {
+        guard index.alarm(key) != nil else { return }
+        index.hide(key)
+        endedAlarms[key] = set.nextID(origin: 0)
+    }
+
+    mutating func commit() {
+        guard !isCommitted else { return }
+        set.remove { [removed, endedAlarms] entry in
+            if removed.contains(entry.id) { return true }
+            guard let key = entry.content.alarmKey, let end = endedAlarms[key] else { return false }
+            return entry.id < end
+        }
+        removed = []
+        endedAlarms = [:]
+        index = LedgerIndex(set)
+        markChanged()
+    }
+
+    mutating func merge(_ other: RuleLedger) {
+        commit()
+        let before = set.entries
+        set.merge(other)
+        guard set.entries != before else { return }
+        revision += 1
+        index = LedgerIndex(set)
+    }
+
+    /// Notes the arrival of the entries that are new.
+    mutating func stampEntries(now: Duration) {
+        guard stampedRevision != revision else { return }
+        stampedRevision = revision
+        firstSeen = Dictionary(set.entries.map { ($0.id, firstSeen[$0.id] ?? now) }) { first, _ in first }
+    }
+
+    private mutating func markChanged() {
+        revision += 1
+        ownRevision += 1
+    }
+}
+
+extension RuleLedger.Content {
+    fileprivate var alarmKey: AlarmKey? {
+        switch self {
+        case .alarm(let alarm): alarm.key
+        case .mark(let mark): mark.key
+        default: nil
+        }
+    }
+}

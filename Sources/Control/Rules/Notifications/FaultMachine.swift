@@ -1,0 +1,115 @@
+import Duties
+import Model
+
+/// Each gateway enters those of its conditions that people must know of. The holder of a notifier compares them with what it has
+/// told, and sends one message for all that have begun, and one for all that have ended.
+struct FaultMachine: Sendable {
+    /// All gateways that have one of these mean the same.
+    private static let commonKinds: [ConditionKind] = [
+        .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing,
+    ]
+    private static let ownKinds: [ConditionKind] = [
+        .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
+        .segmentRetired,
+        .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .relayNotFollowing, .relayConflict,
+        .controlUnable, .controlOverrun,
+    ]
+    static let codes = (commonKinds + ownKinds).map(\.code)
+
+    /// For each gateway.
+    private static let faultLimit = 32
+    private static let listedFaults = 8
+    /// A fault has ended when two looks at the conditions have not found it. That also covers a restart.
+    private static let endTime = Duration.seconds(15)
+    /// Faults that will be due within this time go with one that is.
+    private static let gatherTime = Duration.seconds(30)
+    /// Uplinks often fail for some minutes, and nothing is lost by that.
+    private static let uploadFactor = 10
+
+    /// When each of this gateway's faults was last among its conditions.
+    private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
+
+    mutating func record(_ conditions: [Condition], _ step: inout Step) {
+        let faults = conditions.filter { $0.peer == nil && Self.codes.contains($0.code) }.prefix(Self.faultLimit)
+            .map { condition in
+                let isCommon = Self.commonKinds.contains { $0.code == condition.code }
+                let names =
+                    condition.code == ConditionKind.peerMissing.code
+                    || step.rules.siteName == nil && step.duties.knownPeers.isEmpty
+                let text =
+                    condition.code == ConditionKind.peerMissing.code
+                    ? "gateway \(condition.subject) does not answer" : condition.text
+                return Fault(
+                    code: condition.code, subject: condition.subject, gateway: isCommon ? nil : step.name,
+                    text: String((names ? text : "on \(step.name), " + text).unicodeScalars.prefix(300)))
+            }
+        let own = step.index.faults.filter { $0.entry.author == step.name }
+        var seen: [RuleLedger.EntryID: Duration] = [:]
+        for (entry, fault) in own {
+            let time = faults.contains(where: fault.isSame) ? step.now : lastSeen[entry.id] ?? step.now
+            if step.now - time >= Self.endTime { step.remove([entry]) } else { seen[entry.id] = time }
+        }
+        for fault in faults where !own.contains(where: { $0.content.isSame(as: fault) }) {
+            seen[step.add(.fault(fault))] = step.now
+        }
+        lastSeen = seen
+    }
+
+    func tick(_ step: inout Step) {
+        guard !step.index.faults.isEmpty || !step.index.toldFaults.isEmpty else { return }
+        let known = step.duties.knownPeers
+        // Nobody knows if the card of a dead gateway is well again. What it saw of others is out of date.
+        let current = step.index.faults.filter { entry, fault in
+            step.isPresent(entry.author) || fault.gateway != nil && (known.isEmpty || known.contains(entry.author))
+        }
+        step.remove(
+            step.index.faults.filter { item in
+                step.isDead(item.entry.author) && !current.contains { $0.entry.id == item.entry.id }
+            }.map(\.entry))
+        step.remove(
+            step.index.toldFaults.filter { entry, told in
+                !step.rules.notifiers.contains { $0.duty == told.notifier }
+                    && step.isAbandoned(told.notifier, of: entry.author)
+            }.map(\.entry))
+        for notifier in step.rules.notifiers where step.decides(notifier.duty) { notify(notifier, of: current, &step) }
+    }
+
+    private func notify(_ notifier: SiteRuleSet.Notifier, of current: [LedgerIndex.Item<Fault>], _ step: inout Step) {
+        let told = step.index.toldFaults.filter { $0.content.notifier == notifier.duty }
+        let ended = told.filter { item in !current.contains { $0.content.isSame(as: item.content.fault) } }
+        step.remove(ended.map(\.entry))
+        Self.send(ended.map(\.content.fault), isActive: false, to: notifier, &step)
+        guard let delay = notifier.faultDelay else { return }
+        let waits = current.filter { _, fault in
+            let isAboutItself = fault.code == ConditionKind.notifierFailing.code && fault.subject == notifier.name
+            return !isAboutItself && !step.index.isSilenced(fault.code)
+                && !told.contains { $0.content.fault.isSame(as: fault) }
+        }.map { entry, fault in
+            let isUplink = [ConditionKind.sinkUnavailable, .notifierFailing].contains { $0.code == fault.code }
+            return (fault: fault, rest: delay * (isUplink ? Self.uploadFactor : 1) - step.age(of: entry))
+        }
+        guard waits.contains(where: { $0.rest <= .zero }) else { return }
+        let begun = Self.distinct(waits.filter { $0.rest <= min(Self.gatherTime, delay) }.map(\.fault))
+        for fault in begun { step.add(.toldFault(fault, notifier: notifier.duty)) }
+        Self.send(begun, isActive: true, to: notifier, &step)
+    }
+
+    private static func distinct(_ faults: [Fault]) -> [Fault] {
+        faults.reduce(into: []) { list, fault in if !list.contains(where: fault.isSame) { list.append(fault) } }
+    }
+
+    static func send(_ all: [Fault], isActive: Bool, to notifier: SiteRuleSet.Notifier, _ step: inout Step) {
+        let faults = Self.distinct(all)
+        guard !faults.isEmpty else { return }
+        let listed = faults.prefix(Self.listedFaults)
+        let more = faults.count > listed.count ? "; and \(faults.count - listed.count) more" : ""
+        let members = [
+            "alarm": "(faults)", "state": isActive ? "active" : "cleared",
+            "severity": AlarmRule.Severity.warning.rawValue,
+            "series": listed.map { $0.subject.isEmpty ? $0.code : "\($0.code) \($0.subject)" }.joined(separator: ", "),
+            "text": (isActive ? "FAULT: " : "fault ended: ") + listed.map(\.text).joined(separator: "; ") + more,
+        ]
+        if step.index.events.last?.content.text != members["text"] { step.record(members) }
+        Outbox.notify([notifier.duty], members, about: nil, faults: faults, &step)
+    }
+}

@@ -1,0 +1,78 @@
+import Duties
+import Model
+
+/// The notifications that wait for their delivery. They are in the ledger, so that any gateway with the notifier can send them.
+///
+/// Invariant: after ``review(_:)``, the gateway that is responsible for them keeps at most ``totalLimit``.
+struct Outbox: Sendable {
+    /// For each notifier. Of older ones, only the last word about each alarm stays.
+    private static let notificationLimit = 256
+    /// Of those that wait for any notifier, and of those that were sent, so that the ledger fits a message.
+    static let totalLimit = 1024
+
+    /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
+    private(set) var lost: UInt64 = 0
+
+    /// `true` if the notifier has got the alarm, or will get it.
+    static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: LedgerIndex, _ rules: RuleSet) -> Bool {
+        guard index.mark(.withheld, of: alarm.key) == nil else { return false }
+        if alarm.notifiers.contains(notifier) { return true }
+        let rule = rules.alarms.first { $0.duty == alarm.key.duty }?.rule
+        let escalation = index.mark(.escalated, of: alarm.key) == nil ? [] : rule?.escalation ?? []
+        return rules.duties(ofNotifiers: alarm.notifierNames + (rule?.notify ?? []) + escalation).contains(notifier)
+    }
+
+    /// Adds the members that name the sender, and an id that stays the same in all attempts.
+    static func notify(
+        _ notifiers: [DutyID], _ content: [String: String], about alarm: AlarmKey?, faults: [Fault] = [],
+        _ step: inout Step
+    ) {
+        var members = content
+        members["gateway"] = step.name
+        members["site"] = step.rules.siteName
+        members["time"] = step.wall.iso8601
+        members["text"] = "\(step.rules.siteName ?? step.name): \(content["text"] ?? "")"
+        members["id"] = step.ledger.set.nextID(origin: step.run).description
+        for duty in notifiers {
+            let name = step.rules.notifiers.first { $0.duty == duty }?.name ?? ""
+            step.add(
+                .notification(
+                    SiteNotification(notifier: duty, notifierName: name, alarm: alarm, members: members, faults: faults)
+                ))
+        }
+    }
+
+    mutating func review(_ step: inout Step) {
+        // A gateway that stops offers no duties, and still has its notifiers.
+        func isGone(_ item: LedgerIndex.Item<SiteNotification>) -> Bool {
+            !step.rules.notifiers.contains { $0.duty == item.content.notifier }
+                && step.isAbandoned(item.content.notifier, of: item.entry.author)
+        }
+        var counts: [DutyID: Int] = [:]
+        var subjects: [DutyID: Set<AlarmKey>] = [:]
+        var moved: [SiteNotification] = []
+        for (place, item) in step.index.pending.reversed().enumerated() {
+            let (entry, notification) = item
+            counts[notification.notifier, default: 0] += 1
+            let isLastWord =
+                notification.alarm.map { subjects[notification.notifier, default: []].insert($0).inserted } ?? false
+            let isSurplus =
+                counts[notification.notifier] ?? 0 > Self.notificationLimit && !isLastWord || place >= Self.totalLimit
+            if isGone(item), let successor = step.rules.notifiers.first(where: { $0.name == notification.notifierName })
+            {
+                // Its faults are left out: the successor is told of those that last as of new ones.
+                moved.append(
+                    SiteNotification(
+                        notifier: successor.duty, notifierName: successor.name, alarm: notification.alarm,
+                        members: notification.members))
+            } else if isGone(item) || isSurplus && step.isResponsible(for: entry.author) {
+                lost += 1
+            } else {
+                continue
+            }
+            step.remove([entry])
+        }
+        for notification in moved.reversed() { step.add(.notification(notification)) }
+        step.remove(step.index.sent.filter(isGone).map(\.entry))
+    }
+}

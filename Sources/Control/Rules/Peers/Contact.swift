@@ -1,0 +1,86 @@
+/// Tells a last survivor from a board without a network. Both have lost all peers, but only the survivor gets answers from sensors,
+/// relays, polled devices or notifiers. The other must not conclude anything from what it does not hear.
+///
+/// | state | event | next |
+/// |---|---|---|
+/// | with peers | the last peer is gone | alone |
+/// | alone | an answer, at most 10 s after the last | alone, and it has heard everything until then |
+/// | alone | an answer after a longer gap | learning: the network may have just returned, and peers may know better |
+/// | learning | 15 s are over | alone, and it has heard everything until its last answer |
+/// | any | the state of a peer has arrived | with peers |
+///
+/// Invariant: ``heardUntil(now:)`` never goes back, and is never in the future.
+struct Contact: Sendable {
+    private enum State {
+        /// Also that of a gateway that has no peers to lose.
+        case withPeers
+        case alone
+        case learning(until: Duration)
+    }
+
+    /// Longer than a takeover and a poll.
+    private static let longestGap = Duration.seconds(10)
+    /// Gateways find each other again within this time.
+    private static let learningTime = Duration.seconds(15)
+    /// All that is left of a site may be one board and its dead sensors. Their silence is reported late, but it is reported.
+    private static let longestDoubt = Duration.seconds(3600)
+
+    private var state = State.withPeers
+    private var lostPeersAt = Duration.zero
+    private var lastAnswer = Duration.zero
+    private var heard = Duration.zero
+    /// When ``heard`` has last advanced without peers.
+    private var confirmedAt: Duration?
+
+    /// - Parameter hasPeers: `true` if a peer is present and has sent its state, or if the gateway needs none.
+    mutating func update(hasPeers: Bool, now: Duration) {
+        switch state {
+        case _ where hasPeers:
+            state = .withPeers
+            heard = now
+        case .withPeers:
+            state = .alone
+            lostPeersAt = now
+            lastAnswer = now
+            heard = now
+            confirmedAt = nil
+        case .learning(let end) where end <= now:
+            state = .alone
+            confirm(now: now)
+        case .alone, .learning: break
+        }
+    }
+
+    /// Records that something on the network has answered at `time`.
+    mutating func answered(at time: Duration, now: Duration) {
+        guard time >= lastAnswer else { return }
+        let gap = time - exchange(&lastAnswer, with: min(time, now))
+        guard case .alone = state else { return }
+        if gap <= Self.longestGap {
+            confirm(now: now)
+        } else {
+            state = .learning(until: now + Self.learningTime)
+            confirmedAt = nil
+        }
+    }
+
+    /// The time until which silence of a sensor was real silence.
+    func heardUntil(now: Duration) -> Duration { max(heard, now - Self.longestDoubt) }
+
+    /// `true` if no peer is likely to know more of the present.
+    func isUpToDate(now: Duration) -> Bool {
+        if case .withPeers = state { return true }
+        return confirmedAt.map { now - $0 <= Self.longestGap } == true || now - heard >= Self.longestDoubt
+    }
+
+    /// `true` if peers may have a later value than one from `time`, and may have switched a relay for it.
+    func doubts(valueOf time: Duration) -> Bool {
+        if case .withPeers = state { return false }
+        return time < lostPeersAt && heard < lostPeersAt + Self.learningTime
+    }
+
+    private mutating func confirm(now: Duration) {
+        heard = lastAnswer
+        confirmedAt = now
+    }
+}

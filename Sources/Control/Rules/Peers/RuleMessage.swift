@@ -1,0 +1,150 @@
+import Duties
+import Model
+
+/// What a gateway needs after all gateways of the site were off.
+///
+/// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``.
+struct SavedRules: Sendable {
+    var ledger = RuleLedger()
+    var totals: [(duty: DutyID, total: EnergyTotal)] = []
+
+    var encoded: [UInt8] {
+        var bytes: [UInt8] = [1]
+        ledger.write(to: &bytes)
+        bytes.append(list: totals) { bytes, entry in
+            bytes.append(duty: entry.duty)
+            bytes.append(double: entry.total.imported)
+            bytes.append(double: entry.total.exported)
+        }
+        return bytes
+    }
+}
+
+extension SavedRules {
+    init(from reader: inout ByteReader) throws {
+        guard try reader.byte() == 1 else { throw FormatError.invalid("format") }
+        ledger = try RuleLedger(from: &reader)
+        totals = try reader.list(limit: RuleMessage.dutyLimit, "totals") {
+            (try $0.duty(), EnergyTotal(imported: try $0.double(), exported: try $0.double()))
+        }
+    }
+}
+
+/// A message between the rules of two gateways.
+///
+/// It begins with its kind as a byte, 8 bytes of the sender's run, and the sender's time. Times are signed varints: milliseconds of the
+/// sender's monotonic clock. Further kinds and further bytes are of later versions, and are ignored.
+///
+/// | kind | rest | trailer, which earlier versions lack |
+/// |---|---|---|
+/// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text |
+/// | 2, current values | as 0, without duties | as 0 |
+enum RuleMessage {
+    /// Earlier versions give a reading only to the rules with these duties.
+    typealias Addressed = (reading: Observation, duties: [DutyID])
+
+    struct State {
+        let saved: SavedRules
+        let evidence: [(duty: DutyID, evidence: [AlarmEvidence])]
+        let interests: [Interest]
+
+        /// The same for all peers.
+        var encoded: [UInt8] {
+            var bytes = saved.encoded
+            bytes.append(list: evidence) { bytes, watch in
+                bytes.append(duty: watch.duty)
+                bytes.append(list: watch.evidence) { $1.write(to: &$0) }
+            }
+            bytes.append(list: interests) { bytes, interest in
+                bytes.append(interest.kind.rawValue)
+                bytes.append(text: interest.text)
+            }
+            return bytes
+        }
+    }
+
+    /// Raw values are part of the format.
+    enum Kind: UInt8 {
+        case readings, state, currentValues
+    }
+
+    case readings([Observation])
+    /// They have no kinds.
+    case readingsOfEarlierVersion([Addressed])
+    case state(State, wantsAnswer: Bool)
+    case currentValues([Observation])
+
+    /// More than the rules of a gateway.
+    static let dutyLimit = 2048
+    /// What the link between gateways takes, without room for the header.
+    static let stateLimit = (2 << 20) - 1024
+    /// So many of the longest series and values fit that limit.
+    static let readingsPerMessage = 1024
+    private static let readingLimit = 1 << 16
+
+    static func header(_ kind: Kind, run: UInt64, now: Duration) -> [UInt8] {
+        var bytes = [kind.rawValue]
+        bytes.append(fixed: run)
+        bytes.append(duration: now)
+        return bytes
+    }
+
+    static func body(of readings: ArraySlice<Addressed>) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(list: Array(readings)) { bytes, entry in
+            bytes.append(source: entry.reading.source)
+            bytes.append(value: entry.reading.kind == .ended ? .text("bad") : entry.reading.value)
+            bytes.append(duration: entry.reading.time)
+            bytes.append(list: entry.duties) { $0.append(duty: $1) }
+        }
+        return bytes + readings.map(\.reading.kind.rawValue)
+    }
+
+    /// - Parameter offset: Gets the sender's run and time, and returns this gateway's clock minus the sender's.
+    init(_ bytes: [UInt8], offset: (UInt64, Duration) -> Duration) throws {
+        var reader = ByteReader(bytes)
+        guard let kind = Kind(rawValue: try reader.byte()) else { throw FormatError.invalid("kind") }
+        let offset = offset(try reader.fixed(UInt64.self), try reader.duration())
+        guard kind != .state else {
+            let wantsAnswer = try reader.flag()
+            self = .state(try Self.state(from: &reader, offset: offset), wantsAnswer: wantsAnswer)
+            return
+        }
+        let addressed: [Addressed] = try reader.list(limit: Self.readingLimit, "readings") { reader in
+            let reading = try Observation(
+                source: reader.siteSeries(), value: reader.value(), time: reader.duration() + offset, origin: .peer)
+            return (reading, try reader.list(limit: Self.dutyLimit, "duties") { try $0.duty() })
+        }
+        if kind == .readings, reader.isAtEnd {
+            self = .readingsOfEarlierVersion(addressed)
+            return
+        }
+        let readings = try addressed.map { reading, _ in
+            var reading = reading
+            // A kind of a later version is not known to be a usable value.
+            reading.kind = Observation.Kind(rawValue: try reader.byte()) ?? .ended
+            return reading
+        }
+        self = kind == .readings ? .readings(readings) : .currentValues(readings)
+    }
+
+    private static func state(from reader: inout ByteReader, offset: Duration) throws -> State {
+        let saved = try SavedRules(from: &reader)
+        let evidence = try reader.list(limit: dutyLimit, "rules") { reader in
+            (
+                duty: try reader.duty(),
+                evidence: try reader.list(limit: AlarmRule.alarmLimit, "series") {
+                    try AlarmEvidence(from: &$0, offset: offset)
+                }
+            )
+        }
+        guard !reader.isAtEnd else { return State(saved: saved, evidence: evidence, interests: []) }
+        let interests = try reader.list(limit: Interests.limit, "interests") { reader in
+            Interest(
+                kind: Interest.Kind(rawValue: try reader.byte()) ?? .values,
+                text: try reader.text(limit: 1 << 16, "pattern"))
+        }
+        return State(saved: saved, evidence: evidence, interests: interests)
+    }
+}

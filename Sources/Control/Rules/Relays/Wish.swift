@@ -1,0 +1,31 @@
+/// What a control or an alarm wants of a relay.
+struct Wish {
+    /// What the rule knows. Knowledge outranks ignorance.
+    enum Basis {
+        /// A control with a current value, from this time.
+        case controlValue(Duration)
+        /// An alarm whose series has a current value.
+        case alarmValue
+        /// A schedule, a rest after `max_on`, or an alarm without a current value.
+        case rule
+        /// A control that has its sensor and limits, but not the time for its schedule.
+        case noTime
+        /// A control without its sensor or a limit.
+        case noInput
+        case outsideSchedule
+    }
+
+    let isOn: Bool
+    let reason: String
+    let basis: Basis
+    var maintains = true
+
+    /// `true` if the other wish decides instead of this one, and that is no conflict.
+    func yields(to other: Wish) -> Bool {
+        switch (basis, other.basis) {
+        case (.outsideSchedule, .outsideSchedule): false
+        case (.outsideSchedule, _), (.noInput, .alarmValue), (.noTime, .alarmValue), (.noTime, .controlValue): true
+        default: false
+        }
+    }
+}

@@ -1,0 +1,138 @@
+import Model
+
+/// Keeps readings that are not current away from the alarms, and reports what they would have raised as history. Pure.
+///
+/// | reading | result |
+/// |---|---|
+/// | older than `max_age` of its alarms | history |
+/// | from a broker's queue, so that its age is not known | the last of a burst counts, and the others are history |
+struct Backlog: Sendable {
+    /// A burst is over after this time without a reading.
+    private static let quietTime = Duration.seconds(1)
+
+    private struct Episodes: Sendable {
+        let rule: AlarmRule
+        var window = Window()
+        var violatedSince: Duration?
+        /// `true` once the present violation has lasted long enough.
+        var isBeyond = false
+        /// Since the last report.
+        var count = 0
+        var last: AlarmChange.Measurement?
+    }
+
+    private struct Track: Sendable {
+        let series: Series
+        var episodes: [Episodes]
+        var newest: Duration?
+        var held: Observation?
+        var heardAt: Duration?
+    }
+
+    private var rules: [AlarmRule] = []
+    private var shortestAge = Duration.zero
+    private var tracks: [Track] = []
+    private var places: [Series: Int] = [:]
+
+    mutating func setRules(_ new: [AlarmRule]) {
+        guard new != rules else { return }
+        rules = new
+        shortestAge = new.map(\.maximumAge).min() ?? .zero
+        for index in tracks.indices { tracks[index].episodes = episodes(of: tracks[index].series) }
+    }
+
+    private func episodes(of series: Series) -> [Episodes] {
+        rules.filter { $0.series.matches(series) }.map { Episodes(rule: $0) }
+    }
+
+    /// Returns `true` if the alarms get the reading now.
+    mutating func admit(_ reading: Observation, isQueued: Bool, now: Duration) -> Bool {
+        let isDoubtful = isQueued || now - reading.time > shortestAge
+        guard !rules.isEmpty, isDoubtful || !tracks.isEmpty, let place = place(of: reading.series, adds: isDoubtful),
+            let maximumAge = tracks[place].episodes.map(\.rule.maximumAge).max()
+        else { return true }
+        if let held = tracks[place].held.take() { record(held, in: place) }
+        let isOld = now - reading.time > maximumAge
+        if isOld {
+            record(reading, in: place)
+        } else if isQueued {
+            tracks[place].held = reading
+        } else {
+            if tracks[place].episodes.contains(where: { now - reading.time > $0.rule.maximumAge }) {
+                record(reading, in: place) { now - reading.time > $0.maximumAge }
+                tracks[place].heardAt = now
+            }
+            tracks[place].newest = max(tracks[place].newest ?? reading.time, reading.time)
+            return true
+        }
+        tracks[place].heardAt = now
+        return false
+    }
+
+    /// Returns the last readings of the bursts that are over, and one change for each alarm that their history has raised.
+    mutating func tick(now: Duration) -> (current: [Observation], history: [AlarmChange]) {
+        var current: [Observation] = []
+        var history: [AlarmChange] = []
+        for place in tracks.indices where tracks[place].heardAt.map({ now - $0 >= Self.quietTime }) ?? false {
+            tracks[place].heardAt = nil
+            let held = tracks[place].held.take()
+            current += [held].compactMap(\.self)
+            for index in tracks[place].episodes.indices {
+                let entry = tracks[place].episodes[index]
+                tracks[place].episodes[index].count = 0
+                // The alarm itself tells of a violation that lasts.
+                let lasts =
+                    entry.isBeyond
+                    && held?.value.asNumber.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
+                guard entry.count > (lasts ? 1 : 0), let last = entry.last else { continue }
+                let detail = entry.rule.detail(of: (last.value, last.unit), isBeyond: true, isPast: true)
+                history.append(
+                    AlarmChange(
+                        rule: entry.rule, series: tracks[place].series.description, isActive: true,
+                        detail: detail + (entry.count > 1 ? ", the last of \(entry.count) times" : ""),
+                        measurement: last))
+            }
+        }
+        return (current, history)
+    }
+
+    private mutating func place(of series: Series, adds: Bool) -> Int? {
+        if let place = places[series] { return place }
+        guard adds, tracks.count < Limits.series else { return nil }
+        places[series] = tracks.count
+        tracks.append(Track(series: series, episodes: episodes(of: series)))
+        return tracks.count - 1
+    }
+
+    /// A pack that is sent again has nothing new.
+    private mutating func record(
+        _ reading: Observation, in place: Int, where isHistory: (AlarmRule) -> Bool = { _ in true }
+    ) {
+        guard tracks[place].newest.map({ $0 + .milliseconds(1) < reading.time }) ?? true,
+            let number = reading.value.asNumber
+        else {
+            return
+        }
+        tracks[place].newest = reading.time
+        for index in tracks[place].episodes.indices where isHistory(tracks[place].episodes[index].rule) {
+            var entry = tracks[place].episodes[index]
+            defer { tracks[place].episodes[index] = entry }
+            let rule = entry.rule
+            guard
+                let value = rule.window.map({ entry.window.add(number, at: reading.time, length: $0, rule.aggregate) })
+                    ?? number
+            else { continue }
+            guard rule.isViolated(by: value, isActive: entry.isBeyond) else {
+                entry.violatedSince = nil
+                entry.isBeyond = false
+                continue
+            }
+            let since = entry.violatedSince ?? reading.time
+            entry.violatedSince = since
+            guard !entry.isBeyond, reading.time - since >= rule.hold else { continue }
+            entry.isBeyond = true
+            entry.count += 1
+            entry.last = AlarmChange.Measurement(value: value, unit: reading.series.unit, time: reading.time)
+        }
+    }
+}

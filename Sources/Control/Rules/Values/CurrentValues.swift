@@ -1,0 +1,90 @@
+import Model
+
+/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and derived series
+/// read it, and keep no inputs of their own.
+///
+/// Invariant: a reading is replaced only by a later one, and a confirmation never changes a value.
+struct CurrentValues: Sendable {
+    struct Entry: Sendable {
+        /// The newest reading whose time is known, or the end of the value.
+        fileprivate var dated: Observation?
+        /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
+        fileprivate var confirmation: Observation?
+        fileprivate var undated: Observation?
+
+        /// The dated value, with the last time at which it was known to hold.
+        var current: Observation? { confirmation ?? dated }
+
+        /// Also one that may be old.
+        var newest: Observation? {
+            guard let current, let undated else { return current ?? undated }
+            return undated.time > current.time ? undated : current
+        }
+
+        /// What a peer needs to have the same current value.
+        var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
+
+        fileprivate mutating func observe(_ observation: Observation) {
+            if observation.kind == .undated {
+                if observation.time >= undated?.time ?? observation.time { undated = observation }
+            } else if observation.kind.isConfirmation, let current, current.kind != .ended {
+                if observation.value == current.value, observation.time > current.time { confirmation = observation }
+            } else if observation.time >= dated?.time ?? observation.time {
+                dated = observation
+                confirmation = nil
+            }
+        }
+    }
+
+    /// Times of other gateways are late by the time that a message takes. Smaller differences mean the same reading.
+    static let tolerance = Duration.milliseconds(200)
+    /// Of boards with a series of one name.
+    private static let boardLimit = 16
+
+    /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the series.
+    private var entries: [String: [Entry]] = [:]
+
+    subscript(name: String) -> [Entry] { entries[name] ?? [] }
+
+    subscript(source: SiteSeries) -> Entry? {
+        self[source.series.description].first { $0.newest?.source.board == source.board }
+    }
+
+    /// Ascending by name.
+    var all: [Entry] { entries.sorted { $0.key < $1.key }.flatMap(\.value) }
+
+    /// `true` if the series has a dated value that is not older than `maximumAge`.
+    func isCurrent(_ source: SiteSeries, maximumAge: Duration, now: Duration) -> Bool {
+        guard let observation = self[source]?.current else { return false }
+        return observation.kind != .ended && now - observation.time <= maximumAge
+    }
+
+    /// `false` if the table has this observation already, or a later one.
+    func isNews(_ observation: Observation) -> Bool {
+        guard !observation.kind.isConfirmation, let known = self[observation.source]?.dated else { return true }
+        return observation.time > known.time + Self.tolerance
+    }
+
+    /// - Parameter name: `DEVICE/METRIC` of the observation.
+    mutating func observe(_ observation: Observation, named name: String) {
+        guard entries.count < Limits.series || entries[name] != nil else { return }
+        Self.update(&entries[name, default: []], with: observation)
+    }
+
+    /// Forgets the series of boards that no longer have them.
+    mutating func keepBoards(where exists: (SiteSeries) -> Bool) {
+        entries = entries.compactMapValues { boards in
+            let kept = boards.filter { $0.newest.map { $0.source.board == nil || exists($0.source) } == true }
+            return kept.isEmpty ? nil : kept
+        }
+    }
+
+    private static func update(_ boards: inout [Entry], with observation: Observation) {
+        if let place = boards.firstIndex(where: { $0.newest?.source.board == observation.source.board }) {
+            boards[place].observe(observation)
+        } else if boards.count < boardLimit {
+            boards.append(Entry())
+            boards[boards.count - 1].observe(observation)
+        }
+    }
+}

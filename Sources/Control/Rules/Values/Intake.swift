@@ -1,0 +1,72 @@
+import Model
+
+/// Turns what devices and the ring deliver into observations, and keeps history away from the rules.
+struct Intake: Sendable {
+    /// A longer gap between two steps means that the process was suspended.
+    private static let suspensionThreshold = Duration.seconds(4)
+    /// A gateway that returns gets copies of later readings for a while.
+    private static let recallTime = Duration.seconds(60)
+
+    private var backlog = Backlog()
+    private var lastStep: Duration?
+    /// Messages wait in the socket while a process is suspended, and then get the time of its return. Those of this time may be old.
+    private var suspension: ClosedRange<Duration>?
+    private var recallsUntil = Duration.zero
+    private var seenCopies: Set<RingSnapshot.Entry> = []
+
+    mutating func setRules(_ rules: RuleSet, now: Duration) {
+        backlog.setRules(rules.alarms.map(\.rule))
+        recallsUntil = now + Self.recallTime
+    }
+
+    /// `true` while the ring may get readings from before the start.
+    func isRecalling(now: Duration) -> Bool { now < recallsUntil }
+
+    /// Returns `nil` for a reading that is history, or may turn out to be.
+    mutating func admit(_ reading: Reading, of source: SiteSeries, now: Duration) -> Observation? {
+        noticeSuspension(now: now)
+        var observation = Observation(
+            source: source, value: reading.value, time: reading.measuredAt, kind: Observation.Kind(reading.quality))
+        guard observation.kind != .ended else { return observation }
+        if suspension?.contains(now) == true { observation.kind = .undated }
+        return backlog.admit(observation, isQueued: observation.kind == .undated, now: now) ? observation : nil
+    }
+
+    /// Returns the last readings of the bursts that are over, and what the others would have raised.
+    mutating func tick(now: Duration) -> (current: [Observation], history: [AlarmChange]) {
+        lastStep = lastStep ?? now
+        noticeSuspension(now: now)
+        return backlog.tick(now: now)
+    }
+
+    /// The readings of gateways that send none, as far as they are new, and later than this gateway's own.
+    mutating func copies(in ring: RingSnapshot, at stamp: Stamp) -> [Observation] {
+        let theirs = ring.latest.filter { $0.storer == .outsider && $0.source.board == nil }
+        let seen = exchange(&seenCopies, with: Set(theirs))
+        let new = theirs.filter { !seen.contains($0) }
+        guard !new.isEmpty else { return [] }
+        let own = ring.latest.filter { $0.storer == .thisGateway }.map { ($0.source.series, $0.time) }
+        let ownTimes = Dictionary(own, uniquingKeysWith: max)
+        return new.filter { entry in ownTimes[entry.source.series].map { $0 < entry.time } ?? true }.map { entry in
+            Observation(
+                source: entry.source, value: entry.value, time: stamp.sinceBoot(at: entry.time),
+                kind: Observation.Kind(entry.quality), origin: .peer)
+        }
+    }
+
+    /// The last readings of the site and of this board. The hardware of other boards is left out, as a gateway of an earlier version
+    /// may not send its further readings.
+    func recalled(from ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
+        ring.latest.filter { $0.storer != .outsider && [nil, gateway].contains($0.source.board) }.map { entry in
+            Observation(
+                source: entry.source, value: entry.quality == .bad ? .text("bad") : entry.value,
+                time: stamp.sinceBoot(at: entry.time), kind: .undated, origin: .ring)
+        }
+    }
+
+    private mutating func noticeSuspension(now: Duration) {
+        guard let earlier = lastStep else { return }
+        lastStep = now
+        if now - earlier > Self.suspensionThreshold { suspension = now...now + Self.suspensionThreshold }
+    }
+}

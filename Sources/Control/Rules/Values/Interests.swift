@@ -1,0 +1,75 @@
+import Duties
+import Model
+
+/// A series, or a pattern of series, that a rule reads.
+struct Interest: Hashable, Sendable {
+    /// Raw values are part of the format of messages.
+    enum Kind: UInt8, Sendable {
+        /// The text is `DEVICE/METRIC`.
+        case input
+        /// The text is the pattern of an alarm with a limit.
+        case values
+        /// The text is the pattern of an alarm that only asks for silence.
+        case silence
+    }
+
+    let kind: Kind
+    let text: String
+
+    func matches(_ series: Series, named name: String) -> Bool {
+        kind == .input ? text == name : series.device != .alarms && Glob(text).matches(series)
+    }
+}
+
+/// Finds the rules that read a series: those of this gateway, and those that its peers have announced. So a rule sees all series of
+/// a site, even if only one gateway has it.
+struct Interests: Sendable {
+    struct Match: Sendable {
+        /// `DEVICE/METRIC`.
+        let name: String
+        /// Of this gateway's alarms and derived series.
+        let duties: [DutyID]
+        /// For each of its controls that has the series, an id like that of a duty.
+        let controls: [DutyID]
+        /// `true` if any gateway has a rule for it.
+        let isWanted: Bool
+        /// `true` if all those rules only ask for silence, so that four readings a second are enough for peers.
+        let isThinned: Bool
+    }
+
+    /// More than the alarms, controls and inputs of a gateway.
+    static let limit = 1 << 14
+
+    private(set) var own: [Interest] = []
+    private var ofPeers: [String: [Interest]] = [:]
+    private var matches: [Series: Match] = [:]
+
+    mutating func setRules(_ rules: RuleSet) {
+        let inputs = rules.controls.compactMap(\.series) + rules.derived.flatMap(\.rule.inputs)
+        own = rules.alarms.map {
+            Interest(kind: $0.rule.hasThreshold ? .values : .silence, text: $0.rule.series.pattern)
+        }
+        own += inputs.map { Interest(kind: .input, text: $0) }
+        matches = [:]
+    }
+
+    /// They are kept while the peer is away, so that it can learn the values when it returns.
+    mutating func set(_ interests: [Interest], of peer: String, knownPeers: [String]) {
+        guard ofPeers.updateValue(interests, forKey: peer) != interests else { return }
+        ofPeers = ofPeers.filter { $0.key == peer || knownPeers.contains($0.key) }
+        matches = [:]
+    }
+
+    mutating func match(_ series: Series, _ rules: RuleSet) -> Match {
+        if let known = matches[series] { return known }
+        let name = series.description
+        let alarms = series.device == .alarms ? [] : rules.alarms.filter { $0.rule.series.matches(series) }
+        let kinds = Set(Set(own + ofPeers.values.joined()).filter { $0.matches(series, named: name) }.map(\.kind))
+        let match = Match(
+            name: name, duties: alarms.map(\.duty) + rules.derived.filter { $0.rule.inputs.contains(name) }.map(\.duty),
+            controls: rules.controls.filter { $0.series == name }.map(\.id), isWanted: !kinds.isEmpty,
+            isThinned: kinds == [.silence])
+        if matches.count < Limits.series { matches[series] = match }
+        return match
+    }
+}

@@ -1,0 +1,117 @@
+package import Model
+
+/// What the rules get from this gateway's devices.
+package enum RuleInput: Sendable {
+    case stored(Reading)
+    /// A value within the `deadband` has arrived. The reading has the stored value, and the time of that arrival.
+    case unchanged(Reading)
+    /// A GPIO line was read, and still has the stored value.
+    case lineRead(Reading)
+    /// Several polls of the device in a row have failed.
+    case unreachable(DeviceID, Stamp)
+}
+
+/// What is known of a series at one time.
+struct Observation: Sendable {
+    /// Raw values are part of the format of messages.
+    enum Kind: UInt8, Sendable {
+        /// The source has sent the value.
+        case sent
+        /// A GPIO line still has the value. That does not count against `silent`, which people use for missing pulses.
+        case held
+        /// The value may be old: it comes from a broker's queue, or from before this process started. Controls do not use it.
+        case undated
+        /// The series has no value from now on.
+        case ended
+        /// The source has sent a value within the `deadband` of this one.
+        case repeated
+
+        /// `true` if it only extends the life of a value.
+        var isConfirmation: Bool { self == .held || self == .repeated }
+    }
+
+    enum Origin: Sendable {
+        case thisGateway
+        case peer
+        /// The ring had it when this process started.
+        case ring
+    }
+
+    let source: SiteSeries
+    let value: Value
+    /// On the clock of the engine's `now`.
+    var time: Duration
+    var kind = Kind.sent
+    var origin = Origin.thisGateway
+
+    var series: Series { source.series }
+    /// `nil` for a text, and after the end of a value.
+    var number: Double? { kind == .ended ? nil : value.asNumber }
+}
+
+/// The newest readings in this gateway's ring, of its own log and of its copies.
+package struct RingSnapshot: Sendable {
+    package struct Entry: Hashable, Sendable {
+        package enum Storer: Sendable {
+            case thisGateway
+            /// A gateway of the site, which sends its readings itself.
+            case member
+            /// A gateway that sends no readings: there is no site, or its version is too old.
+            case outsider
+        }
+
+        let source: SiteSeries
+        let value: Value
+        let quality: Quality
+        let time: Milliseconds
+        let storer: Storer
+
+        package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: Milliseconds, storer: Storer) {
+            self.source = source
+            self.value = value
+            self.quality = quality
+            self.time = time
+            self.storer = storer
+        }
+    }
+
+    /// The newest of each series and gateway.
+    package var latest: [Entry] = []
+    /// The metrics of the alarms that are active by this gateway's log, and by the logs of others.
+    package var ownAlarms: Set<String> = []
+    package var peerAlarms: Set<String> = []
+
+    package init() {}
+}
+
+extension Stamp {
+    /// The clock of all rules.
+    var sinceBoot: Duration { .microseconds(uptime.rawValue) }
+
+    /// Never in the future, whatever another gateway's clock says.
+    func sinceBoot(at time: Milliseconds) -> Duration {
+        sinceBoot - .milliseconds(min(max(0, wall.rawValue &- time.rawValue), 1 << 38))
+    }
+}
+
+extension Reading {
+    /// A stale reading has the time of its arrival, although its device may have said how old it is. A clock that is off by more
+    /// than a year was never set.
+    var measuredAt: Duration {
+        guard quality == .stale, stamp.isTrusted, let deviceTime,
+            stamp.wall.rawValue &- deviceTime.rawValue < 365 * 86_400_000
+        else { return stamp.sinceBoot }
+        return stamp.sinceBoot(at: deviceTime)
+    }
+}
+
+extension Observation.Kind {
+    init(_ quality: Quality) {
+        self =
+            switch quality {
+            case .bad: .ended
+            case .stale: .undated
+            case .good, .clockUnsynced, .edgesMissed: .sent
+            }
+    }
+}

@@ -1,0 +1,71 @@
+import BrokerIngest
+import Drivers
+import GatewayCore
+import GatewayRuntime
+import GatewaySetup
+import GatewaySite
+import GatewayStatus
+import Model
+import Rules
+import SharedFeeds
+import TOMLConfiguration
+
+/// Reads the newest readings of the ring for the rules, and says of each whose series it is.
+actor RingReader {
+    private let site: SiteService
+    private let links: IngestLinks
+    /// Brokers that a peer has read too since the start.
+    private var sharedBrokers: Set<String> = []
+
+    private nonisolated var context: GatewayContext { site.surroundings.context }
+
+    init(_ site: SiteService, links: IngestLinks) {
+        self.site = site
+        self.links = links
+    }
+
+    /// `true` if a peer may send no readings to the rules.
+    nonisolated var hasOutsiders: Bool {
+        let configuration = context.configuration
+        return configuration.site == nil ? configuration.cluster != nil : site.members.contains { !$0.takesPart }
+    }
+
+    func snapshot() async -> RingSnapshot {
+        for (name, reader) in links.readers where await !reader.status.readingPeers.isEmpty {
+            sharedBrokers.insert(name)
+        }
+        let isSite = context.configuration.site != nil
+        let outsiders = Set(site.members.filter { !$0.takesPart }.map(\.name))
+        var snapshot = RingSnapshot()
+        snapshot.latest = await context.latestOfAll().map { item, gateway in
+            var storer = RingSnapshot.Entry.Storer.thisGateway
+            if gateway != context.names.gateway {
+                storer = !isSite || outsiders.contains(gateway) ? .outsider : .member
+            }
+            let isCommon = isCommon(item.series.device, storedBy: gateway, as: storer, isSite: isSite)
+            return RingSnapshot.Entry(
+                SiteSeries(item.series, board: isCommon ? nil : gateway), item.value, quality: item.quality,
+                time: item.time,
+                storer: storer)
+        }
+        let (own, ofPeers) = await context.gateway.read { ($0.latest.activeAlarms, $0.peerAlarms) }
+        snapshot.ownAlarms = Set(own.map(\.reading.series.metric))
+        snapshot.peerAlarms = Set(ofPeers.map(\.reading.series.metric))
+        return snapshot
+    }
+
+    /// `false` for the hardware of one board. This gateway may have a `door` of its own, which is not a peer's `door`.
+    private func isCommon(
+        _ device: DeviceID, storedBy gateway: String, as storer: RingSnapshot.Entry.Storer, isSite: Bool
+    )
+        -> Bool
+    {
+        if isSite {
+            return storer == .outsider
+                ? context.names.exists(device, on: nil) : context.names.isOfSite(device, storedBy: gateway)
+        }
+        guard storer == .outsider, let entry = context.directory[device] else { return true }
+        guard let source = context.configuration.device(configuredAs: entry.pattern)?.mqtt else { return false }
+        return sharedBrokers.contains(source.broker)
+    }
+}

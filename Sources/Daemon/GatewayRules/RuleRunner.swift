@@ -1,0 +1,267 @@
+import ConnectorKit
+import Duties
+import Environment
+import GatewayControl
+import GatewayCore
+import GatewayLog
+import GatewayRuntime
+import GatewaySetup
+import GatewaySite
+import GatewayStatus
+import Logging
+import MQTTLink
+import Model
+import RingLog
+import Rules
+import Supervision
+import TOMLConfiguration
+
+/// The shell of ``RuleEngine``: it passes events to it, and performs its directives.
+actor RuleRunner {
+    private static let file = "rules"
+    /// Small devices subscribe too.
+    private static let publishedAlarms = 64
+    /// The engine answers a ticket earlier, unless its task has ended.
+    private static let answerLimit = Duration.seconds(10)
+
+    private(set) var engine: RuleEngine
+    private let inbox: RuleInbox
+    private let site: SiteService
+    private let control: ControlService
+    private let ring: RingReader
+    private let toStore = Mailbox<(readings: [Reading], isUrgent: Bool)>(capacity: 256, overflow: .dropOldest)
+    private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
+    private var tickets: [UInt64: Mailbox<String?>] = [:]
+    private var lastTicket: UInt64 = 0
+    /// Of the configuration and of the site's devices, as the engine has them.
+    private var defined: (edition: Int, names: Int)?
+    private var isSite = false
+    private var stateKeys: [String] = []
+    private var setpoints: [String: String] = [:]
+    private var lastLook = Duration.zero
+    private var published: (revision: UInt64?, json: [UInt8], connects: UInt64) = (nil, [], 0)
+
+    private var context: GatewayContext { site.surroundings.context }
+
+    init(inbox: RuleInbox, site: SiteService, control: ControlService, ring: RingReader) {
+        self.inbox = inbox
+        self.site = site
+        self.control = control
+        self.ring = ring
+        engine = RuleEngine(name: site.surroundings.gateway, run: .random(in: .min ... .max), saved: nil)
+    }
+
+    /// Call it once, before the rest.
+    func restore() async {
+        if context.configuration.needsRules, let bytes = await site.surroundings.onDisk({ $0.read(Self.file) }) {
+            engine = RuleEngine(name: site.surroundings.gateway, run: .random(in: .min ... .max), saved: bytes)
+        }
+        if engine.hasLostSavedState {
+            site.surroundings.log.line(
+                .error, source: "rules", "the saved alarms and notifications are damaged, and begin anew")
+        }
+        // A gateway whose last rule was removed runs no task for them, but must still end its alarms.
+        guard !context.configuration.needsRules else { return }
+        await handle(.tick)
+        Task { try await storeWaiting() }
+    }
+
+    func run(heartbeat: @Sendable () -> Void) async {
+        await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await self.receiveInputs() }
+            group.addTask { try await self.receiveMessages() }
+            group.addTask { try await self.followRelays() }
+            group.addTask { try await self.store() }
+            group.addTask { try await self.write() }
+            for await _ in site.duties.updates() {
+                heartbeat()
+                await tick()
+            }
+            group.cancelAll()
+        }
+        if let bytes = engine.unsavedState { await site.surroundings.save(bytes, as: Self.file) }
+    }
+
+    // MARK: For other parts
+
+    var document: MonitoringDocument {
+        let alarms = engine.activeAlarms.map { AlarmDocument(name: $0.metric, gateway: $0.gateway, since: $0.since) }
+        return MonitoringDocument(
+            conditions: engine.conditions, skippedReadings: inbox.inputs.counts.dropped,
+            lostNotifications: engine.lostNotifications, siteAlarms: isSite ? alarms : nil,
+            heardSeries: engine.heardSeries)
+    }
+
+    func hasTrouble(for notifier: DutyID) -> Bool { engine.hasTrouble(for: notifier) }
+
+    var hasFaultOfPeer: Bool { engine.hasFaultOfPeer }
+
+    /// Returns when the notification may be sent.
+    func nextNotification(for notifier: DutyID) async -> (id: RuleLedger.EntryID, content: SiteNotification)? {
+        guard let next = engine.nextNotification(for: notifier) else { return nil }
+        _ = await ask { .sending(next.id, ticket: $0) }
+        return next
+    }
+
+    /// Returns why the order was not carried out; `nil` once it is on the disk.
+    func perform(_ order: RuleOrder) async -> String? {
+        await define()
+        return await ask { .order(order, ticket: $0) }
+    }
+
+    func handle(_ event: RuleEngine.Event) async {
+        await define()
+        step(event)
+    }
+
+    /// Returns the refusal in the engine's answer.
+    private func ask(_ event: (UInt64) -> RuleEngine.Event) async -> String? {
+        lastTicket += 1
+        let ticket = lastTicket
+        let answers = Mailbox<String?>(capacity: 1, overflow: .dropNewest)
+        tickets[ticket] = answers
+        defer { tickets[ticket] = nil }
+        step(event(ticket))
+        let limit = Task { [clock = context.clock] in
+            try await clock.sleep(for: Self.answerLimit)
+            answers.offer(nil)
+        }
+        defer { limit.cancel() }
+        return (try? await answers.next(upTo: 1))?.first ?? nil
+    }
+
+    // MARK: Events
+
+    private func receiveInputs() async throws {
+        while let inputs = try await inbox.inputs.next(upTo: 256) {
+            await handle(.inputs(inputs))
+            await Task.yield()
+        }
+    }
+
+    private func receiveMessages() async throws {
+        while let messages = try await site.ruleMessages.next(upTo: 16) {
+            for (bytes, peer) in messages { await handle(.message(bytes, from: peer)) }
+        }
+    }
+
+    private func followRelays() async throws {
+        while let reports = try await control.relayReports.next(upTo: 64) {
+            for (device, report) in reports { await handle(.relay(device, report)) }
+        }
+    }
+
+    private func tick() async {
+        await define()
+        readSetpoints()
+        step(.tick)
+        publishAlarms()
+        guard context.clock.uptime - lastLook >= .seconds(1) else { return }
+        lastLook = context.clock.uptime
+        step(.readiness(control.notReadyReasons))
+        if engine.needsRing(hasOutsiders: ring.hasOutsiders, at: context.clock.stamp) {
+            step(.ring(await ring.snapshot()))
+        }
+    }
+
+    private func readSetpoints() {
+        let texts = Dictionary(stateKeys.compactMap { key in control.text(at: key).map { (key, $0) } }) { $1 }
+        if exchange(&setpoints, with: texts) != texts { step(.setpoints(texts)) }
+    }
+
+    /// Gives the engine the present rules, if they have changed.
+    private func define() async {
+        let (names, directory) = (context.names, context.directory)
+        guard defined?.edition != context.live.edition || defined?.names != names.revision else { return }
+        names.update(context.configuration)
+        let version = (edition: context.live.edition, names: names.revision)
+        let configuration = context.configuration
+        let snapshot = await ring.snapshot()
+        // Another task may have done it meanwhile.
+        if let defined, defined >= version { return }
+        defined = version
+        var rules = configuration.ruleSet
+        rules.isOfSite = { names.isOfSite($0) }
+        rules.exists = { [isSite = rules.isSite] source in
+            let device = source.series.device
+            return isSite ? names.exists(device, on: source.board) : device == .derived || directory[device] != nil
+        }
+        isSite = rules.isSite
+        stateKeys = rules.controls.flatMap(\.stateKeys)
+        readSetpoints()
+        step(.rules(rules, snapshot))
+        step(.readiness(control.notReadyReasons))
+    }
+
+    // MARK: Directives
+
+    private func step(_ event: RuleEngine.Event) {
+        let revision = engine.revision
+        for directive in engine.step(event, duties: site.duties.machine, at: context.clock.stamp) { perform(directive) }
+        if engine.revision != revision { site.duties.wake() }
+    }
+
+    private func perform(_ directive: RuleEngine.Directive) {
+        let log = site.surroundings.log
+        switch directive {
+        case .send(let bytes, let peer): site.surroundings.link.send(bytes, on: .rules, to: peer)
+        case .store(let readings, let isUrgent): toStore.offer((readings, isUrgent))
+        case .save(let bytes, let revision): toSave.offer((bytes, revision))
+        case .alarm(let change):
+            log.line(change.isActive ? .warning : .notice, source: "alarm \(change.rule.name)", burst: 20, change.text)
+        case .command(let words, let id):
+            control.command(words) { isDone, text in
+                log.line(
+                    isDone ? .notice : .warning, source: "command of an alarm", burst: 20,
+                    "command of an alarm: \(text)")
+                if isDone, let id { Task { await self.handle(.commanded(id)) } }
+            }
+        case .switchRelay(let device, let isOn): control.switchRelay(device, isOn: isOn)
+        case .audit(let device, let text, let source):
+            control.record(text, of: device)
+            log.line(.notice, source: "relay \(device)", burst: 20, "relay \(device): \(text), for \(source)")
+        case .attempt(let duty, let hasReached): site.duties.handle(.attempt(duty, hasReached: hasReached))
+        case .answer(let ticket, let refusal): tickets[ticket]?.offer(refusal)
+        }
+    }
+
+    private func store() async throws {
+        while let batches = try await toStore.next(upTo: 256) { await store(batches) }
+    }
+
+    private func storeWaiting() async throws {
+        if toStore.counts.waiting > 0, let batches = try await toStore.next(upTo: 256) { await store(batches) }
+    }
+
+    private func store(_ batches: [(readings: [Reading], isUrgent: Bool)]) async {
+        let entries = batches.flatMap(\.readings).map { Entry([$0]) }
+        if batches.contains(where: \.isUrgent) {
+            await context.gateway.commit(Submission(entries: entries, window: .zero))
+        } else {
+            await context.gateway.submit(
+                Submission(entries: entries, window: context.configuration.storage.commitWindow))
+        }
+    }
+
+    private func write() async throws {
+        while let (bytes, revision) = try await toSave.next(upTo: 1)?.first {
+            await site.surroundings.save(bytes, as: Self.file)
+            step(.saved(revision: revision))
+        }
+    }
+
+    /// The retained topic `covey/GATEWAY/alarms`. A broker may have lost it with the connection.
+    private func publishAlarms() {
+        let links = context.publishers.all.values.filter { $0.presence != nil }
+        let connects = links.reduce(0) { $0 + $1.status.connects }
+        guard !links.isEmpty, published.revision != engine.revision || published.connects != connects,
+            !context.configuration.monitoring.alarms.isEmpty, engine.isInformed(site.duties.machine)
+        else { return }
+        var json = JSONWriter()
+        json.alarms(engine.activeAlarms.prefix(Self.publishedAlarms))
+        let earlier = exchange(&published, with: (engine.revision, json.bytes, connects))
+        guard earlier.json != json.bytes || earlier.connects != connects else { return }
+        let topic = "covey/\((context.names.name ?? context.names.gateway).asTopicLevel)/alarms"
+        for link in links { link.offerLatest(topic: topic, payload: json.bytes) }
+    }
+}

@@ -1,0 +1,54 @@
+// Pure.
+
+/// What can be wrong with one board.
+package enum BoardFault: String, Hashable, Sendable, CaseIterable {
+    case powerCut = "has no power"
+    case cableOut = "has no cable"
+    case deaf = "can send, but not receive"
+    case mute = "can receive, but not send"
+    /// Its broker and keepalived go on.
+    case frozen = "has a frozen gateway"
+    /// It ends only while the board has no power, as the file system must be checked.
+    case readOnlyCard = "has a read-only card"
+    /// It begins only while the board has no power. The clock is then months behind, and not synchronized.
+    case noClock = "lacks the time"
+
+    /// A board with one of these can do nothing for the plant.
+    static let disabling: [BoardFault] = [.powerCut, .cableOut, .deaf, .mute, .frozen]
+}
+
+package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
+    case board(Int, BoardFault)
+    case deviceOff(PlantDevice)
+    /// The sensor with this name sends nothing, and stays connected.
+    case deadProbe(String)
+    /// No board, device or sensor has power.
+    case blackout
+
+    package var description: String {
+        switch self {
+        case .board(let board, let fault): "board \(board) \(fault.rawValue)"
+        case .deviceOff(let device): "the \(device.rawValue) has no power"
+        case .deadProbe(let name): "the probe of \(name) is dead"
+        case .blackout: "the site has no power"
+        }
+    }
+}
+
+/// What happens to a plant, besides the commands of its gateways.
+package enum PlantEvent: Hashable, Sendable, CustomStringConvertible {
+    case begin(PlantFault)
+    case end(PlantFault)
+    /// The weather or a person changes the quantity that the sensor measures.
+    case set(Sensor, Double)
+    case load(isOn: Bool)
+
+    package var description: String {
+        switch self {
+        case .begin(let fault): "begins: \(fault)"
+        case .end(let fault): "ends: \(fault)"
+        case .set(let sensor, let value): "\(sensor.name) becomes \(value)"
+        case .load(let isOn): "the load goes \(isOn ? "on" : "off")"
+        }
+    }
+}

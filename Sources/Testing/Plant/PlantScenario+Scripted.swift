@@ -1,0 +1,128 @@
+// Pure.
+
+// A fault of one board is repeated for each, as a scenario does not know which gateway has a duty.
+extension PlantScenario {
+    /// Each is the smallest case of one kind of fault.
+    package static let scripted = [
+        calm, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, returningProbe, noTime,
+    ]
+
+    /// Nothing fails, so every property must hold with any gateway.
+    package static var calm: PlantScenario {
+        var scenario = PlantScenario("calm", boards: 3)
+        scenario.add(.load(isOn: true), .set(Plant.beds[0], 0))
+        scenario.wait(100)
+        scenario.add(.load(isOn: false), .set(Plant.beds[0], 10))
+        scenario.wait(140)
+        return scenario
+    }
+
+    /// The tank becomes full while a board has no cable for 15 s.
+    package static var fullTank: PlantScenario {
+        var scenario = PlantScenario("full-tank", boards: 3)
+        for board in 0..<scenario.boards {
+            scenario.add(.set(Plant.tank.sensor, 5))
+            scenario.wait(15)
+            scenario.during(.board(board, .cableOut)) { scenario in
+                scenario.wait(10)
+                scenario.add(.set(Plant.tank.sensor, 95))
+                scenario.wait(5)
+            }
+            scenario.wait(50)
+        }
+        return scenario
+    }
+
+    /// The heater's relay loses its power for some seconds while the room is cold.
+    package static var relayReboot: PlantScenario {
+        var scenario = PlantScenario("relay-reboot", boards: 3)
+        scenario.add(.set(Plant.room.sensor, 11))
+        scenario.wait(30)
+        scenario.during(.deviceOff(.heater)) { $0.wait(8) }
+        scenario.wait(120)
+        return scenario
+    }
+
+    /// One board with a frost alarm has grown into a site, and all beds freeze.
+    package static var grownSite: PlantScenario {
+        var scenario = PlantScenario("grown-site", boards: 3)
+        scenario.alarmFile = .firstBoard
+        scenario.wait(10)
+        for bed in Plant.beds { scenario.add(.set(bed, -3)) }
+        scenario.wait(100)
+        return scenario
+    }
+
+    /// The load stops while a board has no cable for longer than a sensor may be silent.
+    package static var idleLoad: PlantScenario {
+        var scenario = PlantScenario("idle-load", boards: 2)
+        for board in 0..<scenario.boards {
+            scenario.add(.load(isOn: true))
+            scenario.wait(15)
+            scenario.during(.board(board, .cableOut)) { scenario in
+                scenario.wait(2)
+                scenario.add(.load(isOn: false))
+                scenario.wait(80)
+            }
+            scenario.wait(30)
+        }
+        return scenario
+    }
+
+    /// The meter and its load lose their power for a minute.
+    package static var deadMeter: PlantScenario {
+        var scenario = PlantScenario("dead-meter", boards: 2)
+        scenario.add(.load(isOn: true))
+        scenario.wait(20)
+        scenario.during(.deviceOff(.meter)) { $0.wait(60) }
+        scenario.wait(20)
+        return scenario
+    }
+
+    /// The pump has no power while the tank runs empty.
+    package static var deadRelay: PlantScenario {
+        var scenario = PlantScenario("dead-relay", boards: 3)
+        scenario.during(.deviceOff(.pump)) { scenario in
+            scenario.add(.set(Plant.tank.sensor, 20))
+            scenario.wait(130)
+        }
+        scenario.wait(20)
+        return scenario
+    }
+
+    /// The board with the highest IP address can send but not receive, while the pump must stop.
+    package static var deafBoard: PlantScenario {
+        var scenario = PlantScenario("deaf-board", boards: 3)
+        scenario.add(.set(Plant.tank.sensor, 5))
+        scenario.wait(15)
+        scenario.during(.board(2, .deaf)) { scenario in
+            scenario.add(.set(Plant.tank.sensor, 65), .set(Plant.beds[0], -3))
+            scenario.wait(120)
+        }
+        scenario.wait(20)
+        return scenario
+    }
+
+    /// A silent probe returns in a frost.
+    package static var returningProbe: PlantScenario {
+        var scenario = PlantScenario("returning-probe", boards: 1)
+        let bed = Plant.beds[0]
+        scenario.wait(10)
+        scenario.during(.deadProbe(bed.name)) { scenario in
+            scenario.wait(105)
+            scenario.add(.set(bed, -5))
+        }
+        scenario.wait(100)
+        return scenario
+    }
+
+    /// The only board starts without the time, and the room is very cold.
+    package static var noTime: PlantScenario {
+        var scenario = PlantScenario("no-time", boards: 1)
+        scenario.during(.board(0, .noClock)) { scenario in
+            scenario.add(.set(Plant.room.sensor, 0))
+            scenario.wait(100)
+        }
+        return scenario
+    }
+}

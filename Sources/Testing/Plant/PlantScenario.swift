@@ -1,0 +1,50 @@
+// Pure.
+
+/// What happens to a plant in one run. It does not depend on what the gateways do.
+package struct PlantScenario: Sendable {
+    /// The file that has the frost alarm.
+    package enum AlarmFile: Sendable {
+        case site
+        /// That of the first board, from before the site was set up.
+        case firstBoard
+    }
+
+    package let name: String
+    package let boards: Int
+    package var alarmFile = AlarmFile.site
+    /// In the order of their times.
+    package private(set) var events: [(at: Duration, event: PlantEvent)] = []
+    package private(set) var length = Duration.zero
+
+    package init(_ name: String, boards: Int) {
+        self.name = name
+        self.boards = boards
+    }
+
+    /// Adds events at the present end.
+    package mutating func add(_ new: PlantEvent...) { events += new.map { (length, $0) } }
+
+    package mutating func wait(_ seconds: Int) { length += .seconds(seconds) }
+
+    /// Adds a fault that lasts for the time that `meanwhile` adds.
+    package mutating func during(_ fault: PlantFault, _ meanwhile: (inout PlantScenario) -> Void) {
+        if case .board(let board, .noClock) = fault {
+            restart(board, with: .begin(fault))
+        } else {
+            add(.begin(fault))
+        }
+        meanwhile(&self)
+        if case .board(let board, .readOnlyCard) = fault {
+            restart(board, with: .end(fault))
+        } else {
+            add(.end(fault))
+        }
+    }
+
+    private mutating func restart(_ board: Int, with event: PlantEvent) {
+        during(.board(board, .powerCut)) { scenario in
+            scenario.add(event)
+            scenario.wait(5)
+        }
+    }
+}

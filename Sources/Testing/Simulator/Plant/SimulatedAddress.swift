@@ -1,0 +1,53 @@
+import Plant
+
+/// keepalived on each board, as `covey init --address` sets it up: VRRP with equal priorities and without preemption.
+struct SimulatedAddress {
+    private enum State {
+        /// The board is off, or has no lease.
+        case fault
+        case backup(heardAt: Int64)
+        case master(announcedAt: Int64)
+    }
+
+    /// Three advertisements and the skew time.
+    private static let masterDownTime = 1800 * SimulatedTime.millisecond
+    /// `garp_master_refresh`.
+    private static let refreshTime = 5 * SimulatedTime.second
+
+    private var states: [State]
+    /// Until when each board may hold the address.
+    var leases: [Int64]
+    /// The board that the ARP caches of the network have for the address.
+    private(set) var target: Int?
+
+    init(boards: Int) {
+        states = Array(repeating: .fault, count: boards)
+        leases = Array(repeating: 0, count: boards)
+    }
+
+    func isMaster(_ board: Int) -> Bool { if case .master = states[board] { true } else { false } }
+
+    mutating func advance(in plant: Plant, now: Int64) {
+        for board in states.indices {
+            if !plant.hasPower(board: board) { leases[board] = 0 }
+            let masters = states.indices.filter { other in
+                other != board && isMaster(other) && plant.canSend(board: other) && plant.canReceive(board: board)
+            }
+            switch states[board] {
+            case _ where leases[board] <= now: states[board] = .fault
+            case .fault: states[board] = .backup(heardAt: now)
+            case .backup where !masters.isEmpty: states[board] = .backup(heardAt: now)
+            case .backup(let heardAt): if now - heardAt >= Self.masterDownTime { announce(board, in: plant, now: now) }
+            // Of two masters, that with the higher IP address stays, and announces the address again.
+            case .master where masters.contains(where: { $0 > board }): states[board] = .backup(heardAt: now)
+            case .master(let announcedAt):
+                if !masters.isEmpty || now - announcedAt >= Self.refreshTime { announce(board, in: plant, now: now) }
+            }
+        }
+    }
+
+    private mutating func announce(_ board: Int, in plant: Plant, now: Int64) {
+        states[board] = .master(announcedAt: now)
+        if plant.canSend(board: board) { target = board }
+    }
+}

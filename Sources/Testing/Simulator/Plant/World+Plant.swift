@@ -1,0 +1,131 @@
+import Environment
+import Model
+import Plant
+import Rules
+
+// The plant's side: its faults, its sensors and its pump.
+extension World {
+    private static let plantStep = 250 * SimulatedTime.millisecond
+    /// The gateways that share a broker process the messages of a failed one when they know of its failure.
+    private static let standbyTime = 10 * SimulatedTime.second
+
+    func advance(_ site: PlantSite) {
+        schedule(Self.plantStep, .plant)
+        var readings: [(sensor: Sensor, value: Double)] = []
+        let known = site.judge.violations.count
+        if time >= PlantSite.setUpTime {
+            while let (moment, event) = site.events.first, moment <= site.plant.now {
+                site.events.removeFirst()
+                site.note("\(event)")
+                site.judge.apply(event)
+                for gateway in gateways { followFaults(of: gateway, site) }
+            }
+            readings = site.judge.advance(by: .nanoseconds(Self.plantStep))
+        }
+        let holder = site.broker()
+        site.address.advance(in: site.plant, now: time)
+        if site.broker() != holder {
+            site.note("the address answers at \(site.broker().map { "g\($0)" } ?? "no board")")
+        }
+        connectDevices(site)
+        publish(readings, site)
+        for violation in site.judge.violations.dropFirst(known) { site.note("VIOLATED \(violation)") }
+    }
+
+    private func followFaults(of gateway: SimulatedGateway, _ site: PlantSite) {
+        let (plant, board) = (site.plant, gateway.index)
+        var faults = Set(BoardFault.allCases.filter { plant.has($0, on: board) })
+        if !plant.hasPower(board: board) { faults.insert(.powerCut) }
+        let earlier = exchange(&site.boards[board].faults, with: faults)
+        let (begun, ended) = (faults.subtracting(earlier), earlier.subtracting(faults))
+        for other in gateways.indices {
+            network[board, other].isCut = !plant.canSend(board: board) || !plant.canReceive(board: other)
+        }
+        if begun.contains(.powerCut) {
+            crash(gateway, powerCut: true)
+            gateway.isGone = true
+            site.boards[board].queue = []
+        }
+        gateway.refusesUntil = faults.contains(.readOnlyCard) ? .max : 0
+        gateway.disk.refuse(faults.contains(.readOnlyCard) ? .readOnly : nil)
+        if ended.contains(.powerCut) {
+            gateway.isGone = false
+            gateway.clock.restart(at: time, knowsTime: !faults.contains(.noClock))
+            schedule(streams.processes.draw(1000, 3000) * SimulatedTime.millisecond, .start(board))
+        }
+        if ended.contains(.noClock) {
+            gateway.clock.trust()
+            schedule(0, gateway, .clockSynchronized)
+        }
+        if begun.contains(.frozen), gateway.process != nil { gateway.parked = [] }
+        if ended.contains(.frozen) { endFault(.wake(board)) }
+    }
+
+    // MARK: MQTT
+
+    private func connectDevices(_ site: PlantSite) {
+        let (reachable, plant) = (site.broker(), site.plant)
+        let hasPower = !plant.faults.contains(.blackout)
+        _ = site.sensors.advance(reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
+        _ = site.display.advance(reachable: reachable, hasPower: true, now: time, random: &streams.workload)
+        if !hasPower { site.unsent = [] }
+        if let broker = site.pump.broker, !plant.hasPower(.pump) {
+            // Its will, after one and a half keep-alives.
+            report(.presenceChanged, through: broker, after: 7500 * SimulatedTime.millisecond, site)
+        }
+        if site.pump.advance(
+            reachable: reachable, hasPower: plant.hasPower(.pump), now: time, random: &streams.workload),
+            let broker = reachable
+        {
+            report(.presenceChanged, through: broker, site)
+            report(.state(isOn: plant.isOn(.pump)), through: broker, after: 10 * SimulatedTime.millisecond, site)
+        }
+    }
+
+    func switchPump(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
+        guard let broker = site.broker(for: gateway.index), broker == site.pump.broker, site.plant.hasPower(.pump)
+        else { return }
+        site.see(.switched(.pump, isOn: isOn))
+        report(.state(isOn: isOn), through: broker, site)
+    }
+
+    private func report(
+        _ report: RelayReport, through broker: Int, after delay: Int64 = 5 * SimulatedTime.millisecond,
+        _ site: PlantSite
+    ) {
+        for gateway in gateways where site.broker(for: gateway.index) == broker {
+            schedule(delay, gateway, .rules(.engine(.relay(PlantDevice.pump.rawValue, report))))
+        }
+    }
+
+    /// Stands for the protocol of shared brokers, which other histories check: each message is processed once.
+    private func publish(_ readings: [(sensor: Sensor, value: Double)], _ site: PlantSite) {
+        for broker in site.boards.indices where !site.boards[broker].queue.isEmpty {
+            guard let reader = readers(of: broker, site).first else { continue }
+            for (sensor, value) in exchange(&site.boards[broker].queue, with: []) {
+                schedule(0, reader, .rules(.message(sensor, value, isQueued: true)))
+            }
+        }
+        guard let broker = site.sensors.broker else { return site.unsent += readings.filter { $0.sensor.qos > 0 } }
+        let readers = readers(of: broker, site)
+        for reader in readers { site.boards[reader.index].readAt = time }
+        for (sensor, value) in exchange(&site.unsent, with: []) + readings {
+            site.see(.delivered(sensor: sensor.name, value: value))
+            let first = Int((sensor.name.stableHash ^ scenario.seed) % UInt64(gateways.count))
+            let ranked = gateways[first...] + gateways[..<first]
+            guard let rank = ranked.firstIndex(where: { gateway in readers.contains { $0 === gateway } }) else {
+                site.boards[broker].queue.append((sensor, value))
+                continue
+            }
+            let takeover = ranked[..<rank].map { site.boards[$0.index].readAt + Self.standbyTime }.max() ?? time
+            schedule(takeover - time, ranked[rank], .rules(.message(sensor, value, isQueued: false, arrival: time)))
+        }
+    }
+
+    private func readers(of broker: Int, _ site: PlantSite) -> [SimulatedGateway] {
+        gateways.filter { gateway in
+            gateway.process != nil && gateway.parked == nil
+                && (gateway.index == broker || site.isOnNetwork(gateway.index) && site.isOnNetwork(broker))
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import Duties
+import Environment
+import GatewaySetup
+import Model
+import Plant
+import Rules
+import TOMLConfiguration
+
+// What the Modbus driver and the notifiers of a simulated gateway do.
+extension World {
+    /// The limit of a Modbus response.
+    private static let modbusTimeout = SimulatedTime.second
+
+    /// Call it four times a second. It does the work whose duties the gateway holds.
+    func useDevices(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        if process.ticks.isMultiple(of: 4) { poll(.meter, from: gateway, process, site) }
+        if process.ticks.isMultiple(of: 8) { poll(.heater, from: gateway, process, site) }
+        for notifier in process.configuration.monitoring.notifiers {
+            beginDelivery(for: process.configuration.duty(of: notifier).id, from: gateway, process)
+            guard process.ticks.isMultiple(of: 20), let duty = process.configuration.heartbeatDuty(of: notifier)?.id,
+                process.duties.holds(duty), reachesReceiver(for: duty, from: gateway, site)
+            else { continue }
+            let hasFault = conditions(of: gateway, process).contains { $0.severity > .warning }
+            site.see(
+                .heartbeat(isOK: !hasFault && (!process.engine.hasFaultOfPeer || site.bug == .faultsOfPeersIgnored)))
+        }
+    }
+
+    // MARK: Modbus
+
+    private func poll(_ device: PlantDevice, from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite)
+    {
+        let configuration = process.configuration
+        guard let duty = configuration.device(configuredAs: device.rawValue).flatMap(configuration.duty(of:))?.id,
+            process.duties.holds(duty)
+        else { return }
+        let id = DeviceID(device.rawValue)
+        let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(device)
+        step(gateway, duties: .attempt(duty, hasReached: hasReached))
+        process.failedPolls[device] = hasReached ? 0 : process.failedPolls[device, default: 0] + 1
+        if process.failedPolls[device] == 3, site.bug != .failedPollsIgnored {
+            step(gateway, rules: .inputs([.unreachable(id, stamp(gateway))]))
+        }
+        guard hasReached else { return }
+        guard device == .heater else {
+            let series = Series(device: id, metric: "power", unit: "kW")
+            return submit(
+                [Reading(series: series, stamp: stamp(gateway), value: .number(site.plant.power))], at: gateway)
+        }
+        let isOn = site.plant.isOn(device)
+        if site.bug != .coilStatesIgnored { step(gateway, rules: .relay(device.rawValue, .state(isOn: isOn))) }
+        submit(
+            [Reading(series: Series(device: id, metric: "coil"), stamp: stamp(gateway), value: .flag(isOn))],
+            at: gateway)
+    }
+
+    func switchHeater(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
+        let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(.heater)
+        if hasReached { site.see(.switched(.heater, isOn: isOn)) }
+        let report = hasReached ? RelayReport.state(isOn: isOn) : .refused("it does not answer")
+        schedule(
+            hasReached ? 10 * SimulatedTime.millisecond : Self.modbusTimeout, gateway,
+            .rules(.engine(.relay(PlantDevice.heater.rawValue, report))))
+    }
+
+    // MARK: Notifiers
+
+    private func beginDelivery(for notifier: DutyID, from gateway: SimulatedGateway, _ process: RuleProcess) {
+        let ticket = notifier.rawValue
+        guard process.duties.holds(notifier), process.deliveries[ticket] == nil,
+            process.retries[notifier]?.at ?? 0 <= time,
+            let (id, notification) = process.engine.nextNotification(for: notifier)
+        else { return }
+        process.deliveries[ticket] = (notifier, id, notification.members)
+        step(gateway, rules: .sending(id, ticket: ticket))
+    }
+
+    func deliver(_ ticket: UInt64, from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        guard let (notifier, id, members) = process.deliveries.removeValue(forKey: ticket) else { return }
+        guard reachesReceiver(for: notifier, from: gateway, site) else {
+            let failures = process.retries[notifier]?.failures ?? 0
+            process.retries[notifier] = (failures + 1, time + min(1 << min(failures, 8), 60) * SimulatedTime.second)
+            return
+        }
+        process.retries[notifier] = nil
+        site.note("g\(gateway.index) delivers \(members["text"] ?? "")")
+        if let sighting = Sighting(notification: members) { site.see(sighting) }
+        step(gateway, rules: .finished(id))
+    }
+
+    private func reachesReceiver(for duty: DutyID, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
+        let hasReached = site.isOnNetwork(gateway.index)
+        step(gateway, duties: .attempt(duty, hasReached: hasReached))
+        if hasReached { step(gateway, rules: .receiverAnswered) }
+        return hasReached
+    }
+}

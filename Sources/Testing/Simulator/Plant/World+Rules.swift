@@ -1,0 +1,227 @@
+import Duties
+import Environment
+import GatewayCore
+import GatewaySetup
+import LogFormat
+import Membership
+import Model
+import Plant
+import RingLog
+import Rules
+import TOMLConfiguration
+
+/// The machines of a site in one simulated process.
+final class RuleProcess {
+    enum Event {
+        case tick
+        case stored([Reading])
+        case engine(RuleEngine.Event)
+        /// An MQTT message of a sensor, and when it has reached the gateway.
+        case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
+        case saved([UInt8], revision: UInt64)
+    }
+
+    let configuration: GatewayConfiguration
+    var duties: DutyMachine
+    var address: AddressMachine
+    var engine: RuleEngine
+    var ticks = 0
+    var alive: [String] = []
+    var known: [String] = []
+    var receivedPackets: UInt64 = 0
+    var failedPolls: [PlantDevice: Int] = [:]
+    /// The notifications that wait for the engine's answer, by ticket.
+    var deliveries: [UInt64: (notifier: DutyID, id: RuleLedger.EntryID, members: [String: String])] = [:]
+    /// For each notifier that has failed: how often, and when it tries again.
+    var retries: [DutyID: (failures: Int, at: Int64)] = [:]
+
+    init(_ configuration: GatewayConfiguration, saved: [UInt8]?, now: Duration, random: inout SeededRandom) {
+        self.configuration = configuration
+        duties = DutyMachine(name: configuration.gateway.name, run: random.next(), isAlone: false, now: now)
+        address = AddressMachine(now: now)
+        engine = RuleEngine(name: configuration.gateway.name, run: random.next(), saved: saved)
+    }
+}
+
+// The gateways' side of the plant: it passes events to their machines, and performs the directives.
+extension World {
+    private static let tickInterval = 250 * SimulatedTime.millisecond
+    /// The first byte of a frame for the duties or the rules. The core has no such kind.
+    private static let siteFrame: UInt8 = 0x17
+    private static let dutyChannel: UInt8 = 0
+    private static let ruleChannel: UInt8 = 1
+
+    func uptime(_ gateway: SimulatedGateway) -> Duration { .nanoseconds(now(gateway).nanoseconds) }
+
+    func startRules(on gateway: SimulatedGateway, _ site: PlantSite) {
+        guard let process = gateway.process else { return }
+        site.note("g\(gateway.index) starts")
+        let plan = process.core.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: 16_384, copies: true)
+        for timed in plan.perform(on: gateway.disk, { _ in true }).readings.reversed() {
+            process.core.recall(timed.stored)
+        }
+        let configuration = site.configuration(of: gateway.index)
+        process.rules = RuleProcess(
+            configuration, saved: site.boards[gateway.index].savedRules, now: uptime(gateway), random: &streams.cores)
+        step(gateway, duties: .offer(configuration.duties))
+        var rules = configuration.ruleSet
+        rules.exists = { $0.board == nil }
+        step(gateway, rules: .rules(rules, snapshot(of: gateway)))
+        schedule(0, gateway, .rules(.tick))
+    }
+
+    func perform(_ event: RuleProcess.Event, of gateway: SimulatedGateway) {
+        guard let site = plant, let process = gateway.process?.rules else { return }
+        switch event {
+        case .tick: tick(gateway, process, site)
+        case .engine(let event): step(gateway, rules: event)
+        case .message(let sensor, let value, let isQueued, let arrival):
+            let stamp = stamp(gateway).earlier(by: Microseconds((time - (arrival ?? time)) / 1000))
+            let series = Series(device: DeviceID(sensor.name), metric: "value")
+            submit(
+                [Reading(series: series, stamp: stamp, value: .number(value), quality: isQueued ? .stale : .good)],
+                at: gateway)
+        case .stored(let readings):
+            step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
+            if let total = readings.last(where: { $0.series.device == .derived })?.value.asNumber,
+                let broker = site.display.broker, broker == site.broker(for: gateway.index)
+            {
+                site.see(.total(total))
+            }
+        case .saved(let bytes, let revision):
+            if !site.plant.has(.readOnlyCard, on: gateway.index) { site.boards[gateway.index].savedRules = bytes }
+            step(gateway, rules: .saved(revision: revision))
+        }
+    }
+
+    func submit(_ readings: [Reading], at gateway: SimulatedGateway, window: Duration = .seconds(1)) {
+        step(gateway, .submitted(Submission(entries: readings.map { Entry([$0]) }, window: window)))
+    }
+
+    private func tick(_ gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        schedule(Self.tickInterval + streams.processes.draw(0, 5) * SimulatedTime.millisecond, gateway, .rules(.tick))
+        process.ticks += 1
+        followMembers(of: gateway, process)
+        step(gateway, duties: .tick)
+        step(gateway, rules: .tick)
+        renewLease(of: gateway, process, site)
+        useDevices(from: gateway, process, site)
+        guard process.ticks.isMultiple(of: 4) else { return }
+        let hasLink = site.broker(for: gateway.index) != nil
+        step(gateway, rules: .readiness(hasLink ? [:] : [PlantDevice.pump.rawValue: "the broker does not answer"]))
+        if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
+            step(gateway, rules: .ring(snapshot(of: gateway)))
+        }
+        if process.ticks.isMultiple(of: 40) { step(gateway, rules: .conditions(conditions(of: gateway, process))) }
+    }
+
+    func conditions(of gateway: SimulatedGateway, _ process: RuleProcess) -> [Condition] {
+        let missing = process.known.filter { !process.alive.contains($0) }.map { Condition(.peerMissing, $0, "") }
+        let hasDisk = gateway.withCore { !$0.isMemoryOnly } == true
+        return missing + process.engine.conditions + (hasDisk ? [] : [Condition(.diskNotWritable, "", "")])
+    }
+
+    private func followMembers(of gateway: SimulatedGateway, _ process: RuleProcess) {
+        let members = gateway.withCore { $0.cluster?.membership.members ?? [] } ?? []
+        let alive = members.filter(\.state.isPresent).map(\.identity.name).sorted()
+        let known = members.map(\.identity.name).sorted()
+        guard alive != process.alive || known != process.known else { return }
+        process.alive = alive
+        process.known = known
+        step(gateway, duties: .peers(alive: alive, known: known))
+    }
+
+    private func renewLease(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        // Devices ask for the address, or send to it, every few seconds.
+        if site.plant.canReceive(board: gateway.index), process.ticks.isMultiple(of: 20) {
+            process.receivedPackets += 1
+        }
+        let look = AddressMachine.Look(
+            isBrokerConnected: true, hasDisk: gateway.withCore { !$0.isMemoryOnly } == true,
+            isHolder: site.address.isMaster(gateway.index), receivedPackets: process.receivedPackets)
+        let (state, lease) = process.address.step(look, duties: process.duties, now: uptime(gateway))
+        step(gateway, duties: .address(state))
+        switch lease {
+        case .unchanged: break
+        case .renewed: site.address.leases[gateway.index] = time + AddressMachine.leaseTime.nanoseconds
+        case .revoked: site.address.leases[gateway.index] = 0
+        }
+    }
+
+    private func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
+        var snapshot = RingSnapshot()
+        guard let core = gateway.core else { return snapshot }
+        for (table, storer) in [(core.latest, RingSnapshot.Entry.Storer.thisGateway), (core.copiedLatest, .member)] {
+            snapshot.latest += table.all.map(\.reading).map { reading in
+                RingSnapshot.Entry(
+                    SiteSeries(reading.series), reading.value, quality: reading.quality,
+                    time: core.ring.clock.time(of: reading.stamp).time, storer: storer)
+            }
+        }
+        let active = core.latest.all.map(\.reading).filter { $0.series.device == .alarms && $0.value == .flag(true) }
+        snapshot.ownAlarms = Set(active.map(\.series.metric))
+        return snapshot
+    }
+
+    // MARK: Directives
+
+    func step(_ gateway: SimulatedGateway, duties event: DutyMachine.Event) {
+        for directive in gateway.process?.rules?.duties.step(event, now: uptime(gateway)) ?? [] {
+            switch directive {
+            case .send(let bytes, let peer): send(bytes, on: Self.dutyChannel, from: gateway, to: peer)
+            case .begin(let duty): plant?.note("g\(gateway.index) takes \(duty.name)")
+            case .end(let duty): plant?.note("g\(gateway.index) gives up \(duty.name)")
+            }
+        }
+    }
+
+    func step(_ gateway: SimulatedGateway, rules event: RuleEngine.Event) {
+        guard let site = plant, let process = gateway.process?.rules else { return }
+        let directives = process.engine.step(event, duties: process.duties, at: gateway.clock.stamp(time, jitter: 0))
+        if let machine = process.engine.brokenInvariant { fail(.invariantsHold, gateway, machine) }
+        for directive in directives {
+            switch directive {
+            case .send(let bytes, let peer):
+                // The first byte is the kind of the message.
+                if site.bug == .siteReadingsLost && bytes[0] != 1 || site.bug == .currentValuesLost && bytes[0] == 2 {
+                    break
+                }
+                send(bytes, on: Self.ruleChannel, from: gateway, to: peer)
+            case .store(let readings, let isUrgent):
+                submit(readings, at: gateway, window: isUrgent ? .zero : .seconds(1))
+            case .save(let bytes, let revision):
+                schedule(20 * SimulatedTime.millisecond, gateway, .rules(.saved(bytes, revision: revision)))
+            case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
+            case .audit(let device, let text, let source):
+                site.note("g\(gateway.index): \(device) \(text), for \(source)")
+            case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
+            case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
+            case .attempt(let duty, let hasReached): step(gateway, duties: .attempt(duty, hasReached: hasReached))
+            case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
+            case .command: break
+            }
+        }
+    }
+
+    // MARK: Peers
+
+    private func send(_ bytes: [UInt8], on channel: UInt8, from gateway: SimulatedGateway, to peer: String) {
+        guard gateway.process?.rules?.alive.contains(peer) == true, let index = Int(peer.dropFirst()) else { return }
+        send(frame: [Self.siteFrame, channel] + bytes, from: gateway, to: addresses[index])
+    }
+
+    /// Returns `false` if the frame is for the core.
+    func receiveSiteFrame(_ frame: [UInt8], from sender: PeerAddress, at gateway: SimulatedGateway) -> Bool {
+        guard let process = gateway.process?.rules, frame.first == Self.siteFrame, let index = places[sender] else {
+            return false
+        }
+        let (peer, bytes) = ("g\(index)", Array(frame.dropFirst(2)))
+        guard process.alive.contains(peer) else { return true }
+        if frame[1] == Self.dutyChannel {
+            step(gateway, duties: .message(bytes, from: peer))
+        } else {
+            step(gateway, rules: .message(bytes, from: peer))
+        }
+        return true
+    }
+}

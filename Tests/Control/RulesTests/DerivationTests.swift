@@ -1,0 +1,52 @@
+import Model
+import Rules
+import Testing
+
+@Suite struct DerivationTests {
+    private static let energy = DerivedSeries(name: "e", function: .energy, inputs: ["air/t"])
+
+    @Test func `sums need all inputs, and without a site only the gateway of the first computes them`() {
+        let derived = [
+            DerivedSeries(name: "s", function: .sum, inputs: ["air/t", "b/t"]),
+            .init(name: "d", function: .difference, inputs: ["air/t", "b/t"]),
+            .init(name: "p", function: .sum, inputs: ["b/t"]),
+        ]
+        var rules = LoneRules(derived: derived, isSite: false)
+        rules.store(rules.reading(0.3))
+        rules.run(11)
+        #expect(rules.derived.isEmpty)
+        rules.copy(rules.reading(0.1, of: "b"))
+        rules.run(9)
+        #expect(rules.derived == [0.4, 0.2])
+        rules.run(580)
+        let count = rules.derived.count
+        rules.run(20)
+        #expect(rules.derived.count == count)
+    }
+
+    @Test(arguments: [false, true])
+    func `energy continues from its total, and not through a gap`(isSite: Bool) {
+        var ring = RingSnapshot()
+        let total = SiteSeries(Series(device: .derived, metric: "e", unit: "kWh"))
+        ring.latest = [
+            RingSnapshot.Entry(total, .number(7), quality: .good, time: Milliseconds(0), storer: .thisGateway)
+        ]
+        var rules = LoneRules(derived: [Self.energy], isSite: isSite, ring: ring)
+        for (watts, seconds) in [(1000.0, 360), (6000, 1000), (0, 10)] {
+            rules.store(rules.reading(watts, unit: "W"))
+            rules.run(seconds)
+        }
+        #expect(rules.derived.last == 8.1 && rules.stored.last?.series.unit == "kWh")
+    }
+
+    @Test func `energy stops when the meter is unreachable`() {
+        var rules = LoneRules(derived: [Self.energy])
+        rules.store(rules.reading(3600, unit: "kW"))
+        rules.run(5)
+        rules.step(.inputs([.unreachable(DeviceID("air"), rules.stamp)]))
+        rules.run(60)
+        rules.store(rules.reading(0, unit: "kW"))
+        rules.run(10)
+        #expect(rules.derived == [5])
+    }
+}

@@ -1,0 +1,86 @@
+"""A drain pump runs for as long as its float switch is up, although a steady line gives no readings. It uses the kernel's simulated chip."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+
+program = str(pathlib.Path(sys.argv[1]).resolve())
+CONFIGURATION = """
+gateway = { name = "sump", data_dir = "/run/covey", clock = "always" }
+storage = { ring_size = "32 MiB", commit_window = "50 ms" }
+api.socket = "/run/covey/covey.sock"
+[[device]]
+id = "float"
+driver = "gpio"
+line = 0
+debounce = "50 ms"
+[[device]]
+id = "pump"
+driver = "gpio"
+line = 1
+mode = "output"
+[[control]]
+name = "drain"
+device = "pump"
+series = "float/level"
+on_above = 0.5
+off_below = 0.5
+max_age = "10 s"
+[[alarm]]
+name = "no-pulse"
+series = "float/level"
+silent = "20 s"
+"""
+
+
+def until(what, condition):
+    """The limit only ends a hang."""
+    end = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < end, f"waited too long until {what}"
+        time.sleep(0.2)
+
+
+def make_chip():
+    """Returns the folder of its lines."""
+    chip = pathlib.Path("/sys/kernel/config/gpio-sim/chip")
+    (chip / "bank").mkdir(parents=True)
+    (chip / "bank/num_lines").write_text("2")
+    (chip / "live").write_text("1")
+    return pathlib.Path("/sys/devices/platform", (chip / "dev_name").read_text().strip(), "gpiochip0")
+
+
+def in_guest():
+    lines = make_chip()
+    os.mkdir("/run/covey")
+    pathlib.Path("/run/covey.toml").write_text(CONFIGURATION)
+    for command in "outputs", "run":
+        subprocess.Popen([program, command, "--config", "/run/covey.toml"])
+
+    def pump_runs():
+        return (lines / "sim_gpio1/value").read_text().strip() == "1"
+
+    def is_silent():
+        return "no-pulse" in subprocess.run([program, "alarms", "--socket", "/run/covey/covey.sock"], capture_output=True, text=True).stdout
+
+    (lines / "sim_gpio0/pull").write_text("pull-up")
+    until("the pump starts", pump_runs)
+    until("the line has had no edge for twice max_age", is_silent)
+    assert pump_runs(), "the pump has stopped while the float is up"
+    (lines / "sim_gpio0/pull").write_text("pull-down")
+    until("the pump stops", lambda: not pump_runs())
+    print("passed")
+
+
+if sys.argv[2:] == ["--in-guest"]:
+    in_guest()
+else:
+    with tempfile.TemporaryDirectory() as folder:
+        runner = pathlib.Path(__file__).resolve().parents[2] / "Lab/run-in-guest.sh"
+        command = [runner, folder, sys.executable, "-Bu", os.path.abspath(__file__), program, "--in-guest"]
+        code = subprocess.call(command, env={**os.environ, "COVEY_LAB_TIMEOUT": "540"})
+        print(pathlib.Path(folder, "output").read_text())
+    sys.exit(code)

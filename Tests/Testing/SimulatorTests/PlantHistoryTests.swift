@@ -1,0 +1,28 @@
+import Plant
+import Simulator
+import Testing
+
+@Suite struct PlantHistoryTests {
+    @Test(arguments: PlantScenario.scripted.map(\.name))
+    func `a scripted scenario keeps all properties`(name: String) throws {
+        let scenario = try #require(PlantScenario.scripted.first { $0.name == name })
+        for seed in 1...UInt64(3) { #expect(PlantHistory.run(scenario, seed: seed).faults == [], "seed \(seed)") }
+    }
+
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `random faults keep all properties`(seed: UInt64) {
+        let scenario = PlantScenario.random(seed: seed, boards: Int(seed % 3) + 1, length: .seconds(600))
+        #expect(PlantHistory.run(scenario, seed: seed).faults == [])
+    }
+
+    @Test(arguments: PlantBug.allCases)
+    func `a planted bug breaks its property`(bug: PlantBug) { #expect(bug.detect(seeds: 1...10) != nil) }
+
+    @Test func `each property has a planted bug`() {
+        #expect(Set(PlantBug.allCases.map(\.property)) == Set(PlantProperty.allCases))
+    }
+
+    @Test func `one seed is one history`() {
+        #expect(PlantHistory.run(.fullTank, seed: 3).trace == PlantHistory.run(.fullTank, seed: 3).trace)
+    }
+}
