@@ -162,7 +162,7 @@ test-only: setup-build
 	@COVEY_TARGETS="$$(Tests/Runner/run.py --targets $(ONLY))" $(COMPILE_TESTS)
 	@$(AS_ROOT) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),test,test-only)-logs $(ONLY)
 
-MORE_TESTS := test-long sim power-loss test-boards check-example docs build-benchmarks test-deb test-container board
+MORE_TESTS := test-long sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
 test-all: test
 	@$(MAKE) --no-print-directory -j 1 --keep-going $(addprefix phase/,$(MORE_TESTS)); code=$$?; cat $(PHASES); exit $$code
 
@@ -210,6 +210,7 @@ sim: setup-build
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" run --seeds $(SEEDS) --jobs $(JOBS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" state --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" site --seeds $(SEEDS)
+	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" planted
 
 # An hour on a Modbus line with late, damaged and missing answers.

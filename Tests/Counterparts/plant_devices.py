@@ -5,7 +5,7 @@
     plant_devices.py heater HOST PORT                 a Modbus coil; prints `switched heater on`
     plant_devices.py meter HOST PORT FILE             a Modbus register with the number in FILE
     plant_devices.py display ADDRESS PASSWORD TOPIC   prints `total VALUE` for each new value of the topic
-    plant_devices.py phone HOST PORT                  prints `phone JSON` for each request
+    plant_devices.py phone HOST PORT                  prints `phone JSON` for each request, except for those to /readings
 """
 
 import http.server
@@ -107,7 +107,9 @@ def meter(host, port, file):
 def phone(host, port):
     class Phone(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
-            report("phone", self.rfile.read(int(self.headers["Content-Length"])).decode())
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            if self.path != "/readings":
+                report("phone", body.decode())
             self.send_response(204)
             self.end_headers()
 

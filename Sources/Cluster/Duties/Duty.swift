@@ -50,3 +50,19 @@ package struct AddressState: Hashable, Sendable {
         self.isReady = isReady
     }
 }
+
+/// What a gateway lacks. It still does all work if no other is better off, so this is a rank, and no veto.
+package struct Handicap: OptionSet, Hashable, Comparable, Sendable {
+    /// Part of the format of reports. A higher bit is worse than all lower ones together.
+    package let rawValue: UInt8
+
+    package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    /// It does not use the newest site file.
+    package static let oldSiteFile = Handicap(rawValue: 1 << 1)
+    package static let noTime = Handicap(rawValue: 1 << 3)
+    /// It cannot write its card, so it can keep no setpoint, site file or run time.
+    package static let noDisk = Handicap(rawValue: 1 << 5)
+
+    package static func < (left: Handicap, right: Handicap) -> Bool { left.rawValue < right.rawValue }
+}

@@ -5,18 +5,19 @@ import Model
 /// holder, and the last survivor holds everything.
 ///
 /// A peer is *present* while the membership has it and its reports arrive. A gateway is *able* unless its last attempts
-/// have failed.
+/// have failed. Of two gateways the able one is *fitter*, and otherwise that with the smaller ``Handicap``.
 ///
 /// | this gateway | condition | result |
 /// |---|---|---|
 /// | has just started | not all peers have reported | takes nothing, for 5 s at most |
 /// | does not hold | a present peer holds | nothing, so a duty stays where it is |
 /// | does not hold | it ranks r below the first candidate, and nobody has held for 3·r s | takes it |
-/// | holds | a present peer holds too, and is able while this one is not, or has a higher term or rank | gives it up |
-/// | holds, and is not able | a present peer is able | gives it up |
+/// | holds | a present peer is fitter | gives it up |
+/// | holds | an equally fit peer holds too, with a higher term or rank | gives it up |
+/// | holds | it is cut off from its network | has the term 0, so that it yields to those that did the work meanwhile |
 /// | either | the duty has a leader | holds it exactly while it holds the leader |
 ///
-/// Candidates are the able gateways that offer the duty, or all that offer it if none is able. They rank by rendezvous hash.
+/// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
     package enum Event: Sendable {
         /// The duties that this gateway is configured for. They replace the earlier ones. A gateway that stops offers none.
@@ -26,6 +27,10 @@ package struct DutyMachine: Sendable {
         /// An attempt of the holder has reached the device, broker or receiver, or has not.
         case attempt(DutyID, hasReached: Bool)
         case address(AddressState)
+        /// What this gateway lacks at present. Repeat it about once a second.
+        case handicap(Handicap)
+        /// `true` while no peer, sensor or device answers this gateway.
+        case cutOff(Bool)
         /// Send it about four times a second.
         case tick
     }
@@ -50,6 +55,20 @@ package struct DutyMachine: Sendable {
     /// After this time a gateway that has failed is tried again. It does not probe meanwhile, as many devices accept only
     /// one connection.
     private static let unableTime = Duration.seconds(30)
+
+    /// A duty moves only for a lasting difference. A new site file and a time service need some seconds.
+    private static let handicapTime = Duration.seconds(10)
+
+    /// A gateway's offer, and what else makes it fit for the duty.
+    private struct Contender {
+        let name: String
+        let offer: DutyReport.Offer
+        let handicap: Handicap
+
+        func isFitter(than other: Contender) -> Bool {
+            offer.isAble != other.offer.isAble ? offer.isAble : handicap < other.handicap
+        }
+    }
 
     private struct Own: Sendable {
         let duty: Duty
@@ -79,6 +98,10 @@ package struct DutyMachine: Sendable {
     private var alive: [String] = []
     private var known: [String] = []
     private var address = AddressState()
+    private var handicap: Handicap = []
+    /// Another one, and since when it has lasted.
+    private var nextHandicap: (handicap: Handicap, since: Duration)?
+    private var isCutOff = false
     private var learnsUntil: Duration?
     private var lastStep: Duration
     private var nextReport = Duration.zero
@@ -110,6 +133,8 @@ package struct DutyMachine: Sendable {
         case .address(let state):
             if state != address { nextReport = now }
             address = state
+        case .handicap(let new): setHandicap(new, now: now)
+        case .cutOff(let isCutOff): self.isCutOff = isCutOff
         case .tick: break
         }
         peers.removeAll { [alive] in now - $0.heardAt > Self.peerTimeout || !alive.contains($0.name) }
@@ -187,6 +212,14 @@ package struct DutyMachine: Sendable {
             Peer(name: sender, report: report, heardAt: now), at: peers.firstIndex { $0.name > sender } ?? peers.count)
     }
 
+    private mutating func setHandicap(_ new: Handicap, now: Duration) {
+        let since = nextHandicap?.handicap == new ? nextHandicap?.since ?? now : now
+        nextHandicap = new == handicap ? nil : (new, since)
+        guard new != handicap, now - since >= Self.handicapTime else { return }
+        handicap = new
+        nextReport = now
+    }
+
     private mutating func recordAttempt(_ id: DutyID, hasReached: Bool, now: Duration) {
         guard let place = places[id], own[place].offer.term != nil else { return }
         own[place].failures = hasReached ? 0 : own[place].failures + 1
@@ -200,10 +233,13 @@ package struct DutyMachine: Sendable {
         let duty = own[place].duty
         if before.term == nil, now - own[place].failedAt >= Self.unableTime { own[place].failures = 0 }
         own[place].offer.isAble = own[place].failures < Self.failureLimit
-        let others = peers.compactMap { peer in peer.report.offers[duty.id].map { (name: peer.name, offer: $0) } }
+        let others = peers.compactMap { peer in
+            peer.report.offers[duty.id].map { Contender(name: peer.name, offer: $0, handicap: peer.report.handicap) }
+        }
         if let term = others.compactMap(\.offer.term).max() {
             own[place].highestTerm = max(term, own[place].highestTerm ?? 0)
         }
+        if before.term != nil, peers.isEmpty { own[place].offer.term = isCutOff ? 0 : own[place].highestTerm ?? 0 }
         if let leader = duty.leader.flatMap({ places[$0] }) {
             follow(own[leader].offer, with: place, against: others.map(\.offer), &directives)
         } else if before.term != nil {
@@ -214,7 +250,7 @@ package struct DutyMachine: Sendable {
         } else if mayTake(place, others, now: now) {
             // A gateway that has started without a network must not win against those that did the work meanwhile.
             let term = own[place].highestTerm.map { $0 + 1 } ?? (peers.isEmpty ? 0 : 1)
-            own[place].offer.term = term
+            own[place].offer.term = isCutOff && peers.isEmpty ? 0 : term
             own[place].highestTerm = term
             own[place].vacantSince = nil
             directives.append(.begin(duty))
@@ -237,19 +273,21 @@ package struct DutyMachine: Sendable {
         own[place].offer.term = max(term ?? 0, others.compactMap(\.term).max().map { $0 + 1 } ?? 0)
     }
 
-    private func mustYield(_ entry: Own, to others: [(name: String, offer: DutyReport.Offer)]) -> Bool {
-        others.contains { peer, offer in
-            if offer.isAble != entry.offer.isAble { return offer.isAble }
-            guard let theirs = offer.term, let ours = entry.offer.term else { return false }
-            return theirs != ours ? theirs > ours : ranksHigher(peer, entry.duty)
+    private func mustYield(_ entry: Own, to others: [Contender]) -> Bool {
+        let this = Contender(name: name, offer: entry.offer, handicap: handicap)
+        return others.contains { other in
+            if other.isFitter(than: this) { return true }
+            guard !this.isFitter(than: other), let theirs = other.offer.term, let ours = entry.offer.term else {
+                return false
+            }
+            return theirs != ours ? theirs > ours : ranksHigher(other.name, entry.duty)
         }
     }
 
-    private mutating func mayTake(
-        _ place: Int, _ others: [(name: String, offer: DutyReport.Offer)], now: Duration
-    ) -> Bool {
+    private mutating func mayTake(_ place: Int, _ others: [Contender], now: Duration) -> Bool {
         let entry = own[place]
-        let isCandidate = entry.offer.isAble || !others.contains(where: \.offer.isAble)
+        let this = Contender(name: name, offer: entry.offer, handicap: handicap)
+        let isCandidate = !others.contains { $0.isFitter(than: this) }
         let isNew = !peers.isEmpty && now - entry.offeredAt < Self.newDutyWait
         guard !isLearning, isCandidate, !isNew, !others.contains(where: { $0.offer.term != nil }) else {
             own[place].vacantSince = nil
@@ -257,7 +295,7 @@ package struct DutyMachine: Sendable {
         }
         let since = entry.vacantSince ?? now
         own[place].vacantSince = since
-        let rank = others.count { $0.offer.isAble == entry.offer.isAble && ranksHigher($0.name, entry.duty) }
+        let rank = others.count { !this.isFitter(than: $0) && ranksHigher($0.name, entry.duty) }
         return now - since >= Self.rankWait * rank
     }
 
@@ -277,7 +315,8 @@ package struct DutyMachine: Sendable {
         nextReport = now + Self.reportInterval
         sequence += 1
         let offers = Dictionary(own.map { ($0.duty.id, $0.offer) }) { first, _ in first }
-        let bytes = DutyReport(run: run, sequence: sequence, address: address, offers: offers).encoded
+        let bytes = DutyReport(run: run, sequence: sequence, address: address, offers: offers, handicap: handicap)
+            .encoded
         directives += alive.map { .send(bytes, to: $0) }
     }
 }

@@ -7,6 +7,7 @@ import Model
 /// | run, sequence | 8 bytes; varint |
 /// | address | a byte: 1 holder, 2 ready |
 /// | offers | varint count; each: 8 bytes of id, a byte that is 1 if it is able, and an optional varint term |
+/// | handicap | a byte, which earlier versions lack |
 /// | more | ignored: fields of later versions |
 struct DutyReport: Sendable {
     struct Offer: Hashable, Sendable {
@@ -23,6 +24,7 @@ struct DutyReport: Sendable {
     let sequence: UInt64
     let address: AddressState
     let offers: [DutyID: Offer]
+    let handicap: Handicap
 
     var encoded: [UInt8] {
         var bytes: [UInt8] = []
@@ -34,6 +36,7 @@ struct DutyReport: Sendable {
             bytes.append(flag: entry.value.isAble)
             bytes.append(optional: entry.value.term) { $0.append(varint: $1) }
         }
+        bytes.append(handicap.rawValue)
         return bytes
     }
 }
@@ -52,5 +55,6 @@ extension DutyReport {
             return (id, Offer(isAble: isAble, term: term))
         }
         offers = Dictionary(entries) { first, _ in first }
+        handicap = reader.isAtEnd ? [] : Handicap(rawValue: try reader.byte())
     }
 }

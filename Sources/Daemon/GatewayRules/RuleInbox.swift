@@ -1,5 +1,6 @@
 package import Devices
 package import Model
+import GatewayCore
 import Rules
 import Supervision
 import Synchronization
@@ -12,7 +13,8 @@ package final class RuleInbox: Sendable {
     package init() {}
 
     package func offer(_ stored: [StoredReading]) {
-        if isOpen.load(ordering: .relaxed) { inputs.offer(contentsOf: stored.map { .stored($0.reading) }) }
+        guard isOpen.load(ordering: .relaxed) else { return }
+        inputs.offer(contentsOf: stored.filter { !$0.reading.series.isDownsampled }.map { .stored($0.reading) })
     }
 
     package func offer(_ reports: [SourceReport]) {

@@ -220,7 +220,7 @@ actor RuleRunner {
         case .audit(let device, let text, let source):
             control.record(text, of: device)
             log.line(.notice, source: "relay \(device)", burst: 20, "relay \(device): \(text), for \(source)")
-        case .attempt(let duty, let hasReached): site.duties.handle(.attempt(duty, hasReached: hasReached))
+        case .duties(let event): site.duties.handle(event)
         case .answer(let ticket, let refusal): tickets[ticket]?.offer(refusal)
         }
     }

@@ -113,6 +113,7 @@ package final class SiteService: Sendable {
             group.addTask { try await self.address.run() }
             group.addTask { try await self.ownership.run { self.state.withLock { $0.members } } }
             group.addTask { try await self.keepTime() }
+            group.addTask { try await self.watchFitness() }
             try await group.next()
             group.cancelAll()
         }
@@ -127,6 +128,21 @@ package final class SiteService: Sendable {
             // A gateway without rules has little to do.
             try await surroundings.clock.sleep(
                 for: state.withLock { $0.needsRules } ? Self.tick : .seconds(1))
+        }
+    }
+
+    private func watchFitness() async throws {
+        while true {
+            var handicap: Handicap = []
+            if surroundings.context.configuration.site != nil {
+                if await !surroundings.hasDisk { handicap.insert(.noDisk) }
+                if !surroundings.clock.stamp.isTrusted { handicap.insert(.noTime) }
+                if files.applied != files.machine.versions.first?.key || files.machine.isBehind {
+                    handicap.insert(.oldSiteFile)
+                }
+            }
+            duties.handle(.handicap(handicap))
+            try await surroundings.clock.sleep(for: .seconds(1))
         }
     }
 

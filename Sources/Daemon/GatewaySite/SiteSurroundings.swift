@@ -1,5 +1,6 @@
 package import Environment
 package import GatewayControl
+import GatewayCore
 package import GatewayLog
 package import GatewayRuntime
 import Logging
@@ -7,6 +8,9 @@ import TOMLConfiguration
 
 /// The parts of a gateway that all parts of its site use.
 package struct SiteSurroundings: Sendable {
+    /// A worn card stalls for seconds now and then, and peers store the broker's messages meanwhile.
+    private static let diskPatience = Duration.seconds(15)
+
     package let context: GatewayContext
     package let link: ControlLink
     package let duties: DutyService
@@ -30,6 +34,14 @@ package struct SiteSurroundings: Sendable {
 
     package var gateway: String { context.names.gateway }
     package var clock: any Environment.Clock { context.clock }
+
+    /// `false` if the ring cannot be written, or its disk hangs.
+    var hasDisk: Bool {
+        get async {
+            guard await !context.gateway.read({ $0.isMemoryOnly }) else { return false }
+            return await context.gateway.commitAge ?? .zero < Self.diskPatience
+        }
+    }
 
     /// Runs `body` on a thread that may block on the disk.
     package func onDisk<Result: Sendable>(_ body: @escaping @Sendable (SiteStore) -> Result) async -> Result {

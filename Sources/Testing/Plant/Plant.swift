@@ -65,6 +65,9 @@ package struct Plant: Sendable {
     /// `true` if a capable board has the time.
     var hasTime: Bool { capableBoards.contains { !faults.contains(.board($0, .noClock)) } }
 
+    /// `true` if a capable board can write its card.
+    var hasCard: Bool { capableBoards.contains { !has(.readOnlyCard, on: $0) } }
+
     // MARK: Changes
 
     package mutating func apply(_ event: PlantEvent) {

@@ -17,7 +17,10 @@ package enum PlantRules {
     /// - Parameters:
     ///   - heater: `HOST:PORT` of its Modbus server; likewise `meter`.
     ///   - monitor: The URL that gets the heartbeats.
-    package static func equipment(address: String, heater: String, meter: String, monitor: String) -> String {
+    ///   - receiver: The URL that gets the readings. A gateway without its card needs one.
+    package static func equipment(address: String, heater: String, meter: String, monitor: String, receiver: String)
+        -> String
+    {
         """
         [site]
         name = "\(siteName)"
@@ -80,6 +83,11 @@ package enum PlantRules {
         name = "monitor"
         url = "\(monitor)"
         heartbeat = "5 s"
+
+        [[upload]]
+        name = "cloud"
+        sink = "http"
+        url = "\(receiver)"
 
         """
     }

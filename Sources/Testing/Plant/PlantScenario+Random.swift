@@ -6,6 +6,8 @@ extension PlantScenario {
     package static func random(seed: UInt64, boards: Int, length: Duration) -> PlantScenario {
         var scenario = PlantScenario("random-\(boards)", boards: boards)
         var dice = Dice(generator: SeededRandom(seed: seed))
+        // Each sensor has reported before the first fault.
+        scenario.wait(5)
         while scenario.length < length {
             let first = dice.fault(boards: boards)
             let second = dice.fault(boards: boards)

@@ -33,13 +33,15 @@ extension PlantScenario {
         return scenario
     }
 
-    /// The heater's relay loses its power for some seconds while the room is cold.
+    /// The heater's relay loses its power while the room is cold: until polls fail to connect, and later for less than two polls.
     package static var relayReboot: PlantScenario {
         var scenario = PlantScenario("relay-reboot", boards: 3)
-        scenario.add(.set(Plant.room.sensor, 11))
-        scenario.wait(30)
-        scenario.during(.deviceOff(.heater)) { $0.wait(8) }
-        scenario.wait(120)
+        for seconds in [25, 1] {
+            scenario.add(.set(Plant.room.sensor, 11))
+            scenario.wait(30)
+            scenario.during(.deviceOff(.heater)) { $0.wait(seconds) }
+            scenario.wait(90)
+        }
         return scenario
     }
 

@@ -89,6 +89,41 @@ private struct Gateways {
         #expect(try lease(packets: 9, after: 600) == .renewed)
     }
 
+    @Test func `a duty moves for a lasting handicap, to the board that lacks least, and not back`() {
+        var site = Gateways()
+        let holder = site.holders[0]
+        let others = Gateways.names.filter { $0 != holder }
+        func run(_ seconds: Int, holderLacks handicap: Handicap) {
+            for _ in 0..<seconds {
+                site.step(holder, .handicap(handicap))
+                site.step(others[0], .handicap([.noTime, .oldSiteFile]))
+                site.step(others[1], .handicap(.oldSiteFile))
+                site.run(for: .seconds(1))
+            }
+        }
+        run(20, holderLacks: [])
+        run(9, holderLacks: .noDisk)
+        run(20, holderLacks: [])
+        #expect(site.holders == [holder])
+        run(15, holderLacks: .noDisk)
+        #expect(site.holders == [others[1]])
+        run(30, holderLacks: .oldSiteFile)
+        #expect(site.holders == [others[1]])
+    }
+
+    @Test func `a gateway that was cut off takes no duty from a working holder`() throws {
+        var site = Gateways()
+        let holders = site.holders
+        let lone = try #require(Gateways.names.first { !holders.contains($0) })
+        site.separated = lone
+        site.step(lone, .cutOff(true))
+        site.run(for: .seconds(15))
+        #expect(site.holders.count == 2)
+        site.separated = nil
+        site.run(for: .seconds(2))
+        #expect(site.holders == holders)
+    }
+
     @Test func `a gateway that stops hands over without a timeout`() {
         var site = Gateways()
         let first = site.holders[0]
@@ -131,8 +166,9 @@ private struct Gateways {
         let holders = site.holders
         var count = 0
         for case .send(let bytes, _) in sender.step(.offer([Gateways.meter]), now: .zero) {
-            for length in bytes.indices { site.step("east", .message(Array(bytes[..<length]), from: "north")) }
-            count += bytes.count
+            // Without its last byte it is the report of an earlier version.
+            for length in bytes.indices.dropLast() { site.step("east", .message(Array(bytes[..<length]), from: "north")) }
+            count += bytes.count - 1
         }
         #expect(count > 0 && site.machines["east"]?.ignoredMessages == count && site.holders == holders)
     }

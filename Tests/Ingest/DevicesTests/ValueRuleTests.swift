@@ -53,9 +53,8 @@ import Testing
         isQueued: Bool
     ) {
         let outcome = process(["20", "20.1"], isQueued: isQueued) { $0.deadband = 0.2 }
-        let confirmed = outcome.sourceReports.map {
-            if case .unchanged(let reading) = $0 { reading.value.asNumber } else { nil }
-        }
+        var confirmed: [Double?] = []
+        for case .unchanged(let reading) in outcome.sourceReports { confirmed.append(reading.value.asNumber) }
         #expect(confirmed == (isQueued ? [] : [20]))
     }
 

@@ -24,19 +24,22 @@ extension [LabBoard] {
     /// - Returns: The last answer to `/v1/site`.
     @discardableResult
     func waitForRest() async throws -> JSONValue {
-        var views: [[String]] = []
+        // What each board has as the holders of the address, and of each duty that it knows.
+        var views: [String: Set<String>] = [:]
         var site = JSONValue.null
         try await until("\(map(\.name)) agree, and not \(views)", every: .milliseconds(250)) {
-            views = []
+            views = [:]
             for board in self {
                 site = try await board.document("/v1/site")
                 let alive =
                     site["gateways"]?.elements.filter { $0.text("state") == "alive" }.map { $0.text("name") } ?? []
                 guard allSatisfy({ alive.contains($0.name) }) else { return false }
-                let holders = [site["address_holders"]] + (site["duties"]?.elements ?? []).map { $0["holders"] }
-                views.append(holders.map { ($0?.elements ?? []).map(\.plain).joined(separator: "+") })
+                let duties = (site["duties"]?.elements ?? []).map { ($0.text("name"), $0["holders"]) }
+                for (name, holders) in [("address", site["address_holders"])] + duties {
+                    views[name, default: []].insert((holders?.elements ?? []).map(\.plain).joined(separator: "+"))
+                }
             }
-            return Set(views).count == 1 && views[0].allSatisfy(map(\.name).contains)
+            return views.values.allSatisfy { $0.count == 1 && $0.isSubset(of: map(\.name)) }
         }
         return site
     }

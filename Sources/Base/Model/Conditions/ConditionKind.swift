@@ -152,6 +152,12 @@ package struct ConditionKind: Hashable, Sendable {
     package static let controlOverrun = ConditionKind(
         "control-overrun", .degraded, "A control has not reached its limit within `max_on`.",
         remedy: "check the equipment and the sensor: the control tries again after its rest")
+    package static let clocksDisagree = ConditionKind(
+        "clocks-disagree", .degraded,
+        "Two gateways of the site trust their clocks, which differ by more than a minute.",
+        remedy:
+            "check the time service and the hardware clock of both boards: schedules follow the one that switches the relay"
+    )
     package static let alarmSilenced = ConditionKind(
         "alarm-silenced", .warning, "Notifications of some alarms are held back.",
         remedy: "it ends by itself, or with covey alarms silence PATTERN --for 0s")
@@ -218,7 +224,8 @@ package struct ConditionKind: Hashable, Sendable {
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside,
-        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, controlUnable, controlOverrun, alarmSilenced,
+        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, controlUnable, controlOverrun,
+        clocksDisagree, alarmSilenced,
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable,

@@ -69,7 +69,7 @@ struct AlarmAnnouncer: Sendable {
         let wasNotified = step.index.mark(.withheld, of: key) == nil
         if [nil, step.name].contains(key.owner) {
             endAlarmsOfAbsentOwners(key, &step)
-            store(AlarmRule.metric(name: change.rule.name, subject: key.subject), isActive: false, &step)
+            store(change.metric, isActive: false, &step)
         }
         step.ledger.end(key)
         step.directives.append(.alarm(change))

@@ -17,6 +17,7 @@ package struct AlarmChange: Hashable, Sendable {
     package let detail: String
     var measurement: Measurement?
 
+    var metric: String { AlarmRule.metric(name: rule.name, subject: series) }
     /// The command to send; empty for none.
     var command: [String] { isActive ? rule.command : rule.clearCommand }
 

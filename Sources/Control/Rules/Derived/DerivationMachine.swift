@@ -4,7 +4,7 @@ import Model
 /// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where another has
 /// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does.
 ///
-/// Invariant: energy joins a total only while ``Contact/isUpToDate(now:)``. Until then it is a guess, which a peer's total replaces.
+/// Invariant: energy joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess, which a peer's total replaces.
 struct DerivationMachine: Sendable {
     private struct Derivation: Sendable {
         let duty: DutyID
@@ -107,7 +107,7 @@ struct DerivationMachine: Sendable {
                 (rule.name, $0)
             }
         }
-        guard step.contact.isUpToDate(now: step.now) else { return }
+        guard step.contact.isCurrent(now: step.now) else { return }
         for index in derivations.indices where derivations[index].due <= step.now {
             derivations[index].due = max(derivations[index].due + derivations[index].rule.interval, step.now)
             integrate(index, until: step.now, values)

@@ -45,8 +45,8 @@ extension RuleEngine {
         case switchRelay(String, isOn: Bool)
         /// A line for the audit trail of a relay, and who is behind it.
         case audit(device: String, String, source: String)
-        /// For ``DutyMachine/Event/attempt(_:hasReached:)``.
-        case attempt(DutyID, hasReached: Bool)
+        /// Pass it to the ``DutyMachine``.
+        case duties(DutyMachine.Event)
         /// An order is on the disk, or a notification may be sent. With a refusal, the order was not carried out.
         case answer(ticket: UInt64, refusal: String?)
     }

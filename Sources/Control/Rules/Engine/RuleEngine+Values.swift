@@ -11,7 +11,6 @@ extension RuleEngine {
         for input in inputs {
             switch input {
             case .stored(let reading):
-                guard !reading.series.isDownsampled else { continue }
                 let source = source(of: reading.series, step)
                 noteAnswer(reading, of: source, &step)
                 if let observation = intake.admit(reading, of: source, now: step.now) {
@@ -27,6 +26,7 @@ extension RuleEngine {
                 observations.append(
                     Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .held))
             case .unreachable(let device, let stamp):
+                relays.receive(.presenceChanged, of: device.rawValue, &step)
                 // Earlier readings of this batch must be in the table first.
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 observations = values.all.compactMap(\.newest).filter { known in
@@ -129,7 +129,12 @@ extension RuleEngine {
             return
         }
         switch message {
-        case .state(let state, let wantsAnswer): merge(state, of: peer, wantsAnswer: wantsAnswer, &step)
+        case .state(let state, let wantsAnswer, let sentAt):
+            clock.receive(state.clock, from: peer, sentAt: sentAt, knownPeers: step.duties.knownPeers)
+            if step.rules.isSite { step.siteTime = clock.corrected(step.stamp) }
+            merge(state, of: peer, &step)
+            exchange.receivedState(from: peer, wantsAnswer: wantsAnswer, sentAt: sentAt)
+            step.awaitsPeer = exchange.isWaiting
         // A gateway that has not got the site file yet goes by the copies of logs.
         case _ where !step.rules.isSite: break
         case .readings(let readings): for reading in readings { observe(reading, &step) }
@@ -161,7 +166,7 @@ extension RuleEngine {
         }
     }
 
-    private mutating func merge(_ state: RuleMessage.State, of peer: String, wantsAnswer: Bool, _ step: inout Step) {
+    private mutating func merge(_ state: RuleMessage.State, of peer: String, _ step: inout Step) {
         interests.set(state.interests, of: peer, knownPeers: step.duties.knownPeers)
         if step.rules.isSite {
             alarms.merge(state.evidence, step)
@@ -171,29 +176,31 @@ extension RuleEngine {
         let revision = step.ledger.revision
         step.ledger.merge(state.saved.ledger)
         if step.ledger.revision != revision { alarms.ledgerMerged(from: earlier, step) }
-        exchange.receivedState(from: peer, wantsAnswer: wantsAnswer)
-        step.awaitsPeer = exchange.isWaiting
     }
 
     /// The ledger never travels without the evidence: a holder would end an alarm of which it has no readings. The current values
     /// go first, as a peer may act once it has the state.
-    mutating func stateMessages(now: Duration) -> [Directive] {
+    mutating func stateMessages(at stamp: Stamp) -> [Directive] {
+        let now = stamp.sinceBoot
         let due = exchange.takeDue(now: now)
         guard !due.isEmpty else { return [] }
-        let state = RuleMessage.State(
-            saved: savedRules, evidence: rules.isSite ? alarms.evidence : [],
-            interests: rules.isSite ? interests.own : []
-        ).encoded
+        let content =
+            rules.isSite
+            ? RuleMessage.State(
+                saved: savedRules, evidence: alarms.evidence, interests: interests.own, clock: clock.offer(at: stamp))
+            : RuleMessage.State(saved: savedRules, evidence: [])
+        let state = content.encoded
         let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
         let table = messages(.currentValues, of: dated.map { ($0, []) }, now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
         isTooLarge = state.count > RuleMessage.stateLimit
-        return due.flatMap { peer in
+        var directives: [Directive] = []
+        for peer in due {
+            if peer.needsValues { directives += table.map { .send($0, to: peer.name) } }
             let header = RuleMessage.header(.state, run: run, now: now) + [peer.wantsAnswer ? 1 : 0]
-            return ((peer.needsValues ? table : []) + (isTooLarge ? [] : [header + state])).map {
-                .send($0, to: peer.name)
-            }
+            if !isTooLarge { directives.append(.send(header + state, to: peer.name)) }
         }
+        return directives
     }
 
     private func messages(_ kind: RuleMessage.Kind, of readings: [RuleMessage.Addressed], now: Duration) -> [[UInt8]] {

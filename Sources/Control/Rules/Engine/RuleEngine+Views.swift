@@ -45,7 +45,7 @@ extension RuleEngine {
     package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
 
     package var conditions: [Condition] {
-        var conditions = relays.conditions
+        var conditions = relays.conditions + clockConditions
         conditions += silences.map {
             Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
         }

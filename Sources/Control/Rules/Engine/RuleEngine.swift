@@ -31,6 +31,8 @@ package struct RuleEngine: Sendable {
     var faults = FaultMachine()
     var outbox = Outbox()
     var exchange = StateExchange()
+    var clock = SiteClock()
+    var clockConditions: [Condition] = []
     /// `true` while the state does not fit a message to a peer.
     var isTooLarge = false
     /// When each series that is only watched for silence was last sent to peers.
@@ -39,6 +41,8 @@ package struct RuleEngine: Sendable {
     var hasNewValues = false
     private var lastWords = LastWords()
     private var contact = Contact()
+    /// As last reported to the duties.
+    private var isCutOff = false
     private(set) var saving: SaveMachine
     private var formerDuties: Set<DutyID> = []
 
@@ -63,7 +67,8 @@ package struct RuleEngine: Sendable {
         contact.update(hasPeers: exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite, now: now)
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
-            name: name, run: run, duties: duties, stamp: stamp, now: now, rules: rules, formerDuties: formerDuties,
+            name: name, run: run, duties: duties, stamp: stamp, siteTime: rules.isSite ? clock.corrected(stamp) : stamp,
+            now: now, rules: rules, formerDuties: formerDuties,
             contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
         handle(event, &step)
         step.ledger.commit()
@@ -84,7 +89,7 @@ package struct RuleEngine: Sendable {
         if !step.readings.isEmpty {
             directives.append(.store(step.readings, isUrgent: step.readings.contains { $0.series.device == .alarms }))
         }
-        return directives + stateMessages(now: now) + save(after: event, for: step.durableDirectives, now: now)
+        return directives + stateMessages(at: stamp) + save(after: event, for: step.durableDirectives, now: now)
     }
 
     private mutating func handle(_ event: Event, _ step: inout Step) {
@@ -138,6 +143,11 @@ package struct RuleEngine: Sendable {
         for change in history { AlarmHandling.notifyHistory(change, &step) }
         observeAndForward(current, &step)
         derivation.tick(values, &step)
+        clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
+        if isCutOff == step.contact.isCurrent(now: step.now) {
+            isCutOff.toggle()
+            step.directives.append(.duties(.cutOff(isCutOff)))
+        }
         alarms.tick(&step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)

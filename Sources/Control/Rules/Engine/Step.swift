@@ -6,7 +6,10 @@ struct Step {
     let name: String
     let run: UInt64
     let duties: DutyMachine
+    /// The clocks of this board, for readings.
     let stamp: Stamp
+    /// The same with the wall clock of the site, for schedules, the ledger and notifications.
+    var siteTime: Stamp
     let now: Duration
     var rules: RuleSet
     /// Duties that this gateway had earlier in this run.
@@ -21,7 +24,7 @@ struct Step {
     /// Readings for the ring.
     var readings: [Reading] = []
 
-    var wall: Milliseconds { stamp.wall }
+    var wall: Milliseconds { siteTime.wall }
     var index: LedgerIndex { ledger.index }
 
     // MARK: The ledger
@@ -29,7 +32,8 @@ struct Step {
     @discardableResult
     mutating func add(_ content: RuleLedger.Content) -> RuleLedger.EntryID {
         let id = ledger.set.nextID(origin: run)
-        ledger.add(RuleLedger.Entry(id: id, author: name, time: wall, isTimeTrusted: stamp.isTrusted, content: content))
+        ledger.add(
+            RuleLedger.Entry(id: id, author: name, time: wall, isTimeTrusted: siteTime.isTrusted, content: content))
         return id
     }
 
@@ -38,7 +42,7 @@ struct Step {
     /// The time since an entry was added. Where clocks are not trusted, it counts from its arrival or this gateway's start.
     func age(of entry: RuleLedger.Entry) -> Duration {
         let seen = now - (ledger.arrival(of: entry.id) ?? now)
-        guard entry.id.origin != run, entry.isTimeTrusted, stamp.isTrusted else { return seen }
+        guard entry.id.origin != run, entry.isTimeTrusted, siteTime.isTrusted else { return seen }
         return max(seen, .milliseconds(wall.rawValue &- entry.time.rawValue))
     }
 

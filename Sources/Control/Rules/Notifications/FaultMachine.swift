@@ -12,7 +12,7 @@ struct FaultMachine: Sendable {
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
         .segmentRetired,
         .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .relayNotFollowing, .relayConflict,
-        .controlUnable, .controlOverrun,
+        .controlUnable, .controlOverrun, .clocksDisagree,
     ]
     static let codes = (commonKinds + ownKinds).map(\.code)
 
@@ -74,7 +74,7 @@ struct FaultMachine: Sendable {
         for notifier in step.rules.notifiers where step.decides(notifier.duty) { notify(notifier, of: current, &step) }
     }
 
-    private func notify(_ notifier: SiteRuleSet.Notifier, of current: [LedgerIndex.Item<Fault>], _ step: inout Step) {
+    private func notify(_ notifier: RuleSet.Notifier, of current: [LedgerIndex.Item<Fault>], _ step: inout Step) {
         let told = step.index.toldFaults.filter { $0.content.notifier == notifier.duty }
         let ended = told.filter { item in !current.contains { $0.content.isSame(as: item.content.fault) } }
         step.remove(ended.map(\.entry))
@@ -98,7 +98,7 @@ struct FaultMachine: Sendable {
         faults.reduce(into: []) { list, fault in if !list.contains(where: fault.isSame) { list.append(fault) } }
     }
 
-    static func send(_ all: [Fault], isActive: Bool, to notifier: SiteRuleSet.Notifier, _ step: inout Step) {
+    static func send(_ all: [Fault], isActive: Bool, to notifier: RuleSet.Notifier, _ step: inout Step) {
         let faults = Self.distinct(all)
         guard !faults.isEmpty else { return }
         let listed = faults.prefix(Self.listedFaults)

@@ -22,10 +22,15 @@ struct Contact: Sendable {
     private static let longestGap = Duration.seconds(10)
     /// Gateways find each other again within this time.
     private static let learningTime = Duration.seconds(15)
+    /// A longer gap between two steps means that the process was suspended.
+    private static let suspensionTime = Duration.seconds(4)
     /// All that is left of a site may be one board and its dead sensors. Their silence is reported late, but it is reported.
     private static let longestDoubt = Duration.seconds(3600)
 
     private var state = State.withPeers
+    private var lastUpdate: Duration?
+    /// Until then the gateway reads the messages that have waited during a suspension.
+    private var catchesUpUntil = Duration.zero
     private var lostPeersAt = Duration.zero
     private var lastAnswer = Duration.zero
     private var heard = Duration.zero
@@ -34,15 +39,17 @@ struct Contact: Sendable {
 
     /// - Parameter hasPeers: `true` if a peer is present and has sent its state, or if the gateway needs none.
     mutating func update(hasPeers: Bool, now: Duration) {
+        if let lastUpdate, now - lastUpdate > Self.suspensionTime { catchesUpUntil = now + Self.suspensionTime }
+        if lastUpdate == nil { heard = now }
+        lastUpdate = now
         switch state {
         case _ where hasPeers:
             state = .withPeers
-            heard = now
+            if now >= catchesUpUntil { heard = now }
         case .withPeers:
             state = .alone
             lostPeersAt = now
-            lastAnswer = now
-            heard = now
+            lastAnswer = heard
             confirmedAt = nil
         case .learning(let end) where end <= now:
             state = .alone
@@ -68,7 +75,7 @@ struct Contact: Sendable {
     func heardUntil(now: Duration) -> Duration { max(heard, now - Self.longestDoubt) }
 
     /// `true` if no peer is likely to know more of the present.
-    func isUpToDate(now: Duration) -> Bool {
+    func isCurrent(now: Duration) -> Bool {
         if case .withPeers = state { return true }
         return confirmedAt.map { now - $0 <= Self.longestGap } == true || now - heard >= Self.longestDoubt
     }

@@ -38,7 +38,7 @@ extension SavedRules {
 /// | kind | rest | trailer, which earlier versions lack |
 /// |---|---|---|
 /// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
-/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own |
 /// | 2, current values | as 0, without duties | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
@@ -47,7 +47,8 @@ enum RuleMessage {
     struct State {
         let saved: SavedRules
         let evidence: [(duty: DutyID, evidence: [AlarmEvidence])]
-        let interests: [Interest]
+        var interests: [Interest] = []
+        var clock: SiteClock.Offer?
 
         /// The same for all peers.
         var encoded: [UInt8] {
@@ -59,6 +60,10 @@ enum RuleMessage {
             bytes.append(list: interests) { bytes, interest in
                 bytes.append(interest.kind.rawValue)
                 bytes.append(text: interest.text)
+            }
+            bytes.append(optional: clock) { bytes, clock in
+                bytes.append(signed: clock.time.rawValue)
+                bytes.append(flag: clock.isOwn)
             }
             return bytes
         }
@@ -72,7 +77,8 @@ enum RuleMessage {
     case readings([Observation])
     /// They have no kinds.
     case readingsOfEarlierVersion([Addressed])
-    case state(State, wantsAnswer: Bool)
+    /// `sentAt` is on this gateway's clock.
+    case state(State, wantsAnswer: Bool, sentAt: Duration)
     case currentValues([Observation])
 
     /// More than the rules of a gateway.
@@ -105,10 +111,12 @@ enum RuleMessage {
     init(_ bytes: [UInt8], offset: (UInt64, Duration) -> Duration) throws {
         var reader = ByteReader(bytes)
         guard let kind = Kind(rawValue: try reader.byte()) else { throw FormatError.invalid("kind") }
-        let offset = offset(try reader.fixed(UInt64.self), try reader.duration())
+        let (run, sentAt) = (try reader.fixed(UInt64.self), try reader.duration())
+        let offset = offset(run, sentAt)
         guard kind != .state else {
             let wantsAnswer = try reader.flag()
-            self = .state(try Self.state(from: &reader, offset: offset), wantsAnswer: wantsAnswer)
+            self = .state(
+                try Self.state(from: &reader, offset: offset), wantsAnswer: wantsAnswer, sentAt: sentAt + offset)
             return
         }
         let addressed: [Addressed] = try reader.list(limit: Self.readingLimit, "readings") { reader in
@@ -139,12 +147,13 @@ enum RuleMessage {
                 }
             )
         }
-        guard !reader.isAtEnd else { return State(saved: saved, evidence: evidence, interests: []) }
+        guard !reader.isAtEnd else { return State(saved: saved, evidence: evidence) }
         let interests = try reader.list(limit: Interests.limit, "interests") { reader in
             Interest(
                 kind: Interest.Kind(rawValue: try reader.byte()) ?? .values,
                 text: try reader.text(limit: 1 << 16, "pattern"))
         }
-        return State(saved: saved, evidence: evidence, interests: interests)
+        let clock = try reader.optional { SiteClock.Offer(time: Milliseconds(try $0.signed()), isOwn: try $0.flag()) }
+        return State(saved: saved, evidence: evidence, interests: interests, clock: clock)
     }
 }

@@ -60,9 +60,10 @@ struct StateExchange: Sendable {
         for index in peers.indices { peers[index].isDue = true }
     }
 
-    mutating func receivedState(from name: String, wantsAnswer: Bool) {
+    /// - Parameter sentAt: On this gateway's clock. A state that has waited in the socket of a paused process is no news.
+    mutating func receivedState(from name: String, wantsAnswer: Bool, sentAt: Duration) {
         guard let index = peers.firstIndex(where: { $0.name == name }) else { return }
-        peers[index].awaitedUntil = nil
+        if let end = peers[index].awaitedUntil, end - sentAt <= Self.patience * 2 { peers[index].awaitedUntil = nil }
         guard wantsAnswer else { return }
         peers[index].isDue = true
         peers[index].needsValues = true

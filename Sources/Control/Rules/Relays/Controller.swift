@@ -29,7 +29,7 @@ struct Controller: Sendable {
 
     func verdict(_ values: CurrentValues, setpoints: [String: String], _ step: Step) -> Verdict {
         guard let schedule = rule.schedule else { return compare(values, setpoints, step) }
-        if step.stamp.isTrusted {
+        if step.siteTime.isTrusted {
             return schedule.contains(step.wall) ? compare(values, setpoints, step) : .outsideSchedule
         }
         switch compare(values, setpoints, step) {

@@ -68,7 +68,7 @@ struct RelayDrive: Sendable {
         let id: String
         let isOn: Bool
         let source: String
-        let since: Duration
+        var since: Duration
         var attempts = 0
         var nextAttempt: Duration
         var refusal: String?
@@ -94,12 +94,17 @@ struct RelayDrive: Sendable {
     private var restorations = 0
     private var restoredAt = Duration.zero
     private var count: UInt64 = 0
+    /// What this gateway could not achieve before its duty has moved, until a successor achieves it. The duty of a relay that nobody
+    /// reaches moves on before any holder has lost its patience.
+    private var failure: (isOn: Bool, since: Duration, obstacle: String)?
 
     init(_ relay: Relay) { self.relay = relay }
 
     mutating func receive(_ report: RelayReport, now: Duration) {
         switch report {
         case .state(let isOn):
+            // A relay that is back need not wait for the timeout of an attempt that it never got.
+            if reported == nil, pursuit?.refusal != nil { pursuit?.nextAttempt = now }
             reported = isOn
             isFresh = true
             if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn,
@@ -131,15 +136,30 @@ struct RelayDrive: Sendable {
         if pursuit?.attempts == 0 { pursuit = nil }
     }
 
-    /// - Parameter goal: `nil` if nobody wants a state, or another gateway switches the relay.
+    /// Call it instead of ``pursue(_:run:now:)`` while another gateway switches the relay.
+    ///
+    /// - Parameter states: What peers show of the relay. There is none during a takeover.
+    mutating func follow(_ states: [RelayState]) -> [Action] {
+        if let pursuit, let obstacle, pursuit.attempts > 0, pursuit.postponedAt == nil {
+            failure = (pursuit.isOn, pursuit.since, obstacle)
+        }
+        if states.contains(where: { $0.obstacle == nil || $0.wanted != failure?.isOn }) { failure = nil }
+        reached = nil
+        return abandon()
+    }
+
+    private mutating func abandon() -> [Action] {
+        guard let old = pursuit.take(), old.attempts > 0 else { return [] }
+        return [audit(old, old.postponedAt == nil ? "unknown" : "failed")]
+    }
+
+    /// - Parameter goal: `nil` if nobody wants a state.
     mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
         var actions: [Action] = []
         if now - restoredAt > Self.calmTime, pursuit == nil { restorations = 0 }
         let isNeeded = goal.map { $0.maintains || !$0.unconfirmed.isEmpty } ?? false
-        if let old = pursuit, !isNeeded || old.isOn != goal?.isOn {
-            if old.attempts > 0 { actions.append(audit(old, old.postponedAt == nil ? "unknown" : "failed")) }
-            pursuit = nil
-        }
+        if !isNeeded || pursuit?.isOn != goal?.isOn { actions += abandon() }
+        let failedSince = failure.take().flatMap { $0.isOn == goal?.isOn ? $0.since : nil }
         guard let goal, isNeeded else {
             reached = nil
             return actions
@@ -148,6 +168,7 @@ struct RelayDrive: Sendable {
         served = goal.unconfirmed
         if pursuit == nil, isNew || !isFresh || reported != goal.isOn {
             begin(goal, isRestoration: !isNew && isFresh, run: run, now: now)
+            if let failedSince { pursuit?.since = failedSince }
         }
         guard var current = pursuit else { return actions }
         if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 {
@@ -205,10 +226,11 @@ struct RelayDrive: Sendable {
         if restorations >= Self.restorationLimit, reached != nil {
             return Condition(.relayConflict, device, "something else keeps switching relay \(device) back")
         }
-        guard let pursuit, let obstacle,
-            now - (pursuit.postponedAt ?? pursuit.since) > max(Self.patience, relay.timeout)
-        else { return nil }
+        var trouble = failure
+        if let pursuit, let obstacle { trouble = (pursuit.isOn, pursuit.postponedAt ?? pursuit.since, obstacle) }
+        guard let trouble, now - trouble.since > max(Self.patience, relay.timeout) else { return nil }
         return Condition(
-            .relayNotFollowing, device, "relay \(device) should be \(pursuit.isOn ? "on" : "off"), but \(obstacle)")
+            .relayNotFollowing, device,
+            "relay \(device) should be \(trouble.isOn ? "on" : "off"), but \(trouble.obstacle)")
     }
 }

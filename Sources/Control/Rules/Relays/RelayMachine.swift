@@ -74,7 +74,7 @@ struct RelayMachine: Sendable {
         for relay in step.rules.relays {
             receive(.notReadyReason(obstacles[relay.device]), of: relay.device, &step)
             if relay.isShared {
-                step.directives.append(.attempt(relay.duty, hasReached: obstacles[relay.device] == nil))
+                step.directives.append(.duties(.attempt(relay.duty, hasReached: obstacles[relay.device] == nil)))
             }
         }
     }
@@ -106,7 +106,11 @@ struct RelayMachine: Sendable {
         let isSwitcher = switches(relay, step)
         if isSwitcher { switchings.reconcile(&drives[place], &step) }
         let goal = isSwitcher ? goal(of: relay, values, &step) : nil
-        for action in drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now) {
+        let actions =
+            isSwitcher
+            ? drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
+            : drives[place].follow(stateAtPeers(of: relay, step))
+        for action in actions {
             switch action {
             case .send(let isOn):
                 switchings.record(relay, to: goal, isConfirmed: false, &step)
@@ -127,6 +131,12 @@ struct RelayMachine: Sendable {
         guard shown.map(\.content) != (isSwitcher ? [state] : []) else { return }
         step.remove(shown.map(\.entry))
         if isSwitcher { step.add(.relay(state)) }
+    }
+
+    private func stateAtPeers(of relay: Relay, _ step: Step) -> [RelayState] {
+        step.index.relays.filter { entry, state in
+            state.device == relay.device && entry.author != step.name && step.isPresent(entry.author)
+        }.map(\.content)
     }
 
     private mutating func goal(of relay: Relay, _ values: CurrentValues, _ step: inout Step) -> RelayDrive.Goal? {

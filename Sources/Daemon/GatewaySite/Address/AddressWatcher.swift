@@ -1,7 +1,6 @@
 import ClusterLink
 import Duties
 import Environment
-import GatewayCore
 import GatewayLog
 import GatewayRuntime
 import Glibc
@@ -25,8 +24,6 @@ package final class AddressWatcher: Sendable {
         var leaseReadAt: Duration?
     }
 
-    /// A worn card stalls for seconds now and then, and peers store the broker's messages meanwhile.
-    private static let diskPatience = Duration.seconds(15)
     /// Longer than a move, and than the start of keepalived.
     private static let conditionPatience = Duration.seconds(15)
 
@@ -88,7 +85,7 @@ package final class AddressWatcher: Sendable {
             }
             let wasRead = unlink(BrokerSetup.markFile(of: BrokerSetup.leaseFile(of: configuration))) == 0
             state.withLock { if wasRead || $0.leaseReadAt == nil { $0.leaseReadAt = now } }
-            let hasDisk = await hasDisk
+            let hasDisk = await site.hasDisk
             let duties = site.duties.machine
             let look = AddressMachine.Look(
                 isBrokerConnected: isBrokerConnected(), hasDisk: hasDisk,
@@ -103,14 +100,6 @@ package final class AddressWatcher: Sendable {
             let uptime = site.clock.stamp.uptime.rawValue / 1_000_000
             let end = decision.lease == .renewed ? uptime + AddressMachine.leaseTime.components.seconds : 0
             if end != lease, write(lease: end, to: BrokerSetup.leaseFile(of: configuration)) { lease = end }
-        }
-    }
-
-    private var hasDisk: Bool {
-        get async {
-            let gateway = site.context.gateway
-            guard await !gateway.read({ $0.isMemoryOnly }) else { return false }
-            return await gateway.commitAge ?? .zero < Self.diskPatience
         }
     }
 

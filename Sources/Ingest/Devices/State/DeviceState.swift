@@ -462,6 +462,7 @@ package struct DeviceState: Sendable {
     /// Records that another gateway of the cluster received a reading of this device.
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {
         activeOnPeerAt = now
+        failedReads = 0
         guard staleSince != nil else { return nil }
         staleSince = nil
         return .fresh

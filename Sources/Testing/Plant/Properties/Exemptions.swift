@@ -12,6 +12,8 @@ package struct Exemptions: Sendable, CustomStringConvertible {
         case deadProbe = "the probe of a control is dead"
         /// The room needs only the temperature of its alarm.
         case noTime = "no gateway has the time"
+        /// A power cut may cost the energy of that time, and the end of an alarm that has begun in it.
+        case noCard = "no gateway has a card"
 
         func applies(to plant: Plant) -> Bool {
             switch self {
@@ -19,6 +21,7 @@ package struct Exemptions: Sendable, CustomStringConvertible {
             case .relayOff: Plant.loops.contains { !plant.hasPower($0.relay) }
             case .deadProbe: Plant.loops.contains { plant.isDead($0.sensor) }
             case .noTime: !plant.hasTime
+            case .noCard: !plant.hasCard
             }
         }
     }

@@ -63,7 +63,9 @@ package struct Judge: Sendable {
 
     package mutating func see(_ sighting: Sighting) {
         switch sighting {
-        case .delivered(let sensor, let value): switching.delivered(value, of: sensor, at: plant.now)
+        case .delivered(let sensor, let value):
+            switching.delivered(value, of: sensor, at: plant.now)
+            for index in beds.indices where beds[index].bed.name == sensor { beds[index].delivered(in: plant) }
         case .switched(let relay, let isOn):
             let wasOn = plant.isOn(relay)
             plant.switchRelay(relay, isOn: isOn)
@@ -73,7 +75,7 @@ package struct Judge: Sendable {
             guard let index = beds.firstIndex(where: { $0.bed.name == bed }) else {
                 return record(.phoneIsRight, bed, "the phone has got an alarm of \"\(bed)\", which is no bed")
             }
-            record(.phoneIsRight, bed, beds[index].notified(state))
+            record(.phoneIsRight, bed, beds[index].notified(state, in: plant))
         case .heartbeat(let isOK):
             // The relay may have followed since the last step.
             for index in loops.indices { _ = loops[index].advance(by: .zero, in: plant) }

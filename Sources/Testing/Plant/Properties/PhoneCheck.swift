@@ -7,13 +7,20 @@ package enum BedState: String, Hashable, Sendable, CaseIterable {
 
 /// Checks ``PlantProperty/phoneIsRight`` for one bed.
 struct PhoneCheck: Sendable {
+    /// Gateway and plant have the time of a reading within this.
+    private static let timeTolerance = Duration.seconds(2)
+
     let bed: Sensor
     private var truth = BedState.normal
     /// Since the truth has changed, and a gateway has been capable.
     private var truthTime = Duration.zero
     /// For each state that was ever true, the time with a capable gateway since it last was.
     private var falseTimes: [BedState: Duration] = [:]
-    private var lastNotified = BedState.normal
+    /// Since a reading has last reached a capable gateway.
+    private var unheardTime = Duration.zero
+    /// `nil` if the gateways have had no card to remember it.
+    private var lastNotified: BedState? = .normal
+    private var isSaved = true
 
     init(_ bed: Sensor) { self.bed = bed }
 
@@ -25,6 +32,11 @@ struct PhoneCheck: Sendable {
         let earlier = truth
         truth = state(in: plant)
         falseTimes[truth] = .zero
+        unheardTime += elapsed
+        if plant.hasCard { isSaved = true }
+        if plant.capableBoards.isEmpty, !isSaved { lastNotified = nil }
+        // No connected gateway knows that silence to be false.
+        if unheardTime >= PlantRules.silence - Self.timeTolerance { falseTimes[.silent] = .zero }
         guard !plant.capableBoards.isEmpty, truth == earlier else {
             truthTime = .zero
             return nil
@@ -37,12 +49,17 @@ struct PhoneCheck: Sendable {
             case .frozen: newsTime + PlantRules.frostHold
             case .silent: PlantRules.silence + Judge.reactionTime
             }
-        guard truthTime > allowance, lastNotified != truth else { return nil }
+        guard truthTime > allowance, let lastNotified, lastNotified != truth else { return nil }
         return "\(bed.name) is \(truth.rawValue), but the phone has it as \(lastNotified.rawValue)"
     }
 
+    mutating func delivered(in plant: Plant) {
+        if !plant.capableBoards.isEmpty { unheardTime = .zero }
+    }
+
     /// Returns why the notification is false; `nil` if it is true, or was a short time ago.
-    mutating func notified(_ state: BedState) -> String? {
+    mutating func notified(_ state: BedState, in plant: Plant) -> String? {
+        isSaved = plant.hasCard
         lastNotified = state
         if let falseTime = falseTimes[state], falseTime <= newsTime + PlantRules.frostHold { return nil }
         return "the phone has got \(bed.name) as \(state.rawValue), but it is \(truth.rawValue)"

@@ -20,12 +20,15 @@ struct TotalCheck: Sendable {
 
     /// In kWh, since the beginning.
     private var tolerance = 0.0
+    /// In kWh, since a capable board has had a card. The next fault may cost that energy.
+    private var unsavedEnergy = 0.0
     private var reports: [Report] = []
     /// The time since the last event. A tolerance is granted with its event and used up afterwards, so the reports of that time are no
     /// basis for a comparison.
     private var calmTime = Duration.zero
 
     mutating func apply(_ event: PlantEvent) {
+        if case .begin = event { tolerance += unsavedEnergy }
         switch event {
         case .begin, .end: tolerance += Self.energy(of: Self.takeoverTime)
         case .load: tolerance += Self.energy(of: Self.delay)
@@ -36,7 +39,9 @@ struct TotalCheck: Sendable {
 
     mutating func advance(by elapsed: Duration, in plant: Plant) {
         calmTime += elapsed
-        if plant.capableBoards.isEmpty { tolerance += Self.energy(of: elapsed, at: plant.power) }
+        let energy = Self.energy(of: elapsed, at: plant.power)
+        if plant.capableBoards.isEmpty { tolerance += energy }
+        unsavedEnergy = plant.hasCard ? 0 : unsavedEnergy + (plant.capableBoards.isEmpty ? 0 : energy)
     }
 
     /// Returns how the total is wrong; `nil` if it is right.

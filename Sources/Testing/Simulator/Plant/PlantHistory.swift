@@ -57,7 +57,8 @@ package struct PlantHistory: Sendable {
         options.gateways = scenario.boards
         options.only = FaultSet()
         var cluster = Scenario(seed: seed, options: options)
-        cluster.sinks = []
+        cluster.sinks = Array(cluster.sinks.prefix(1))
+        cluster.requireFirstSink()
         cluster.acks = 1
         let site = PlantSite(scenario, bug: bug, tracer: tracer)
         let world = World(cluster, options: options, plant: site)

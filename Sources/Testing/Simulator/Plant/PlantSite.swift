@@ -73,7 +73,8 @@ final class PlantSite {
         if let known = configurations[board] { return known }
         var text = "gateway.name = \"g\(board)\"\n[cluster]\nkey_file = \"key\"\n"
         text += PlantRules.equipment(
-            address: "10.0.0.50", heater: "10.0.0.21:502", meter: "10.0.0.22:502", monitor: "http://monitor/")
+            address: "10.0.0.50", heater: "10.0.0.21:502", meter: "10.0.0.22:502", monitor: "http://monitor/",
+            receiver: "http://cloud/")
         if scenario.alarmFile == .site || board == 0 { text += PlantRules.frostAlarm(phone: "http://phone/") }
         switch GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none) {
         case .failure(let faults): preconditionFailure("the rules of the plant have faults: \(faults)")

@@ -41,6 +41,7 @@ extension World {
         for other in gateways.indices {
             network[board, other].isCut = !plant.canSend(board: board) || !plant.canReceive(board: other)
         }
+        gateway.reaches = [site.isOnNetwork(board)]
         if begun.contains(.powerCut) {
             crash(gateway, powerCut: true)
             gateway.isGone = true

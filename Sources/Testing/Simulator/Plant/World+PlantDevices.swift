@@ -33,7 +33,7 @@ extension World {
         let configuration = process.configuration
         guard let duty = configuration.device(configuredAs: device.rawValue).flatMap(configuration.duty(of:))?.id,
             process.duties.holds(duty)
-        else { return }
+        else { return process.failedPolls[device] = 0 }
         let id = DeviceID(device.rawValue)
         let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(device)
         step(gateway, duties: .attempt(duty, hasReached: hasReached))

@@ -57,7 +57,7 @@ extension World {
         guard let process = gateway.process else { return }
         site.note("g\(gateway.index) starts")
         let plan = process.core.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: 16_384, copies: true)
-        for timed in plan.perform(on: gateway.disk, { _ in true }).readings.reversed() {
+        for timed in plan.perform(on: gateway.disk, where: { _ in true }).readings.reversed() {
             process.core.recall(timed.stored)
         }
         let configuration = site.configuration(of: gateway.index)
@@ -107,6 +107,9 @@ extension World {
         renewLease(of: gateway, process, site)
         useDevices(from: gateway, process, site)
         guard process.ticks.isMultiple(of: 4) else { return }
+        var handicap: Handicap = gateway.clock.isTrusted ? [] : .noTime
+        if gateway.withCore({ $0.isMemoryOnly }) == true { handicap.insert(.noDisk) }
+        step(gateway, duties: .handicap(handicap))
         let hasLink = site.broker(for: gateway.index) != nil
         step(gateway, rules: .readiness(hasLink ? [:] : [PlantDevice.pump.rawValue: "the broker does not answer"]))
         if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
@@ -196,7 +199,7 @@ extension World {
                 site.note("g\(gateway.index): \(device) \(text), for \(source)")
             case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
             case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
-            case .attempt(let duty, let hasReached): step(gateway, duties: .attempt(duty, hasReached: hasReached))
+            case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
             case .command: break
             }

@@ -107,14 +107,17 @@ package final class LabNetwork: Sendable {
     private static func make(_ names: LabNames, _ places: [Place]) throws(ChildFailure) {
         let (hub, outside) = (names.hub, LabNames.port(.outside))
         var all = ["netns add \(hub)", "link add \(names.outsideLink) type veth peer name \(outside) netns \(hub)"]
-        var hubs = ["link add name hub type bridge mcast_snooping 0", "link set hub up"]
+        // The bridge and its ports have no addresses, so that they send nothing themselves. No rule would drop that.
+        var hubs = [
+            "link add name hub type bridge mcast_snooping 0", "link set hub addrgenmode none", "link set hub up",
+        ]
         hubs.append("link set \(outside) master hub gso_max_segs 1 up")
         for place in places {
             let (port, space) = (LabNames.port(place), names.namespace(place.number))
             all += [
                 "netns add \(space)", "link add \(port) netns \(hub) type veth peer name eth0 netns \(space)",
             ]
-            hubs.append("link set \(port) master hub gso_max_segs 1 up")
+            hubs += ["link set \(port) addrgenmode none", "link set \(port) master hub gso_max_segs 1 up"]
         }
         try ip([], all + linkCommands(names.outsideLink, names, .outside))
         try ip(["-n", hub], hubs)

@@ -62,7 +62,7 @@ final class Drill {
     private func setUp() async throws {
         var text = PlantRules.equipment(
             address: address, heater: devices.server(of: .heater), meter: devices.server(of: .meter),
-            monitor: devices.phoneURL)
+            monitor: devices.phoneURL, receiver: devices.phoneURL + "readings")
         if scenario.alarmFile == .site { text += PlantRules.frostAlarm(phone: devices.phoneURL) }
         let file = directory + "/site.toml"
         try MosquittoBroker.write(text, to: file)
