@@ -571,6 +571,18 @@ components:
               reason: { type: [string, 'null'], description: Who wants that state }
               obstacle: { type: [string, 'null'], description: Why it is not confirmed }
               override_until_t: { type: [integer, 'null'] }
+              inputs:
+                type: array
+                description: The values of its controls and active alarms, as far as the asked gateway has them; at most 16
+                items:
+                  type: object
+                  required: [rule, series, value, unit, t]
+                  properties:
+                    rule: { type: string }
+                    series: { type: string }
+                    value: { type: [number, 'null'] }
+                    unit: { type: [string, 'null'] }
+                    t: { type: integer, description: When the value was last known to hold }
     NotifierTests:
       type: array
       items:

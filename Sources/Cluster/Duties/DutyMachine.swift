@@ -15,7 +15,7 @@ import Model
 /// | holds | a present peer is fitter | gives it up |
 /// | holds | an equally fit peer holds too, with a higher term or rank | gives it up |
 /// | holds | it is cut off from its network | has the term 0, so that it yields to those that did the work meanwhile |
-/// | either | the duty has a leader | holds it exactly while it holds the leader |
+/// | either | the duty has a leader, whose holder offers it | holds it exactly while it holds the leader |
 ///
 /// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
@@ -55,6 +55,8 @@ package struct DutyMachine: Sendable {
     /// After this time a gateway that has failed is tried again. It does not probe meanwhile, as many devices accept only
     /// one connection.
     private static let unableTime = Duration.seconds(30)
+    /// The same, if the attempt would take the duty from a handicapped holder that reaches the device.
+    private static let unableTimeBesideHolder = Duration.seconds(600)
 
     /// A duty moves only for a lasting difference. A new site file and a time service need some seconds.
     private static let handicapTime = Duration.seconds(10)
@@ -71,7 +73,7 @@ package struct DutyMachine: Sendable {
     }
 
     private struct Own: Sendable {
-        let duty: Duty
+        var duty: Duty
         let offeredAt: Duration
         var offer = DutyReport.Offer()
         var highestTerm: UInt64?
@@ -193,7 +195,11 @@ package struct DutyMachine: Sendable {
         for entry in own where entry.offer.term != nil && !ids.contains(entry.duty.id) {
             directives.append(.end(entry.duty))
         }
-        own = duties.map { duty in places[duty.id].map { own[$0] } ?? Own(duty: duty, offeredAt: now) }
+        own = duties.map { duty in
+            var entry = places[duty.id].map { own[$0] } ?? Own(duty: duty, offeredAt: now)
+            entry.duty = duty
+            return entry
+        }
         places = Dictionary(own.indices.map { (own[$0].duty.id, $0) }) { first, _ in first }
         nextReport = now
     }
@@ -231,16 +237,18 @@ package struct DutyMachine: Sendable {
     private mutating func decide(_ place: Int, now: Duration, _ directives: inout [Directive]) {
         let before = own[place].offer
         let duty = own[place].duty
-        if before.term == nil, now - own[place].failedAt >= Self.unableTime { own[place].failures = 0 }
-        own[place].offer.isAble = own[place].failures < Self.failureLimit
         let others = peers.compactMap { peer in
             peer.report.offers[duty.id].map { Contender(name: peer.name, offer: $0, handicap: peer.report.handicap) }
         }
+        let wouldDisplace = others.contains { $0.offer.term != nil && $0.offer.isAble && handicap < $0.handicap }
+        let unableTime = wouldDisplace ? Self.unableTimeBesideHolder : Self.unableTime
+        if before.term == nil, now - own[place].failedAt >= unableTime { own[place].failures = 0 }
+        own[place].offer.isAble = own[place].failures < Self.failureLimit
         if let term = others.compactMap(\.offer.term).max() {
             own[place].highestTerm = max(term, own[place].highestTerm ?? 0)
         }
         if before.term != nil, peers.isEmpty { own[place].offer.term = isCutOff ? 0 : own[place].highestTerm ?? 0 }
-        if let leader = duty.leader.flatMap({ places[$0] }) {
+        if let leader = placeOfLeader(of: duty) {
             follow(own[leader].offer, with: place, against: others.map(\.offer), &directives)
         } else if before.term != nil {
             if mustYield(own[place], to: others) {
@@ -256,6 +264,13 @@ package struct DutyMachine: Sendable {
             directives.append(.begin(duty))
         }
         if own[place].offer != before { nextReport = now }
+    }
+
+    /// `nil` also while the leader is with a peer that is not configured for the duty, as nobody would hold that.
+    private func placeOfLeader(of duty: Duty) -> Int? {
+        guard let leader = duty.leader else { return nil }
+        let isOrphaned = peers.contains { $0.report.offers[leader]?.term != nil && $0.report.offers[duty.id] == nil }
+        return isOrphaned ? nil : places[leader]
     }
 
     /// A peer of an earlier version treats the duty like any other, and yields to a higher term.

@@ -76,7 +76,8 @@ extension ControlService {
     ) -> [String: CommandService.Target] {
         var targets: [String: CommandService.Target] = [:]
         for device in configuration.devices where device.acceptsCommands {
-            guard let claims = configuration.isShared(device) ? shared : localClaims,
+            let claims = configuration.isShared(device) ? shared : localClaims
+            guard
                 let actuator = actuator(
                     of: device, publishers, known: old[device.id].flatMap { $0.claims === claims ? $0.actuator : nil })
             else { continue }

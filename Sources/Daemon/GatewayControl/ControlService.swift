@@ -196,7 +196,7 @@ package final class ControlService: Sendable {
     package func report(isOn: Bool, of device: String) { commands.receive(DeviceNews.level(isOn), of: device) }
 
     /// Adds a line to the audit trail, and does not wait for the disk.
-    package func record(_ text: String, of device: String) { commands.record(text, of: device) }
+    package func record(_ line: RelayAudit) { commands.record(line) }
 
     /// The text that this gateway has for `BUCKET/KEY`. It needs no majority.
     package func text(at path: String) -> String? {

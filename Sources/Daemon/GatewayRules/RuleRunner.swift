@@ -79,7 +79,9 @@ actor RuleRunner {
             }
             group.cancelAll()
         }
-        if let bytes = engine.unsavedState { await site.surroundings.save(bytes, as: Self.file) }
+        if let bytes = engine.unsavedState(at: context.clock.stamp) {
+            await site.surroundings.save(bytes, as: Self.file)
+        }
     }
 
     // MARK: For other parts
@@ -217,9 +219,10 @@ actor RuleRunner {
                 if isDone, let id { Task { await self.handle(.commanded(id)) } }
             }
         case .switchRelay(let device, let isOn): control.switchRelay(device, isOn: isOn)
-        case .audit(let device, let text, let source):
-            control.record(text, of: device)
-            log.line(.notice, source: "relay \(device)", burst: 20, "relay \(device): \(text), for \(source)")
+        case .audit(let line):
+            control.record(line)
+            let source = "relay \(line.device)"
+            log.line(.notice, source: source, burst: 20, "\(source): \(line.text), for \(line.source)")
         case .duties(let event): site.duties.handle(event)
         case .answer(let ticket, let refusal): tickets[ticket]?.offer(refusal)
         }

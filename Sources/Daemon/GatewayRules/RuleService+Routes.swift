@@ -50,7 +50,7 @@ extension RuleService {
                 json.member("takes_part", takesPart)
                 switch route {
                 case "alarms/history": json.history(of: engine)
-                case "relays", "override": json.relays(of: engine)
+                case "relays", "override": json.relays(of: engine, at: site.surroundings.clock.stamp)
                 default: json.state(of: engine)
                 }
             }
@@ -151,7 +151,7 @@ extension JSONWriter {
         }
     }
 
-    fileprivate mutating func relays(of engine: RuleEngine) {
+    fileprivate mutating func relays(of engine: RuleEngine, at stamp: Stamp) {
         func word(_ isOn: Bool?) -> String? { isOn.map { $0 ? "on" : "off" } }
         let overrides = engine.overrides
         objects("relays", engine.relayStates.sorted { ($0.state.device, $0.gateway) < ($1.state.device, $1.gateway) }) {
@@ -165,6 +165,13 @@ extension JSONWriter {
             json.member(
                 "override_until_t",
                 relay.state.isOverridden ? overrides.last { $0.device == relay.state.device }?.until.rawValue : nil)
+            json.objects("inputs", engine.inputs(of: relay.state.device, on: relay.gateway, at: stamp)) { json, input in
+                json.member("rule", input.rule)
+                json.member("series", input.series.description)
+                json.member("value", number: input.value)
+                json.member("unit", input.series.unit)
+                json.member("t", input.time.rawValue)
+            }
         }
     }
 

@@ -28,7 +28,7 @@ package struct BrokerDocument: Sendable {
     }
 
     var outage: Condition? {
-        guard link.state != .connected, link.state != .connecting, !isAway else { return nil }
+        guard link.state != .connected, link.state != .connecting || link.isRecovering, !isAway else { return nil }
         let error = link.lastFailure.map { ": \($0.message)" } ?? ""
         return Condition(.brokerUnavailable, name, "broker \(name) is \(link.state.rawValue)\(error)")
     }

@@ -75,6 +75,8 @@ package struct LinkStatus: Sendable {
     /// Connections on which the broker had lost a session that it should have kept.
     package internal(set) var sessionsForgotten: UInt64 = 0
     package internal(set) var lastFailure: LinkFailure?
+    /// `true` from a failure until the next connection, also while an attempt is under way.
+    package internal(set) var isRecovering = false
     /// Messages that were delivered and are durable.
     package internal(set) var messages: UInt64 = 0
     package internal(set) var bytes: UInt64 = 0

@@ -242,7 +242,7 @@ package final class SiteSimulation {
                 totals.append((total, scheduler.now))
             case .alarm(let change): note("\(board.name): \(change.text)")
             case .switchRelay(let device, let isOn): switchRelay(device, isOn: isOn, from: board)
-            case .audit(let device, let text, let source): note("\(board.name): \(device) \(text), for \(source)")
+            case .audit(let line): note("\(board.name): \(line.device) \(line.text), for \(line.source)")
             case .duties(.attempt(let duty, let hasReached)): record(hasReached, for: duty, at: board)
             case .duties(let event): step(board, duties: event)
             case .answer(Self.deliveryTicket, _): deliver(from: board, process)

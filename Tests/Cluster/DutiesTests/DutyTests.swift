@@ -71,6 +71,35 @@ private struct Gateways {
         #expect(site.holders != [earlier] && site.machines[earlier]?.holders(of: relay.id) == site.holders)
     }
 
+    @Test func `a relay that its poller lacks has a holder, and follows a leader that a reload gives it`() throws {
+        var site = Gateways()
+        let poller = site.holders[0]
+        let other = try #require(Gateways.names.first { $0 != poller })
+        let relay = Duty.relay("meter", polling: Gateways.meter)
+        site.step(other, .offer([Gateways.meter, .relay("meter")]))
+        site.step(other, .offer([Gateways.meter, relay]))
+        site.run(for: .seconds(10))
+        #expect(site.machines[other]?.holders(of: relay.id) == [other])
+        site.step(poller, .offer([Gateways.meter, relay]))
+        site.run(for: .seconds(5))
+        #expect(site.machines[other]?.holders(of: relay.id) == [poller] && site.machines[other]?.duties.last == relay)
+    }
+
+    @Test func `a healthy board that cannot reach the device leaves it to a handicapped one`() {
+        var site = Gateways()
+        let healthy = site.holders[0]
+        var attempts = 0
+        for _ in 0..<300 {
+            for name in Gateways.names where name != healthy { site.step(name, .handicap(.noTime)) }
+            if site.holders == [healthy], site.now > .seconds(30) {
+                attempts += 1
+                site.step(healthy, .attempt(Gateways.meter.id, hasReached: false))
+            }
+            site.run(for: .seconds(1))
+        }
+        #expect(attempts == 2 && site.holders.count == 1 && site.holders != [healthy])
+    }
+
     @Test(arguments: [false, true]) func `a board without peers keeps the address only if it receives something`(
         receives: Bool
     ) throws {
@@ -167,7 +196,9 @@ private struct Gateways {
         var count = 0
         for case .send(let bytes, _) in sender.step(.offer([Gateways.meter]), now: .zero) {
             // Without its last byte it is the report of an earlier version.
-            for length in bytes.indices.dropLast() { site.step("east", .message(Array(bytes[..<length]), from: "north")) }
+            for length in bytes.indices.dropLast() {
+                site.step("east", .message(Array(bytes[..<length]), from: "north"))
+            }
             count += bytes.count - 1
         }
         #expect(count > 0 && site.machines["east"]?.ignoredMessages == count && site.holders == holders)

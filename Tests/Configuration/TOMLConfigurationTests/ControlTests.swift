@@ -25,6 +25,14 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
         #expect(found.count == 1 && found[0].contains(expected), "\(found)")
     }
 
+    @Test func aRelayThatOnlyRulesSwitchNeedsNoBucket() {
+        let device = "\(relay)commands = 'tasmota'\(cluster)"
+        let alarm = "[[alarm]]\nname = 'a'\nseries = 'p/t'\nbelow = 2\n"
+        #expect(faults("\(device)[[control]]\nname = 'c'\ndevice = 'p'\nschedule = ['06:00-07:00']\n") == [])
+        #expect(faults("\(device)\(alarm)command = ['p', 'on']\nclear_command = ['p', 'off']\n") == [])
+        #expect(faults("\(device)\(alarm)command = ['p', 'pulse', '5s']\n").contains { $0.contains("must agree") })
+    }
+
     @Test func theCheckRecommendsAResistorAndAWitness() throws {
         let advice = try loaded(
             "\(output)active_low = true\(cluster)[[state]]\nname = 'a'\nmodel = 'linearizable'\nvoters = ['x', 'y']\n"

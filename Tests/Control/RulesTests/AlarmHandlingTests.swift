@@ -33,6 +33,17 @@ import Testing
         #expect(site.states() == ["active"] && site.states("boss").isEmpty)
     }
 
+    @Test func `the end of an escalated alarm whose rule is removed reaches all who were told`() {
+        var rule = LoneRules.frost
+        (rule.escalation, rule.escalationDelay) = (["boss"], .seconds(10))
+        var site = LoneRules(alarms: [rule], isSite: false)
+        site.run(20, at: 0)
+        #expect(site.states() == ["active"] && site.states("boss") == ["active"])
+        site.reload { $0.alarms = [] }
+        site.run(1)
+        #expect(site.states() == ["cleared"] && site.states("boss") == ["cleared"])
+    }
+
     @Test func `reminders do not pile up behind a dead uplink`() {
         var rule = LoneRules.frost
         rule.repeatInterval = .seconds(60)

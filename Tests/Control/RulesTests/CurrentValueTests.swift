@@ -51,6 +51,44 @@ import Testing
         #expect(site.isOn)
     }
 
+    @Test(arguments: [false, true])
+    func `a board that hears no network judges only the silence of its own devices`(isOwn: Bool) {
+        var site = LoneRules(alarms: [Self.quiet])
+        site.reload { rules in
+            rules.isOfSite = { _ in !isOwn }
+            rules.exists = { _ in true }
+        }
+        site.run(5, at: 10)
+        site.losePeer()
+        site.run(110)
+        #expect(site.machine.activeAlarms.count == (isOwn ? 1 : 0))
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func `a board that loses its peers keeps its own output on only while a sensor answers`(
+        answers: Bool, isAlarm: Bool
+    ) {
+        var site = isAlarm ? LoneRules(alarms: [LoneRules.frost]) : LoneRules(controls: [LoneRules.thermostat])
+        site.reload { $0.isOfSite = { _ in true } }
+        site.run(5, at: 0)
+        site.losePeer()
+        site.run(15, at: answers ? 0 : nil)
+        #expect(site.isOn == answers)
+        site.run(2, at: 0)
+        #expect(site.isOn)
+    }
+
+    @Test func `a value within the deadband of this gateway replaces another one of a peer`() {
+        var site = LoneRules(alarms: [LoneRules.frost], isSite: false)
+        site.run(5, at: 1)
+        site.run(5)
+        site.copy(site.reading(10))
+        site.run(5)
+        #expect(site.machine.activeAlarms.isEmpty)
+        site.step(.inputs([.unchanged(site.reading(1))]))
+        #expect(site.machine.activeAlarms.count == 1)
+    }
+
     @Test func `a reading from a broker's queue starts no relay`() {
         var site = LoneRules(controls: [LoneRules.thermostat])
         site.store(site.reading(10, quality: .stale))

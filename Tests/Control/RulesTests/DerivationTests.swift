@@ -39,6 +39,21 @@ import Testing
         #expect(rules.derived.last == 8.1 && rules.stored.last?.series.unit == "kWh")
     }
 
+    @Test func `a gateway that has left its site continues the total of its ring`() {
+        var rules = LoneRules(derived: [Self.energy])
+        rules.store(rules.reading(3600, unit: "kW"))
+        rules.run(70)
+        rules.reload { $0.isSite = false }
+        let total = SiteSeries(Series(device: .derived, metric: "e", unit: "kWh"))
+        rules.ring.latest = [
+            RingSnapshot.Entry(total, .number(500), quality: .good, time: Milliseconds(0), storer: .thisGateway)
+        ]
+        rules.restart()
+        rules.store(rules.reading(0, unit: "kW"))
+        rules.run(10)
+        #expect(rules.derived.last == 500)
+    }
+
     @Test func `energy stops when the meter is unreachable`() {
         var rules = LoneRules(derived: [Self.energy])
         rules.store(rules.reading(3600, unit: "kW"))

@@ -49,11 +49,29 @@ struct LoneRules {
     /// A clean stop, and a start.
     mutating func restart(controls: [ControlRule]? = nil) {
         set.controls = controls ?? set.controls
-        saved = machine.unsavedState ?? saved
+        saved = machine.unsavedState(at: stamp) ?? saved
+        start()
+    }
+
+    private mutating func start() {
         machine = RuleEngine(name: "north", run: UInt64(now.nanoseconds) + 1, saved: saved)
         step(.rules(set, ring))
         step(.readiness([:]))
     }
+
+    /// The gateway dies without a last save, and starts after a while. The relay has not reported yet.
+    mutating func cutPower(for seconds: Int) {
+        now += .seconds(seconds)
+        start()
+    }
+
+    mutating func reload(_ change: (inout RuleSet) -> Void) {
+        change(&set)
+        step(.rules(set, ring))
+    }
+
+    /// The gateway has a peer from now on, which never answers.
+    mutating func losePeer() { _ = duties.step(.peers(alive: [], known: ["south"]), now: now) }
 
     mutating func giveUpDuties() { _ = duties.step(.offer([]), now: now) }
 

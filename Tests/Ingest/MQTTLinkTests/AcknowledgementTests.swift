@@ -160,6 +160,8 @@ import Testing
         let failure = await running.events.waitForFailure()
         #expect(failure?.message.contains("without an answer: check that host and port belong to a broker") == true)
         #expect(running.link.status.failures >= 1)
+        _ = await broker.connection(2).packet(.connect)
+        #expect(running.link.status.state == .connecting && running.link.status.isRecovering)
         try await running.stop()
     }
 

@@ -27,12 +27,21 @@ function relayExplanation({ device, reported, wanted, reason, obstacle, override
   return reported ? "Manual" : "Its state is not known";
 }
 
+/**
+ * The value on which the deciding rule rests.
+ * @param {Relay} relay
+ */
+function relayInput({ reason, inputs }) {
+  const input = inputs.find(({ rule }) => reason === rule || reason?.startsWith(rule + ","));
+  return input && element("small", {}, `${input.value === null ? "No usable value" : amount(input.value, input.unit)}, ${ago(input.t)}`);
+}
+
 /** @param {Device} device @param {Relay} relay */
 function relaySwitch(device, relay) {
   const isDoubtful = relay.obstacle || relay.wanted && relay.wanted !== relay.reported;
   return element("div.relay", {},
     element("div.what", {}, element(`span.value.${model.lostAt ? "stale" : ""}`, {}, capitalized(relay.reported ?? "unknown")),
-      element(`small.${isDoubtful ? "warn" : ""}`, {}, relayExplanation(relay))),
+      element(`small.${isDoubtful ? "warn" : ""}`, {}, relayExplanation(relay)), relayInput(relay)),
     button(null, () => whenAllowed(() => chooseState(device, relay)), {
       class: "switch" + (relay.reported && !model.lostAt ? "" : " unknown"), role: "switch", "aria-checked": String(relay.reported === "on"),
       "aria-label": device.name + (relay.reported ? "" : ", state unknown"), "aria-busy": String(pendingActions.has("relay " + device.id)),

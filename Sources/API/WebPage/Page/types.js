@@ -39,9 +39,10 @@
  */
 /** @typedef {{alarms: Alarm[], silences: {pattern: string, until_t: number}[]}} Alarms */
 /** @typedef {{t: number, gateway: string, state: string, alarm: string, series: string, text: string}} AlarmEvent */
+/** @typedef {{rule: string, series: string, value: number | null, unit: string | null, t: number}} RelayInput */
 /**
  * @typedef {{device: string, gateway: string, reported: string | null, wanted: string | null, reason: string | null,
- *   obstacle: string | null, override_until_t: number | null}} Relay
+ *   obstacle: string | null, override_until_t: number | null, inputs: RelayInput[]}} Relay
  */
 /** @typedef {{name: string, value: number | null, bucket: string | null, key: string | null}} Limit */
 /** @typedef {{name: string, device: string, series: string | null, scheduled: boolean, limits: Limit[]}} Control */

@@ -9,6 +9,14 @@ struct CommandChecks {
     let findings: Findings
     let configuration: GatewayConfiguration
 
+    /// The states of controls and alarms may be sent any number of times, so they need no claims.
+    private func isSwitchedByRules(_ device: String) -> Bool {
+        let rules = configuration.monitoring
+        let commands = rules.alarms.flatMap { [$0.command, $0.clearCommand] }.filter { $0.first == device }
+        return commands.allSatisfy { [[device, "on"], [device, "off"]].contains($0) }
+            && (!commands.isEmpty || rules.controls.contains { $0.device == device })
+    }
+
     func run(_ all: [Located<DeviceConfiguration>]) {
         let devices = all.filter(\.value.acceptsCommands)
         if devices.count > commandDeviceLimit {
@@ -31,7 +39,7 @@ struct CommandChecks {
                 findings.fault(
                     at: device.position, "device \(quoted(id)) has `commands` twice",
                     suggestion: "give each relay its own id")
-            } else if configuration.isShared(device.value),
+            } else if configuration.isShared(device.value), !isSwitchedByRules(id),
                 !configuration.buckets.contains(where: { $0.name == StateConfiguration.claimsBucket })
             {
                 findings.fault(

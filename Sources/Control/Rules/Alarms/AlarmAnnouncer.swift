@@ -7,6 +7,8 @@ struct AlarmAnnouncer: Sendable {
     private var stored: Set<String>?
     /// The revision of the ledger with which ``stored`` was last compared.
     private var comparedRevision: UInt64?
+    /// The notifiers to which the rules from before the last reload escalate. They must hear of the end of a removed rule.
+    var formerEscalations: [DutyID: [String]] = [:]
 
     /// Only the first call counts, as later states may still be on their way to the ring.
     mutating func restore(stored: Set<String>) { self.stored = self.stored ?? stored }
@@ -86,6 +88,7 @@ struct AlarmAnnouncer: Sendable {
     mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {
         var rule = AlarmRule(members: alarm.members)
         rule.clearCommand = alarm.clearCommand
+        rule.escalation = formerEscalations[alarm.key.duty] ?? []
         let change = AlarmChange(
             rule: rule, series: alarm.key.subject, isActive: false, detail: "is not watched any more")
         clear(change, alarm.key, &step)

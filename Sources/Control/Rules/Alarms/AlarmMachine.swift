@@ -63,6 +63,7 @@ struct AlarmMachine: Sendable {
         mayInherit = mayInherit || !isSite || !own.isEmpty
         isOverLimit = false
         let earlier = exchange(&watches, with: [])
+        announcer.formerEscalations = Dictionary(earlier.map { ($0.duty, $0.rule.escalation) }) { $1 }
         for (index, alarm) in step.rules.alarms.enumerated() {
             let old = earlier.first {
                 wasSite == isSite && $0.duty == alarm.duty && $0.rule.watchesSame(as: alarm.rule)
@@ -135,7 +136,7 @@ struct AlarmMachine: Sendable {
         guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
         for index in watches.indices where duties.contains(watches[index].duty) {
             let rule = watches[index].rule
-            guard isHandedOver || step.now - reading.time <= rule.maximumAge,
+            guard isHandedOver || reading.kind == .repeated || step.now - reading.time <= rule.maximumAge,
                 let place = place(of: reading.source, in: index, step),
                 watches[index].alarms[place].evidence.accepts(reading)
             else { continue }
@@ -215,7 +216,7 @@ struct AlarmMachine: Sendable {
         // The former reader may be dead, and what its command has switched on must still be switched off.
         let announced = reader == .successor ? .beyondLimit : step.index.alarm(key)?.state(under: rule) ?? .normal
         let verdict = watches[watch].alarms[place].evidence.verdict(
-            rule, announced: announced, at: time, heardUntil: step.contact.heardUntil(now: step.now))
+            rule, announced: announced, at: time, heardUntil: step.heardUntil(source))
         guard verdict != announced || reader == .successor else { return }
         let evidence = watches[watch].alarms[place].evidence
         let detail =

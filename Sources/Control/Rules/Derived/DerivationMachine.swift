@@ -4,7 +4,7 @@ import Model
 /// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where another has
 /// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does.
 ///
-/// Invariant: energy joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess, which a peer's total replaces.
+/// Invariant: energy from the network joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess, which a peer's total replaces.
 struct DerivationMachine: Sendable {
     private struct Derivation: Sendable {
         let duty: DutyID
@@ -26,9 +26,11 @@ struct DerivationMachine: Sendable {
     /// Increases when this gateway has changed a total.
     private(set) var revision: UInt64 = 0
     private var derivations: [Derivation] = []
-    private var totalsByDuty: [DutyID: EnergyTotal]
+    private var totalsByDuty: [DutyID: EnergyTotal] = [:]
+    /// Until the first rules. A gateway that has left its site has later totals in its ring.
+    private var savedTotals: [DutyID: EnergyTotal]?
 
-    init(totals: [(duty: DutyID, total: EnergyTotal)]) { totalsByDuty = Dictionary(totals.map { ($0, $1) }) { $1 } }
+    init(totals: [(duty: DutyID, total: EnergyTotal)]) { savedTotals = Dictionary(totals.map { ($0, $1) }) { $1 } }
 
     var totals: [(duty: DutyID, total: EnergyTotal)] {
         derivations.compactMap { derivation in totalsByDuty[derivation.duty].map { (derivation.duty, $0) } }
@@ -36,6 +38,7 @@ struct DerivationMachine: Sendable {
 
     /// A series that keeps its name and function keeps its total.
     mutating func setRules(_ values: CurrentValues, _ step: Step) {
+        if let saved = savedTotals.take(), step.rules.isSite { totalsByDuty = saved }
         for index in derivations.indices { integrate(index, until: step.now, values) }
         derivations = step.rules.derived.map { duty, rule in
             let due = step.now + rule.interval
@@ -107,8 +110,11 @@ struct DerivationMachine: Sendable {
                 (rule.name, $0)
             }
         }
-        guard step.contact.isCurrent(now: step.now) else { return }
         for index in derivations.indices where derivations[index].due <= step.now {
+            let isOfThisBoard = derivations[index].rule.inputs.allSatisfy { input in
+                values[input].map(\.newest?.source.board) == [step.name]
+            }
+            guard isOfThisBoard || step.contact.isCurrent(now: step.now) else { continue }
             derivations[index].due = max(derivations[index].due + derivations[index].rule.interval, step.now)
             integrate(index, until: step.now, values)
             let isOwner =

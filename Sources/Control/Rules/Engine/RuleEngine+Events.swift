@@ -43,8 +43,7 @@ extension RuleEngine {
         case command([String], for: RuleLedger.EntryID?)
         /// Send the state to a relay of this gateway, without a claim.
         case switchRelay(String, isOn: Bool)
-        /// A line for the audit trail of a relay, and who is behind it.
-        case audit(device: String, String, source: String)
+        case audit(RelayAudit)
         /// Pass it to the ``DutyMachine``.
         case duties(DutyMachine.Event)
         /// An order is on the disk, or a notification may be sent. With a refusal, the order was not carried out.

@@ -19,8 +19,12 @@ extension RuleEngine {
             case .unchanged(let reading):
                 let source = source(of: reading.series, step)
                 noteAnswer(reading, of: source, &step)
+                // The device compares with the last reading of this gateway, and a peer may have stored another since.
+                let isChange = values[source]?.current.map { $0.origin == .peer && $0.value != reading.value } == true
                 observations.append(
-                    Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .repeated))
+                    Observation(
+                        source: source, value: reading.value, time: reading.stamp.sinceBoot,
+                        kind: isChange ? .sent : .repeated))
             case .lineRead(let reading):
                 let source = source(of: reading.series, step)
                 observations.append(
@@ -175,6 +179,7 @@ extension RuleEngine {
         let earlier = step.index
         let revision = step.ledger.revision
         step.ledger.merge(state.saved.ledger)
+        step.ledger.merge(state.ages, now: step.now)
         if step.ledger.revision != revision { alarms.ledgerMerged(from: earlier, step) }
     }
 
@@ -184,11 +189,12 @@ extension RuleEngine {
         let now = stamp.sinceBoot
         let due = exchange.takeDue(now: now)
         guard !due.isEmpty else { return [] }
-        let content =
+        var content =
             rules.isSite
             ? RuleMessage.State(
                 saved: savedRules, evidence: alarms.evidence, interests: interests.own, clock: clock.offer(at: stamp))
             : RuleMessage.State(saved: savedRules, evidence: [])
+        content.ages = ledger.ages(now: now)
         let state = content.encoded
         let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
         let table = messages(.currentValues, of: dated.map { ($0, []) }, now: now)

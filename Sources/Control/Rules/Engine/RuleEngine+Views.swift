@@ -21,7 +21,10 @@ extension RuleEngine {
     package var revision: UInt64 { ledger.revision }
 
     /// The state to write at a stop; `nil` if the disk has it.
-    package var unsavedState: [UInt8]? { ledger.revision == saving.durableRevision ? nil : savedRules.encoded }
+    package func unsavedState(at stamp: Stamp) -> [UInt8]? {
+        guard ledger.revision != saving.durableRevision || shortestLimit != nil else { return nil }
+        return stateForDisk(now: stamp.sinceBoot, margin: .zero)
+    }
 
     /// `true` while the rules read the copies of other gateways' logs.
     ///
@@ -114,6 +117,22 @@ extension RuleEngine {
         ledger.index.relays.filter { $0.entry.author == name || relays.presentPeers.contains($0.entry.author) }.map {
             ($0.entry.author, $0.content)
         }
+    }
+
+    /// The values of the relay's controls, and of the alarms that want a state of it.
+    package func inputs(of device: String, on gateway: String, at stamp: Stamp) -> [RelayInput] {
+        let controls = rules.controls.filter { $0.device == device }.flatMap { rule in
+            let all = rule.series.map { values[$0].compactMap(\.current) } ?? []
+            let own = all.filter { $0.source.board == gateway }
+            return (own.isEmpty ? all : own).map { RelayInput("control \(rule.name)", $0, at: stamp) }
+        }
+        let alarms = ledger.index.alarms.compactMap { _, alarm -> RelayInput? in
+            guard let demand = alarm.demand, demand.device == device, demand.board ?? gateway == gateway,
+                let newest = alarm.source.flatMap({ values[$0]?.newest })
+            else { return nil }
+            return RelayInput(demand.source, newest, at: stamp)
+        }
+        return Array((controls + alarms).prefix(RelayInput.limit))
     }
 
     package var overrides: [(device: String, until: Milliseconds)] {

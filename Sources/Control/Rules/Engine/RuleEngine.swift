@@ -55,7 +55,10 @@ package struct RuleEngine: Sendable {
         var reader = ByteReader(saved ?? [])
         let state = try? SavedRules(from: &reader)
         hasLostSavedState = saved != nil && state == nil
-        if let state { ledger.merge(state.ledger) }
+        if let state {
+            ledger.merge(state.ledger)
+            ledger.merge((try? EntryAge.list(from: &reader)) ?? [], now: .zero)
+        }
         alarms = AlarmMachine(hasLedger: state != nil)
         derivation = DerivationMachine(totals: state?.totals ?? [])
         saving = SaveMachine(saved: saved, revision: ledger.revision)
@@ -169,18 +172,38 @@ package struct RuleEngine: Sendable {
     /// Without a site, totals continue from the ring.
     var savedRules: SavedRules { SavedRules(ledger: ledger.set, totals: rules.isSite ? derivation.totals : []) }
 
+    /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a run.
+    func stateForDisk(now: Duration, margin: Duration) -> [UInt8] {
+        var bytes = savedRules.encoded
+        let ages = ledger.ages(now: now, margin: margin)
+        if !ages.isEmpty { bytes.append(ages: ages) }
+        return bytes
+    }
+
+    /// The shortest of the limits that are running out; `nil` if there is none.
+    var shortestLimit: Duration? {
+        let index = ledger.index
+        let runs = index.phases.filter { $0.content.state == .running }.compactMap { _, phase in
+            rules.controls.first { $0.name == phase.control }?.longestRun
+        }
+        return (runs + index.overrides.map(\.content.length) + index.silences.map(\.content.length)).min()
+    }
+
     private mutating func save(after event: Event, for waiting: [Directive], now: Duration) -> [Directive] {
         let isDue =
             switch event {
-            case .tick: saving.isDue(revision: ledger.revision, now: now)
+            case .tick: saving.isDue(revision: ledger.revision, limit: shortestLimit, now: now)
             case .finished: saving.maySaveAtOnce(now: now)
             default: false
             }
         var directives: [Directive] = []
-        if isDue || !waiting.isEmpty,
-            let save = saving.save(savedRules.encoded, revision: ledger.revision, hasTotals: rules.isSite, now: now)
-        {
-            directives.append(save)
+        if isDue || !waiting.isEmpty && !saving.hasRequested(ledger.revision) {
+            let limit = shortestLimit
+            let state = stateForDisk(now: now, margin: SaveMachine.longestPause(limit: limit))
+            let changesWithTime = rules.isSite || limit != nil
+            if let save = saving.save(state, revision: ledger.revision, changesWithTime: changesWithTime, now: now) {
+                directives.append(save)
+            }
         }
         return directives + saving.release(adding: waiting, now: now)
     }

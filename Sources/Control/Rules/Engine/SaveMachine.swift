@@ -19,8 +19,6 @@ struct SaveMachine: Sendable {
     static let patience = Duration.seconds(5)
     /// A change is saved at once, but a flapping sensor or thousands of alarms must not wear out the card.
     private static let bytesPerSecond = 32 << 10
-    /// Totals change all the time, and the ring has them too.
-    private static let totalsPause = Duration.seconds(60)
 
     private var bytes: [UInt8]?
     private var requestedRevision: UInt64
@@ -40,18 +38,27 @@ struct SaveMachine: Sendable {
 
     private var pause: Duration { .seconds(1 + (bytes?.count ?? 0) / Self.bytesPerSecond) }
 
-    func isDue(revision: UInt64, now: Duration) -> Bool {
-        now - requestedAt >= (revision == requestedRevision ? Self.totalsPause : pause)
+    /// Totals and ages change all the time. A power cut without the time costs a run or an override of `limit` up to this much.
+    static func longestPause(limit: Duration?) -> Duration {
+        min(.seconds(60), max(.seconds(2), (limit ?? .seconds(600)) / 10))
     }
+
+    func isDue(revision: UInt64, limit: Duration?, now: Duration) -> Bool {
+        now - requestedAt >= max(pause, hasRequested(revision) ? Self.longestPause(limit: limit) : .zero)
+    }
+
+    func hasRequested(_ revision: UInt64) -> Bool { revision == requestedRevision }
 
     /// A large state is not written for each of its notifications.
     func maySaveAtOnce(now: Duration) -> Bool { pause == .seconds(1) || now - requestedAt >= pause }
 
     /// Returns the directive that writes the state; `nil` if the disk has it.
     ///
-    /// - Parameter hasTotals: `true` if the state may differ from the last one although the revision does not.
-    mutating func save(_ state: [UInt8], revision: UInt64, hasTotals: Bool, now: Duration) -> RuleEngine.Directive? {
-        let isNew = revision != requestedRevision || hasTotals && state != bytes
+    /// - Parameter changesWithTime: `true` if the state may differ from the last one although the revision does not.
+    mutating func save(_ state: [UInt8], revision: UInt64, changesWithTime: Bool, now: Duration) -> RuleEngine
+        .Directive?
+    {
+        let isNew = revision != requestedRevision || changesWithTime && state != bytes
         bytes = state
         requestedRevision = revision
         requestedAt = now

@@ -39,10 +39,11 @@ struct Step {
 
     mutating func remove(_ entries: [RuleLedger.Entry]) { ledger.remove(entries.map(\.id)) }
 
-    /// The time since an entry was added. Where clocks are not trusted, it counts from its arrival or this gateway's start.
+    /// The time since an entry was added. Where clocks are not trusted, it lacks the times in which no gateway was running.
     func age(of entry: RuleLedger.Entry) -> Duration {
         let seen = now - (ledger.arrival(of: entry.id) ?? now)
-        guard entry.id.origin != run, entry.isTimeTrusted, siteTime.isTrusted else { return seen }
+        guard entry.id.origin != run else { return seen }
+        guard entry.isTimeTrusted, siteTime.isTrusted else { return ledger.watchedAge(of: entry.id, now: now) }
         return max(seen, .milliseconds(wall.rawValue &- entry.time.rawValue))
     }
 
@@ -62,6 +63,14 @@ struct Step {
 
     /// `true` once this gateway has learned what its peers know.
     var isInformed: Bool { !duties.isLearning && !awaitsPeer }
+
+    /// The time until which silence of the series was real silence. No peer knows more of the devices of this board.
+    func heardUntil(_ source: SiteSeries) -> Duration { source.board == name ? now : contact.heardUntil(now: now) }
+
+    /// `true` if an output of this board depends on a series that it cannot hear any more. No peer can switch it instead.
+    func isBlind(_ relay: Relay, to source: SiteSeries) -> Bool {
+        !relay.isShared && source.board != name && contact.isDeaf(now: now)
+    }
 
     func decides(_ duty: DutyID) -> Bool { duties.holds(duty) && !awaitsPeer }
 

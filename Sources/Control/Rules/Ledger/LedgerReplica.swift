@@ -15,12 +15,37 @@ struct LedgerReplica: Sendable {
     /// The entries of these alarms from before that id go with the next commit.
     private var endedAlarms: [AlarmKey: RuleLedger.EntryID] = [:]
     private var firstSeen: [RuleLedger.EntryID: Duration] = [:]
+    /// The ages that entries had at their arrival, as far as peers or the last run have said.
+    private var agesAtArrival: [RuleLedger.EntryID: Duration] = [:]
     private var stampedRevision: UInt64?
 
     var isCommitted: Bool { removed.isEmpty && endedAlarms.isEmpty }
 
     /// When the entry has appeared here; `nil` if that was in this step.
     func arrival(of id: RuleLedger.EntryID) -> Duration? { firstSeen[id] }
+
+    /// For how long some gateway is known to have had the entry. It needs no wall clock.
+    func watchedAge(of id: RuleLedger.EntryID, now: Duration) -> Duration {
+        now - (firstSeen[id] ?? now) + agesAtArrival[id, default: .zero]
+    }
+
+    /// Those of runs, overrides and silences, each with `margin` added.
+    func ages(now: Duration, margin: Duration = .zero) -> [EntryAge] {
+        let runs = index.phases.filter { $0.content.state == .running }.map(\.entry)
+        return (runs + index.overrides.map(\.entry) + index.silences.map(\.entry)).prefix(EntryAge.limit).map {
+            EntryAge(id: $0.id, age: watchedAge(of: $0.id, now: now) + margin)
+        }
+    }
+
+    mutating func merge(_ ages: [EntryAge], now: Duration) {
+        guard !ages.isEmpty else { return }
+        let known = Set(set.entries.map(\.id))
+        for entry in ages where known.contains(entry.id) {
+            let gain = entry.age - watchedAge(of: entry.id, now: now)
+            // Clocks that run at different speeds must not push each other on.
+            if gain > .milliseconds(500) { agesAtArrival[entry.id, default: .zero] += gain }
+        }
+    }
 
     mutating func add(_ entry: RuleLedger.Entry) {
         set.add(entry)
@@ -64,6 +89,7 @@ struct LedgerReplica: Sendable {
         guard stampedRevision != revision else { return }
         stampedRevision = revision
         firstSeen = Dictionary(set.entries.map { ($0.id, firstSeen[$0.id] ?? now) }) { first, _ in first }
+        agesAtArrival = agesAtArrival.filter { firstSeen[$0.key] != nil }
     }
 
     private mutating func markChanged() {

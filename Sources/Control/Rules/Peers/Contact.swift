@@ -80,6 +80,12 @@ struct Contact: Sendable {
         return confirmedAt.map { now - $0 <= Self.longestGap } == true || now - heard >= Self.longestDoubt
     }
 
+    /// `true` if nothing at all has answered since the peers are gone.
+    func isDeaf(now: Duration) -> Bool {
+        guard case .alone = state else { return false }
+        return lastAnswer <= lostPeersAt && now - lostPeersAt > Self.longestGap
+    }
+
     /// `true` if peers may have a later value than one from `time`, and may have switched a relay for it.
     func doubts(valueOf time: Duration) -> Bool {
         if case .withPeers = state { return false }

@@ -3,7 +3,8 @@ import Model
 
 /// What a gateway needs after all gateways of the site were off.
 ///
-/// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``.
+/// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``. On the disk a
+/// list of ``EntryAge``s follows, which earlier versions ignore.
 struct SavedRules: Sendable {
     var ledger = RuleLedger()
     var totals: [(duty: DutyID, total: EnergyTotal)] = []
@@ -38,7 +39,7 @@ extension SavedRules {
 /// | kind | rest | trailer, which earlier versions lack |
 /// |---|---|---|
 /// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
-/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s |
 /// | 2, current values | as 0, without duties | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
@@ -49,6 +50,7 @@ enum RuleMessage {
         let evidence: [(duty: DutyID, evidence: [AlarmEvidence])]
         var interests: [Interest] = []
         var clock: SiteClock.Offer?
+        var ages: [EntryAge] = []
 
         /// The same for all peers.
         var encoded: [UInt8] {
@@ -65,6 +67,7 @@ enum RuleMessage {
                 bytes.append(signed: clock.time.rawValue)
                 bytes.append(flag: clock.isOwn)
             }
+            bytes.append(ages: ages)
             return bytes
         }
     }
@@ -154,6 +157,8 @@ enum RuleMessage {
                 text: try reader.text(limit: 1 << 16, "pattern"))
         }
         let clock = try reader.optional { SiteClock.Offer(time: Milliseconds(try $0.signed()), isOwn: try $0.flag()) }
-        return State(saved: saved, evidence: evidence, interests: interests, clock: clock)
+        return State(
+            saved: saved, evidence: evidence, interests: interests, clock: clock, ages: try EntryAge.list(from: &reader)
+        )
     }
 }

@@ -4,42 +4,90 @@ import Model
 ///
 /// | a run is | next |
 /// |---|---|
-/// | running | over when its limit is reached; resting after `max_on`; interrupted while something else keeps the relay off |
+/// | running | over when its limit is reached; resting after `max_on`; interrupted while the relay is off |
 /// | interrupted | running again, with the time that it has used; over when it has lasted as long as a rest |
 /// | resting | after `rest`, running from the beginning, unless the limit was reached meanwhile |
 ///
+/// A time in which nobody has watched the relay counts, unless the relay is found off afterwards.
+///
 /// Invariant: after ``store(isRunning:_:)``, the ledger has at most one run of the control.
 struct ControlRun {
+    /// What the age of a running entry is worth.
+    private enum Count {
+        case certain
+        /// The relay was off for a part of it.
+        case corrected
+        /// No gateway ran for a part of it, and the relay has not reported yet.
+        case awaitingReport
+        /// The longest run has ended in a time in which this gateway has heard nothing. Peers may have stopped the relay long before.
+        case unheard
+    }
+
+    /// A shorter time is that of a message.
+    private static let tolerance = Duration.seconds(1)
+    /// After a power cut a relay may need minutes to find its network.
+    private static let longestWait = Duration.seconds(600)
+
     private let rule: ControlRule
     private let relay: Relay
     private let verdict: Controller.Verdict
     private let entries: [LedgerIndex.Item<ControlPhase>]
+    private let isKnownOff: Bool
     /// The entry that counts, and its age.
     private let stored: LedgerIndex.Item<ControlPhase>?
-    private let elapsed: Duration
+    private var elapsed = Duration.zero
+    private var count = Count.certain
     /// `nil` if there is no run.
-    private let phase: ControlPhase?
-    /// `true` if the longest run has ended in a time in which this gateway has heard nothing. Peers may have stopped the relay
-    /// long before, so it is switched off, but no rest begins.
-    private let isOverrunUnproven: Bool
+    private var phase: ControlPhase?
+    /// `true` if the run is too long only if an uncertain time counts. The relay is switched off, but no rest begins.
+    private var isOverrunUnproven = false
+
+    var awaitsReport: Bool { count == .awaitingReport }
 
     /// - Parameter entries: Those of this control. There are several after a partition.
     init(
-        _ rule: ControlRule, of relay: Relay, verdict: Controller.Verdict, entries: [LedgerIndex.Item<ControlPhase>],
-        _ step: Step
+        _ rule: ControlRule, of relay: Relay, at position: RelayPosition, verdict: Controller.Verdict,
+        entries: [LedgerIndex.Item<ControlPhase>], _ step: Step
     ) {
         self.rule = rule
         self.relay = relay
         self.verdict = verdict
         self.entries = entries
+        isKnownOff = rule.longestRun != nil && position.offSince != nil
         // After a partition the strictest counts.
         stored = entries.last { $0.content.state == .resting } ?? entries.first
-        let age = stored.map { step.age(of: $0.entry) } ?? .zero
-        let isRunningElsewhere = relay.isShared && stored?.content.state == .running
-        elapsed = isRunningElsewhere ? max(.zero, age - (step.now - step.contact.heardUntil(now: step.now))) : age
-        phase = stored?.content.advanced(by: elapsed, under: rule)
-        isOverrunUnproven =
-            phase?.state == .running && stored?.content.advanced(by: age, under: rule)?.state == .resting
+        guard let (entry, content) = stored else { return }
+        elapsed = step.age(of: entry)
+        phase = content.advanced(by: elapsed, under: rule)
+        if content.state == .running, rule.longestRun != nil { recount(entry, content, at: position, step) }
+    }
+
+    private mutating func recount(
+        _ entry: RuleLedger.Entry, _ content: ControlPhase, at position: RelayPosition, _ step: Step
+    ) {
+        let seen = step.now - (step.ledger.arrival(of: entry.id) ?? step.now)
+        let gap = max(.zero, elapsed - step.ledger.watchedAge(of: entry.id, now: step.now))
+        let offTime =
+            (position.past == .wasOff ? gap : .zero) + min(seen, position.offSince.map { step.now - $0 } ?? .zero)
+        let unheard = relay.isShared ? step.now - step.contact.heardUntil(now: step.now) : .zero
+        let isOverrun = phase?.state == .resting
+        if offTime > Self.tolerance {
+            count = .corrected
+            elapsed -= offTime
+            phase = content.advanced(by: elapsed, under: rule)
+            guard phase?.state == .running else { return }
+            phase?.state = .interrupted
+            phase?.used += elapsed
+            phase = phase?.advanced(by: offTime, under: rule)
+        } else {
+            let isAwaited = position.past == .notKnownYet && gap > Self.tolerance && seen < Self.longestWait
+            elapsed = max(.zero, elapsed - max(unheard, isAwaited ? gap + seen : .zero))
+            phase = content.advanced(by: elapsed, under: rule)
+            guard phase?.state == .running else { return }
+            isOverrunUnproven = isOverrun
+            if isOverrun { count = .unheard }
+            if isAwaited { count = .awaitingReport }
+        }
     }
 
     var wish: Wish {
@@ -75,8 +123,9 @@ struct ControlRun {
     ///
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
     func store(isRunning: Bool, _ step: inout Step) -> [Condition] {
-        let next = isOverrunUnproven ? phase : nextPhase(isRunning: isRunning, board: relay.isShared ? nil : step.name)
-        let kept = next == stored?.content ? stored?.entry.id : nil
+        let isHeld = count == .unheard || count == .awaitingReport && !isOver
+        let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: relay.isShared ? nil : step.name)
+        let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
         if let next, kept == nil { step.add(.phase(next)) }
         var conditions: [Condition] = []
@@ -91,6 +140,17 @@ struct ControlRun {
         }
         return conditions
     }
+
+    /// Continues a run that has waited for its relay. The disk must have that before the relay may be on.
+    static func resume(_ run: LedgerIndex.Item<ControlPhase>, _ step: inout Step) {
+        guard run.content.state == .interrupted else { return }
+        var next = run.content
+        next.state = .running
+        step.remove([run.entry])
+        step.add(.phase(next))
+    }
+
+    var control: String { rule.name }
 
     private var obstacle: String? {
         switch verdict {
@@ -108,6 +168,8 @@ struct ControlRun {
             if stored?.content.state == .resting, next != stored?.content { next?.used += elapsed }
         } else if isOver {
             next = nil
+        } else if isKnownOff, phase?.state == .interrupted {
+            return phase
         } else if isRunning {
             next = phase ?? ControlPhase(control: rule.name, device: relay.device, board: board)
             next?.state = .running

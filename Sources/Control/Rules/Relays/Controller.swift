@@ -40,6 +40,7 @@ struct Controller: Sendable {
     }
 
     static let noTime = "the clock is not set"
+    static let noNetwork = "no peer and no sensor answers this board"
 
     /// The newest dated value of each board that has the series. A control prefers the hardware of its own board.
     func inputs(_ values: CurrentValues, _ step: Step) -> [Observation] {
@@ -77,6 +78,9 @@ struct Controller: Sendable {
                 : .noInput("\(series) is silent for \(rule.maximumAge.text)")
         }
         guard fresh.count == 1 else { return .noInput("several boards have \(series)") }
+        if step.rules.relays.contains(where: { $0.device == rule.device && step.isBlind($0, to: input.source) }) {
+            return .noInput(Self.noNetwork)
+        }
         guard let value = input.number else { return .noInput("\(series) has no usable value") }
         if sign * value < sign * numbers[0] { return .start(input.time) }
         return sign * value > sign * numbers[1] ? .stop(input.time) : .betweenLimits(input.time)

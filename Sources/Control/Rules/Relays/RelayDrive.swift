@@ -1,45 +1,11 @@
-import Duties
 import Model
-
-/// A device of this gateway with the verbs on and off.
-package struct Relay: Hashable, Sendable {
-    package let device: String
-    /// `true` if other gateways with this id mean the same device.
-    package let isShared: Bool
-    let safeLevel: Bool
-    /// How long it may take to report a state.
-    let timeout: Duration
-    let duty: DutyID
-
-    package init(_ device: String, isShared: Bool, safeLevel: Bool, timeout: Duration) {
-        self.device = device
-        self.isShared = isShared
-        self.safeLevel = safeLevel
-        self.timeout = timeout
-        duty = Duty.relay(device).id
-    }
-}
-
-/// News of a relay.
-package enum RelayReport: Hashable, Sendable {
-    case state(isOn: Bool)
-    /// Why nothing can be sent; `nil` if it can.
-    case notReadyReason(String?)
-    /// It has refused the state, or has answered with something else.
-    case refused(String)
-    /// It will accept the state once a minimum time is over.
-    case postponed(String)
-    /// It has carried out a plain command.
-    case commanded
-    /// It has gone offline or has come back, so that its state is not known.
-    case presenceChanged
-}
 
 /// Brings one relay to the wanted state.
 ///
 /// | situation | action |
 /// |---|---|
 /// | a new demand | send it, whatever the relay has reported before |
+/// | a run from before the start, of a relay that has not reported yet | wait one timeout for its report |
 /// | no report of that state | send it again after the timeout, which doubles up to 30 s |
 /// | a minimum time | ask again twice a second |
 /// | a maintained state is lost | send it again; after 5 s the second time, and then with doubling pauses |
@@ -53,15 +19,24 @@ struct RelayDrive: Sendable {
         var isRelease = false
         /// `true` if the state must not be sent yet, as a peer may have had a reason to end it.
         var isDoubted = false
+        /// `true` if it matters whether the relay was on until now, which its answer to a state would hide.
+        var awaitsReport = false
+        /// The controls whose runs it is part of.
+        var controls: [String] = []
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
     }
 
     enum Action {
         case send(isOn: Bool)
-        /// `ID VERB STATE`, as for commands.
-        case audit(String, source: String)
+        case audit(RelayAudit)
         case confirm([RuleLedger.EntryID])
+    }
+
+    /// The last answer that was not the wanted state.
+    private enum Answer: Sendable {
+        case otherState
+        case refused(String)
     }
 
     private struct Pursuit: Sendable {
@@ -71,7 +46,9 @@ struct RelayDrive: Sendable {
         var since: Duration
         var attempts = 0
         var nextAttempt: Duration
-        var refusal: String?
+        var answer: Answer?
+        /// `true` if the last attempt is known to have had no effect.
+        var isLastAttemptVoid = false
         var postponedAt: Duration?
     }
 
@@ -84,7 +61,11 @@ struct RelayDrive: Sendable {
 
     var relay: Relay
     private(set) var reported: Bool?
+    var position: RelayPosition
     private var notReadyReason: String? = "not connected yet"
+    /// When something could be sent for the first time.
+    private var firstReadyAt: Duration?
+    private var sendings = 0
     /// `true` if ``reported`` is later than the last attempt, and than the connection.
     private var isFresh = false
     private var pursuit: Pursuit?
@@ -98,33 +79,40 @@ struct RelayDrive: Sendable {
     /// reaches moves on before any holder has lost its patience.
     private var failure: (isOn: Bool, since: Duration, obstacle: String)?
 
-    init(_ relay: Relay) { self.relay = relay }
+    /// - Parameter lastReport: What the ledger has of the relay.
+    init(_ relay: Relay, lastReport: Bool?, now: Duration) {
+        self.relay = relay
+        position = RelayPosition(lastReport: lastReport, now: now)
+    }
 
     mutating func receive(_ report: RelayReport, now: Duration) {
         switch report {
         case .state(let isOn):
             // A relay that is back need not wait for the timeout of an attempt that it never got.
-            if reported == nil, pursuit?.refusal != nil { pursuit?.nextAttempt = now }
+            if reported == nil, pursuit?.answer != nil || pursuit?.attempts != 1 { pursuit?.nextAttempt = now }
+            position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
             reported = isOn
             isFresh = true
-            if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn,
-                wanted.refusal?.hasPrefix("it reports") != true
-            {
-                pursuit?.refusal = "it reports \(isOn ? "on" : "off")"
+            if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
+                pursuit?.answer = .otherState
+                pursuit?.isLastAttemptVoid = true
             }
         case .notReadyReason(let reason):
-            if reason != nil { isFresh = false }
+            if reason == nil { firstReadyAt = firstReadyAt ?? now } else { isFresh = false }
             if reason == nil, notReadyReason != nil { pursuit?.nextAttempt = now }
             notReadyReason = reason
-        case .refused(let reason): pursuit?.refusal = reason
+        case .refused(let reason): pursuit?.answer = .refused(reason)
         case .postponed(let reason):
-            pursuit?.refusal = reason
+            if pursuit?.isOn == true { position.report(isOn: false, isFirstAnswer: false, now: now) }
+            pursuit?.answer = .refused(reason)
+            pursuit?.isLastAttemptVoid = true
             pursuit?.postponedAt = now
             pursuit?.nextAttempt = now + .milliseconds(500)
         case .presenceChanged:
+            position.beginGap(lastReport: reported, now: now)
             (isFresh, reported) = (false, nil)
             pursuit?.nextAttempt = now
-            pursuit?.refusal = nil
+            pursuit?.answer = nil
         case .commanded: break
         }
     }
@@ -139,7 +127,8 @@ struct RelayDrive: Sendable {
     /// Call it instead of ``pursue(_:run:now:)`` while another gateway switches the relay.
     ///
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
-    mutating func follow(_ states: [RelayState]) -> [Action] {
+    mutating func follow(_ states: [RelayState], now: Duration) -> [Action] {
+        if !states.isEmpty { position.leaveToPeer(now: now) }
         if let pursuit, let obstacle, pursuit.attempts > 0, pursuit.postponedAt == nil {
             failure = (pursuit.isOn, pursuit.since, obstacle)
         }
@@ -150,7 +139,7 @@ struct RelayDrive: Sendable {
 
     private mutating func abandon() -> [Action] {
         guard let old = pursuit.take(), old.attempts > 0 else { return [] }
-        return [audit(old, old.postponedAt == nil ? "unknown" : "failed")]
+        return [audit(old, old.postponedAt == nil ? .unknown : .failed)]
     }
 
     /// - Parameter goal: `nil` if nobody wants a state.
@@ -174,13 +163,16 @@ struct RelayDrive: Sendable {
         if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 {
             pursuit = nil
             reached = goal.isOn
-            return actions + (current.attempts > 0 ? [audit(current, "done")] : []) + [.confirm(goal.unconfirmed)]
+            return actions + (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]
         }
         if goal.isOverride, current.attempts == 0 {
             current.nextAttempt = min(current.nextAttempt, restoredAt + .seconds(5))
         }
         guard notReadyReason == nil, current.nextAttempt <= now else { return actions }
-        if current.attempts == 0 { actions.append(audit(current, "attempt")) }
+        if goal.awaitsReport, let firstReadyAt, now < firstReadyAt + relay.timeout { return actions }
+        if current.attempts == 0 { actions.append(audit(current, .attempt)) }
+        if !exchange(&current.isLastAttemptVoid, with: false), goal.isOn { position.mayBeOn(now: now) }
+        sendings += 1
         current.nextAttempt =
             now + max(relay.timeout, min(relay.timeout * (1 << min(current.attempts, 8)), Self.longestPause))
         current.attempts += 1
@@ -209,15 +201,20 @@ struct RelayDrive: Sendable {
             nextAttempt: now + pause)
     }
 
-    private func audit(_ pursuit: Pursuit, _ state: String) -> Action {
-        .audit("\(pursuit.id) \(pursuit.isOn ? "on" : "off") \(state)", source: pursuit.source)
+    private func audit(_ pursuit: Pursuit, _ stage: RelayAudit.Stage) -> Action {
+        .audit(
+            RelayAudit(device: relay.device, id: pursuit.id, isOn: pursuit.isOn, stage: stage, source: pursuit.source))
     }
 
     /// Why the wanted state is not confirmed; `nil` if it is.
     var obstacle: String? {
-        pursuit.map { pursuit in
-            notReadyReason ?? pursuit.refusal
-                ?? (pursuit.attempts == 0 ? "something else has switched it" : "it has not answered")
+        guard let pursuit else { return nil }
+        if let notReadyReason { return notReadyReason }
+        switch pursuit.answer {
+        case .otherState: return "it reports \(pursuit.isOn ? "off" : "on")"
+        case .refused(let reason): return reason
+        case nil where pursuit.attempts == 0 && reported != nil: return "something else has switched it"
+        case nil: return "it has not answered"
         }
     }
 

@@ -41,7 +41,12 @@ struct RelayMachine: Sendable {
             release(relay, to: control.safeLevel ?? relay.safeLevel, after: control.name, &step)
         }
         drives = new.relays.map { relay in
-            var drive = drives.first { $0.relay.device == relay.device } ?? RelayDrive(relay)
+            let last = step.index.relays.last {
+                $0.content.device == relay.device && (relay.isShared || $0.entry.author == step.name)
+            }
+            var drive =
+                drives.first { $0.relay.device == relay.device }
+                ?? RelayDrive(relay, lastReport: last?.content.reported, now: step.now)
             drive.relay = relay
             return drive
         }
@@ -104,19 +109,27 @@ struct RelayMachine: Sendable {
     private mutating func steer(_ place: Int, _ values: CurrentValues, _ step: inout Step) {
         let relay = drives[place].relay
         let isSwitcher = switches(relay, step)
-        if isSwitcher { switchings.reconcile(&drives[place], &step) }
-        let goal = isSwitcher ? goal(of: relay, values, &step) : nil
-        let actions =
-            isSwitcher
-            ? drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
-            : drives[place].follow(stateAtPeers(of: relay, step))
+        let actions: [RelayDrive.Action]
+        var goal: RelayDrive.Goal?
+        if isSwitcher {
+            switchings.reconcile(&drives[place], &step)
+            // An alarm that does not maintain its state leaves the relay to people, but not to a power cut.
+            if let level = drives[place].position.takeLostLevel() {
+                Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
+                step.ledger.commit()
+            }
+            goal = self.goal(of: relay, at: drives[place].position, values, &step)
+            actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
+        } else {
+            actions = drives[place].follow(stateAtPeers(of: relay, step), now: step.now)
+        }
         for action in actions {
             switch action {
             case .send(let isOn):
+                if let goal, drives[place].position.offSince == nil { resumeRuns(of: goal.controls, on: relay, &step) }
                 switchings.record(relay, to: goal, isConfirmed: false, &step)
                 step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn))
-            case .audit(let text, let source):
-                step.directives.append(.audit(device: relay.device, text, source: source))
+            case .audit(let line): step.directives.append(.audit(line))
             case .confirm(let ids):
                 switchings.record(relay, to: goal, isConfirmed: true, &step)
                 Demands.confirm(ids, &step)
@@ -139,17 +152,21 @@ struct RelayMachine: Sendable {
         }.map(\.content)
     }
 
-    private mutating func goal(of relay: Relay, _ values: CurrentValues, _ step: inout Step) -> RelayDrive.Goal? {
+    private mutating func goal(of relay: Relay, at position: RelayPosition, _ values: CurrentValues, _ step: inout Step)
+        -> RelayDrive.Goal?
+    {
         let claims = Demands.claims(on: relay, step)
         let override = Demands.activeOverride(of: relay, claims: claims, &step)
-        let runs = runs(of: relay, values, &step)
-        let all = runs.map(\.wish) + claims.map { wish(of: $0, values, step) }
+        let runs = runs(of: relay, at: position, values, &step)
+        let all = runs.map(\.wish) + claims.map { wish(of: $0, on: relay, values, step) }
         let wishes = all.filter { wish in !all.contains(where: wish.yields) }
         let winner = wishes.first { $0.isOn == relay.safeLevel } ?? wishes.first
+        var running: [String] = []
         for run in runs {
             // A control that yields still limits the run.
             let hasYielded = all.contains(where: run.wish.yields)
             let isRunning = override == nil && winner?.isOn == true && (run.wish.isOn || hasYielded)
+            if isRunning { running.append(run.control) }
             conditions += run.store(isRunning: isRunning, &step)
         }
         if let override {
@@ -171,14 +188,15 @@ struct RelayMachine: Sendable {
             let text =
                 "relay \(relay.device) is \(winner.isOn ? "on" : "off") for \(winner.reason), against \(loser.reason)"
             conditions.append(Condition(.relayConflict, relay.device, text))
-            // The other side must be served when this has ended.
-            Demands.unconfirm(claims.filter { $0.content.isOn != winner.isOn }, &step)
         }
+        // They must be served when this has ended.
+        Demands.unconfirm(claims.filter { $0.content.isOn != winner.isOn }, &step)
         let agreeing = wishes.filter { $0.isOn == winner.isOn }
         let confirmed = Set(step.index.confirmations.map(\.content))
         return RelayDrive.Goal(
             isOn: winner.isOn, reason: winner.reason, maintains: agreeing.contains(where: \.maintains),
             isDoubted: relay.isShared && winner.isOn != relay.safeLevel && agreeing.allSatisfy { isDoubted($0, step) },
+            awaitsReport: runs.contains(where: \.awaitsReport), controls: running,
             unconfirmed: claims.filter { $0.content.isOn == winner.isOn && !confirmed.contains($0.entry.id) }.map(
                 \.entry.id))
     }
@@ -188,9 +206,15 @@ struct RelayMachine: Sendable {
         return step.contact.doubts(valueOf: time)
     }
 
-    private func wish(of claim: LedgerIndex.Item<Demand>, _ values: CurrentValues, _ step: Step) -> Wish {
+    private func wish(of claim: LedgerIndex.Item<Demand>, on relay: Relay, _ values: CurrentValues, _ step: Step)
+        -> Wish
+    {
         var basis = Wish.Basis.rule
         if case .alarm(let alarm) = claim.entry.content, !alarm.isSilence, let source = alarm.source {
+            if claim.content.isOn != relay.safeLevel, step.isBlind(relay, to: source) {
+                let reason = "\(claim.content.source), as \(Controller.noNetwork)"
+                return Wish(isOn: relay.safeLevel, reason: reason, basis: .noInput)
+            }
             let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? Self.defaultMaximumAge
             if values.isCurrent(source, maximumAge: age, now: step.now) { basis = .alarmValue }
         }
@@ -206,7 +230,17 @@ struct RelayMachine: Sendable {
         }
     }
 
-    private func runs(of relay: Relay, _ values: CurrentValues, _ step: inout Step) -> [ControlRun] {
+    private func resumeRuns(of controls: [String], on relay: Relay, _ step: inout Step) {
+        guard !controls.isEmpty else { return }
+        step.ledger.commit()
+        for run in phases(of: relay, step) where controls.contains(run.content.control) {
+            ControlRun.resume(run, &step)
+        }
+    }
+
+    private func runs(of relay: Relay, at position: RelayPosition, _ values: CurrentValues, _ step: inout Step)
+        -> [ControlRun]
+    {
         let controllers = controllers.filter { $0.rule.device == relay.device }
         let phases = phases(of: relay, step)
         // A relay must not stay on because its control was removed while no gateway ran.
@@ -216,7 +250,8 @@ struct RelayMachine: Sendable {
         }
         return controllers.map { controller in
             ControlRun(
-                controller.rule, of: relay, verdict: controller.verdict(values, setpoints: setpoints, step),
+                controller.rule, of: relay, at: position,
+                verdict: controller.verdict(values, setpoints: setpoints, step),
                 entries: phases.filter { $0.content.control == controller.rule.name }, step)
         }
     }

@@ -11,11 +11,14 @@ import Synchronization
 /// Performs the directives of the ``CommandMachine``.
 final class CommandService: Sendable {
     static let channel = "commands"
+    private static let noClaims = StateError(
+        .invalid, "there is no bucket \"commands\"; covey override switches a relay without one")
 
     /// A device, and the bucket with its claims.
     struct Target {
         let actuator: any Actuator
-        let claims: Bucket
+        /// `nil` for a relay that only rules switch.
+        let claims: Bucket?
         var isShared = false
     }
 
@@ -80,11 +83,10 @@ final class CommandService: Sendable {
         state.withLock { step(event, &$0) }
     }
 
-    /// Adds `ID VERB STATE` of a wanted state to the audit trail, and counts it like a command.
-    func record(_ text: String, of device: String) {
-        audit.record(text, of: device) {}
-        guard let outcome = text.split(separator: " ").last, outcome != "attempt" else { return }
-        state.withLock { $0.outcomes[String(outcome), default: 0] += 1 }
+    /// Adds a wanted state to the audit trail, and counts it like a command.
+    func record(_ line: RelayAudit) {
+        audit.record(line.text, of: line.device) {}
+        if line.stage != .attempt { state.withLock { $0.outcomes[line.stage.rawValue, default: 0] += 1 } }
     }
 
     /// Sends a wanted state. It needs no claim, as it may be sent any number of times.
@@ -133,8 +135,11 @@ final class CommandService: Sendable {
                 state.outcomes[outcome.state.rawValue, default: 0] += 1
                 state.callers.removeValue(forKey: ticket)?(outcome)
             case .claims(let device, let request):
-                guard let bucket = state.targets[device]?.claims else { continue }
-                Task.detached { self.handle(.claims(device: device, await bucket.perform(request))) }
+                guard let target = state.targets[device] else { continue }
+                Task.detached {
+                    let result = await target.claims?.perform(request) ?? .failure(Self.noClaims)
+                    self.handle(.claims(device: device, result))
+                }
             case .audit(let device, let text, let ticket):
                 audit.record(text, of: device) {
                     if let ticket { self.handle(.recorded(device: device, ticket: ticket)) }

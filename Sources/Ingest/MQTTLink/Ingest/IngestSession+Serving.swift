@@ -83,6 +83,7 @@ extension IngestSession {
         link.update {
             isForgotten = $0.connects > 0 && !answer.isSessionPresent
             $0.state = .connected
+            $0.isRecovering = false
             $0.since = now
             $0.version = connection.version
             $0.isSessionPresent = answer.isSessionPresent

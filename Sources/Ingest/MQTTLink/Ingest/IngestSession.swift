@@ -99,6 +99,7 @@ final class IngestSession: ConnectionOwner {
             $0.since = now
             $0.lastFailure = failure
             $0.failures += 1
+            $0.isRecovering = true
             $0.isSilent = false
         }
         isSilent = false

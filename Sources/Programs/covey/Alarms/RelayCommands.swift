@@ -20,8 +20,17 @@ struct RelaysCommand: ParsableCommand {
             let cells = ["device", "gateway", "reported", "wanted"].map { relay[$0]?.string ?? "–" }
             table.rows.append((cells + [relay.text("reason") + until]).map { Cell($0) })
             table.note(relay["obstacle"]?.string)
+            for input in relay["inputs"]?.elements ?? [] { table.note(text(ofInput: input), .dim) }
         }
         return relays.isEmpty ? ["No living gateway has a relay."] : table.lines(terminal)
+    }
+
+    /// `control heating: air/temperature is 15.2 °C (12 s ago)`.
+    private static func text(ofInput input: JSONValue) -> String {
+        let unit = input["unit"]?.string.map { " " + $0 } ?? ""
+        let value = input["value"].flatMap { $0.double == nil ? nil : "is " + ReadingRow.text(of: $0) + unit }
+        let age = LocalTime.ago(Milliseconds(input["t"]?.integer ?? 0), now: .now)
+        return "\(input.text("rule")): \(input.text("series")) \(value ?? "has no usable value") (\(age))"
     }
 }
 

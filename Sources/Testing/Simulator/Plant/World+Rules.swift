@@ -195,8 +195,7 @@ extension World {
             case .save(let bytes, let revision):
                 schedule(20 * SimulatedTime.millisecond, gateway, .rules(.saved(bytes, revision: revision)))
             case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
-            case .audit(let device, let text, let source):
-                site.note("g\(gateway.index): \(device) \(text), for \(source)")
+            case .audit(let line): site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
             case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
             case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
             case .duties(let event): step(gateway, duties: event)

@@ -1,0 +1,54 @@
+import Duties
+import Model
+
+/// A device of this gateway with the verbs on and off.
+package struct Relay: Hashable, Sendable {
+    package let device: String
+    /// `true` if other gateways with this id mean the same device.
+    package let isShared: Bool
+    let safeLevel: Bool
+    /// How long it may take to report a state.
+    let timeout: Duration
+    let duty: DutyID
+
+    package init(_ device: String, isShared: Bool, safeLevel: Bool, timeout: Duration) {
+        self.device = device
+        self.isShared = isShared
+        self.safeLevel = safeLevel
+        self.timeout = timeout
+        duty = Duty.relay(device).id
+    }
+}
+
+/// News of a relay.
+package enum RelayReport: Hashable, Sendable {
+    case state(isOn: Bool)
+    /// Why nothing can be sent; `nil` if it can.
+    case notReadyReason(String?)
+    /// It has refused the state, or has answered with something else.
+    case refused(String)
+    /// It will accept the state once a minimum time is over.
+    case postponed(String)
+    /// It has carried out a plain command.
+    case commanded
+    /// It has gone offline or has come back, so that its state is not known.
+    case presenceChanged
+}
+
+/// A line of the audit trail of a relay.
+package struct RelayAudit: Hashable, Sendable {
+    /// Raw values are the words of commands.
+    package enum Stage: String, Sendable {
+        case attempt, done, failed, unknown
+    }
+
+    package let device: String
+    let id: String
+    let isOn: Bool
+    package let stage: Stage
+    /// Who wants the state.
+    package let source: String
+
+    /// `ID VERB STATE`, as for commands.
+    package var text: String { "\(id) \(isOn ? "on" : "off") \(stage.rawValue)" }
+}

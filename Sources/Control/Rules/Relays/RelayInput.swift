@@ -1,0 +1,22 @@
+package import Model
+
+/// A value on which a control or an active alarm of a relay rests.
+package struct RelayInput: Hashable, Sendable {
+    /// `control heating`, or `alarm frost`.
+    package let rule: String
+    package let series: Series
+    /// `nil` if the series has no usable value.
+    package let value: Double?
+    /// When the value was last known to hold, by this board's clock.
+    package let time: Milliseconds
+
+    /// For each relay. One alarm may be active for thousands of series.
+    static let limit = 16
+
+    init(_ rule: String, _ observation: Observation, at stamp: Stamp) {
+        self.rule = rule
+        series = observation.series
+        value = observation.number
+        time = stamp.wall.earlier(by: max(.zero, stamp.sinceBoot - observation.time))
+    }
+}

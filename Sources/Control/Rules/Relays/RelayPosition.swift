@@ -1,0 +1,68 @@
+/// What a gateway knows of the position of a relay, whatever is wanted of it.
+///
+/// | position | event | next |
+/// |---|---|---|
+/// | on | a report of off | off, since now |
+/// | on | it goes offline | unknown, since now |
+/// | off | `on` is sent, and may work | unknown, since now |
+/// | unknown | a report of off | off, since the position became unknown |
+/// | any | a report of on | on |
+struct RelayPosition: Sendable {
+    private enum State {
+        case on
+        case off(since: Duration)
+        case unknown(since: Duration)
+    }
+
+    /// What the relay did before this gateway started.
+    enum Past {
+        case notKnownYet
+        case mayHaveBeenOn
+        case wasOff
+    }
+
+    private(set) var past = Past.notKnownYet
+    private var state: State
+    /// The last report before the relay went offline, or before this gateway started.
+    private var levelBeforeGap: Bool?
+    /// The level that the relay has lost during such a gap, as it does when it reboots.
+    private var lostLevel: Bool?
+
+    init(lastReport: Bool?, now: Duration) {
+        state = .unknown(since: now)
+        levelBeforeGap = lastReport
+    }
+
+    /// `nil` unless the relay is known to be off.
+    var offSince: Duration? { if case .off(let since) = state { since } else { nil } }
+
+    /// - Parameter isFirstAnswer: `true` if the report may only be the effect of the first state that this gateway has sent.
+    mutating func report(isOn: Bool, isFirstAnswer: Bool, now: Duration) {
+        if past == .notKnownYet { past = isOn || isFirstAnswer ? .mayHaveBeenOn : .wasOff }
+        if let level = levelBeforeGap.take(), level != isOn { lostLevel = level }
+        switch state {
+        case _ where isOn: state = .on
+        case .on: state = .off(since: now)
+        case .unknown(let since): state = .off(since: since)
+        case .off: break
+        }
+    }
+
+    mutating func beginGap(lastReport: Bool?, now: Duration) {
+        levelBeforeGap = lastReport ?? levelBeforeGap
+        if case .on = state { state = .unknown(since: now) }
+    }
+
+    mutating func mayBeOn(now: Duration) {
+        if case .off = state { state = .unknown(since: now) }
+    }
+
+    /// Another gateway switches the relay, so this one cannot say that it was off until now.
+    mutating func leaveToPeer(now: Duration) {
+        lostLevel = nil
+        if case .on = state { return }
+        state = .unknown(since: now)
+    }
+
+    mutating func takeLostLevel() -> Bool? { lostLevel.take() }
+}
