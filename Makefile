@@ -46,7 +46,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
     python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
-.PHONY: help run test lint build release install format bench bench-covey soak sim power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
+.PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: screenshots modbus-soak spreadsheets reference test-only test-program check-example lint-scripts docs
 .PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-long test-boards test-container build-benchmarks drill
 
@@ -67,6 +67,7 @@ help:
 	@echo "make bench-covey  clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)"
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
+	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
 	@echo "make modbus-soak  an hour on a Modbus line with late, damaged and missing answers"
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
@@ -210,8 +211,11 @@ sim: setup-build
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" run --seeds $(SEEDS) --jobs $(JOBS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" state --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" site --seeds $(SEEDS)
-	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" planted
+
+sim-plant: setup-build
+	$(COMPILE) -c release --product covey-sim
+	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS)
 
 # An hour on a Modbus line with late, damaged and missing answers.
 modbus-soak: test-program lab-python

@@ -157,4 +157,26 @@ import Testing
             #expect(changes.map { Int($0.prefix(while: \.isNumber)) } == expected.map { $0 + 1 }, "seed \(seed)")
         }
     }
+
+    @Test(arguments: [false, true])
+    func `a gateway that returns revives an alarm that a peer has ended only if nobody has read the sensor`(
+        wasRead: Bool
+    ) {
+        var rules = LoneRules(alarms: [LoneRules.frost], isSite: false)
+        rules.losePeer()
+        rules.run(1, at: 0)
+        let reading = rules.reading(0)
+        rules.ring.latest = [
+            RingSnapshot.Entry(
+                SiteSeries(reading.series), reading.value, quality: .good, time: reading.stamp.wall,
+                storer: .thisGateway)
+        ]
+        rules.ring.ownAlarms = ["frost: air/t"]
+        rules.restartWithoutLedger()
+        rules.run(3)
+        if wasRead { rules.copy(rules.reading(5)) }
+        rules.run(20)
+        #expect(rules.states() == (wasRead ? [] : ["active"]))
+        #expect(rules.stored.last?.value == .flag(!wasRead))
+    }
 }

@@ -54,6 +54,25 @@ import Testing
         #expect(rules.derived.last == 500)
     }
 
+    @Test(arguments: ["air", "door"]) func `an unreadable device is notified if it is a meter`(device: String) {
+        var rules = LoneRules(derived: [Self.energy])
+        rules.run(70, conditions: [Condition(.deviceUnreadable, device, "no message can be read")])
+        #expect(rules.states() == (device == "air" ? ["active"] : []))
+    }
+
+    @Test func `a total that is taken over has the energy since the peer has stored it`() {
+        var rules = LoneRules(derived: [Self.energy], isSite: false)
+        rules.run(1)
+        rules.copy(rules.reading(3600, unit: "kW"))
+        rules.run(5)
+        let earlier = rules.reading(0, age: .seconds(3)).stamp
+        rules.copy(
+            Reading(series: Series(device: .derived, metric: "e", unit: "kWh"), stamp: earlier, value: .number(100)))
+        rules.store(rules.reading(3600, unit: "kW"))
+        rules.run(4)
+        #expect(rules.derived == [107])
+    }
+
     @Test func `energy stops when the meter is unreachable`() {
         var rules = LoneRules(derived: [Self.energy])
         rules.store(rules.reading(3600, unit: "kW"))

@@ -65,6 +65,12 @@ struct LoneRules {
         start()
     }
 
+    /// A start with an empty ledger, as if a peer had ended the alarms of this gateway.
+    mutating func restartWithoutLedger() {
+        saved = nil
+        start()
+    }
+
     mutating func reload(_ change: (inout RuleSet) -> Void) {
         change(&set)
         step(.rules(set, ring))

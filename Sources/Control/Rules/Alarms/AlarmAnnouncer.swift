@@ -94,19 +94,21 @@ struct AlarmAnnouncer: Sendable {
         clear(change, alarm.key, &step)
     }
 
-    /// Without a site: another gateway reads the series now, and continues its alarm.
+    /// Ends an alarm without a word. Without a site, another gateway continues it, or has announced its end.
     mutating func handOver(_ key: AlarmKey, metric: String, _ step: inout Step) {
         step.ledger.end(key)
         if isStored(metric) { store(metric, isActive: false, &step) }
     }
 
     /// Stores the end of the alarms that another gateway has ended, or whose rules are gone. Gateways without a site go by their logs.
-    mutating func endStoredAlarms(_ step: inout Step) {
+    mutating func endStoredAlarms(except undecided: [String], _ step: inout Step) {
         guard let stored, !stored.isEmpty,
             exchange(&comparedRevision, with: step.ledger.revision) != step.ledger.revision
         else { return }
         let active = step.index.alarms.map(\.content).filter { step.rules.isSite || $0.key.owner == step.name }
-        for metric in stored.subtracting(active.map(\.metric)).sorted() { store(metric, isActive: false, &step) }
+        for metric in stored.subtracting(active.map(\.metric) + undecided).sorted() {
+            store(metric, isActive: false, &step)
+        }
     }
 
     private mutating func store(_ metric: String, isActive: Bool, _ step: inout Step) {

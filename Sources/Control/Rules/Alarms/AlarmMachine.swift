@@ -13,6 +13,8 @@ struct AlarmMachine: Sendable {
         /// In the device `(alarms)`.
         let metric: String
         var evidence: AlarmEvidence
+        /// Without a site: since when the ring has it as active, and the ledger does not.
+        var missingSince: Duration?
     }
 
     /// The alarms of one rule.
@@ -24,6 +26,9 @@ struct AlarmMachine: Sendable {
         /// By the subject of the key.
         var places: [String: Int] = [:]
     }
+
+    /// A gateway that returns gets the newest readings of its peers within this time.
+    private static let copyTime = Duration.seconds(15)
 
     private(set) var isOverLimit = false
     /// Without a site: the metrics of the alarms that peers have stored as active.
@@ -147,6 +152,7 @@ struct AlarmMachine: Sendable {
             }
             guard !isHandedOver else {
                 watches[index].alarms[place].evidence.handOver(reading)
+                watches[index].alarms[place].missingSince = nil
                 announcer.handOver(key, metric: watches[index].alarms[place].metric, &step)
                 continue
             }
@@ -194,7 +200,8 @@ struct AlarmMachine: Sendable {
             checkAbsence(watch, &step)
         }
         step.ledger.commit()
-        announcer.endStoredAlarms(&step)
+        let missing = watches.flatMap { $0.alarms.lazy.filter { $0.missingSince != nil }.map(\.metric) }
+        announcer.endStoredAlarms(except: missing, &step)
     }
 
     private mutating func evaluate(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) {
@@ -209,10 +216,7 @@ struct AlarmMachine: Sendable {
                 rule: rule, series: key.subject, isActive: true, detail: missed.detail, measurement: missed.measurement)
             announcer.raise(change, key, of: source, as: .beyondLimit, &step)
         }
-        // A peer has taken this gateway for dead, or a power cut has come between the ring and the ledger.
-        if !step.rules.isSite, step.index.alarm(key) == nil, announcer.isStored(watches[watch].alarms[place].metric) {
-            announcer.resume(key, of: source, by: rule, notifies: true, &step)
-        }
+        guard step.rules.isSite || reconcileWithRing(place, in: watch, at: time, &step) else { return }
         // The former reader may be dead, and what its command has switched on must still be switched off.
         let announced = reader == .successor ? .beyondLimit : step.index.alarm(key)?.state(under: rule) ?? .normal
         let verdict = watches[watch].alarms[place].evidence.verdict(
@@ -230,6 +234,29 @@ struct AlarmMachine: Sendable {
         } else {
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
+    }
+
+    /// Settles an alarm that is active only by the ring: a peer has taken this gateway for dead, or a power cut has come between the
+    /// ring and the ledger. Returns `false` while the peer may turn out to have read the series meanwhile.
+    private mutating func reconcileWithRing(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) -> Bool
+    {
+        let since = watches[watch].alarms[place].missingSince.take() ?? step.now
+        guard announcer.isStored(watches[watch].alarms[place].metric),
+            step.index.alarm(watches[watch].alarms[place].key) == nil
+        else { return true }
+        var alarm = watches[watch].alarms[place]
+        let hasNews = alarm.evidence.hasReading && alarm.evidence.heardAt >= since
+        guard hasNews || step.duties.knownPeers.isEmpty || step.now - since >= Self.copyTime else {
+            watches[watch].alarms[place].missingSince = since
+            return false
+        }
+        let rule = watches[watch].rule
+        if alarm.evidence.verdict(rule, announced: .beyondLimit, at: time, heardUntil: time) == .normal {
+            announcer.handOver(alarm.key, metric: alarm.metric, &step)
+        } else {
+            announcer.resume(alarm.key, of: alarm.evidence.source, by: rule, notifies: true, &step)
+        }
+        return true
     }
 
     /// Raises the alarm that no series has matched a rule with `silent`.

@@ -73,7 +73,8 @@ struct DerivationMachine: Sendable {
                 guard max(value - known.imported, -value - known.exported) > Self.roundingError else { continue }
                 setTotal(known.merged(with: EnergyTotal(value: value)), of: index, now: step.now)
             } else if reading.origin == .peer ? firstInput(of: index, values)?.origin == .peer : known == nil {
-                setTotal(EnergyTotal(value: value), of: index, now: step.now)
+                // A copy is some seconds late, and the peer's total has grown since.
+                setTotal(EnergyTotal(value: value), of: index, now: reading.origin == .peer ? reading.time : step.now)
             }
         }
     }

@@ -6,7 +6,7 @@ import Model
 struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
-        .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing,
+        .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
@@ -29,8 +29,17 @@ struct FaultMachine: Sendable {
     /// When each of this gateway's faults was last among its conditions.
     private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
 
+    /// An unreadable device is one only if a total misses its energy. Controls and `silent` report their sensors themselves.
+    private static func isFault(_ condition: Condition, _ rules: RuleSet) -> Bool {
+        guard condition.peer == nil, codes.contains(condition.code) else { return false }
+        guard condition.code == ConditionKind.deviceUnreadable.code else { return true }
+        return rules.derived.contains { _, rule in
+            rule.function == .energy && rule.inputs.contains { $0.hasPrefix(condition.subject + "/") }
+        }
+    }
+
     mutating func record(_ conditions: [Condition], _ step: inout Step) {
-        let faults = conditions.filter { $0.peer == nil && Self.codes.contains($0.code) }.prefix(Self.faultLimit)
+        let faults = conditions.filter { Self.isFault($0, step.rules) }.prefix(Self.faultLimit)
             .map { condition in
                 let isCommon = Self.commonKinds.contains { $0.code == condition.code }
                 let names =

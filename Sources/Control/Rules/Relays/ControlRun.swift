@@ -10,7 +10,7 @@ import Model
 ///
 /// A time in which nobody has watched the relay counts, unless the relay is found off afterwards.
 ///
-/// Invariant: after ``store(isRunning:_:)``, the ledger has at most one run of the control.
+/// Invariant: after ``store(isRunning:hasYielded:_:)``, the ledger has at most one run of the control.
 struct ControlRun {
     /// What the age of a running entry is worth.
     private enum Count {
@@ -122,7 +122,7 @@ struct ControlRun {
     /// Writes the run to the ledger, and returns the conditions of the control.
     ///
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
-    func store(isRunning: Bool, _ step: inout Step) -> [Condition] {
+    func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [Condition] {
         let isHeld = count == .unheard || count == .awaitingReport && !isOver
         let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: relay.isShared ? nil : step.name)
         let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
@@ -130,7 +130,9 @@ struct ControlRun {
         if let next, kept == nil { step.add(.phase(next)) }
         var conditions: [Condition] = []
         if let cause = obstacle {
-            let text = "control \(rule.name) keeps \(relay.device) in its safe state: \(cause)"
+            let effect =
+                hasYielded ? "leaves \(relay.device) to another rule" : "keeps \(relay.device) in its safe state"
+            let text = "control \(rule.name) \(effect): \(cause)"
             conditions.append(Condition(.controlUnable, rule.name, text))
         }
         if next?.hasOverrun == true, rule.limits != nil {

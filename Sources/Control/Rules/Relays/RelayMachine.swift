@@ -167,7 +167,7 @@ struct RelayMachine: Sendable {
             let hasYielded = all.contains(where: run.wish.yields)
             let isRunning = override == nil && winner?.isOn == true && (run.wish.isOn || hasYielded)
             if isRunning { running.append(run.control) }
-            conditions += run.store(isRunning: isRunning, &step)
+            conditions += run.store(isRunning: isRunning, hasYielded: hasYielded, &step)
         }
         if let override {
             let text = "relay \(relay.device) is held \(override ? "on" : "off") by an override"
