@@ -115,7 +115,7 @@ package final class Gateway: Sendable {
     }
 
     /// Restores the newest values from before this start: those of quiet series from the key-value store, and the others from the ring.
-    private func restoreLatest() async {
+    func restoreLatest() async {
         do {
             for stored in try await parts.quietSeries.load() {
                 await parts.gateway.recall(stored)
@@ -127,7 +127,7 @@ package final class Gateway: Sendable {
             $0.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: QuietSeries.recalledReadings)
         }
         let result = await parts.onReader { plan.perform(on: $0) { _ in true } }
-        for timed in result.readings.sorted(by: { $0.time < $1.time }) { await parts.gateway.recall(timed.stored) }
+        await recall(result.readings)
         await restoreLatestOfOthers()
     }
 
@@ -139,8 +139,14 @@ package final class Gateway: Sendable {
         }
         let isCopy = await parts.gateway.read { core in Set(core.ring.copies.map(\.log)) }
         let result = await parts.onReader { plan.perform(on: $0) { _ in true } }
-        let others = result.readings.filter { isCopy.contains($0.stored.log) }
-        for timed in others.sorted(by: { $0.time < $1.time }) { await parts.gateway.recall(timed.stored) }
+        await recall(result.readings.filter { isCopy.contains($0.stored.log) })
+    }
+
+    /// Readings of one millisecond keep the order of their log, such as the beginning and the end of a short alarm.
+    private func recall(_ readings: [TimedReading]) async {
+        for timed in readings.sorted(by: { ($0.time, $0.stored.offset) < ($1.time, $1.stored.offset) }) {
+            await parts.gateway.recall(timed.stored)
+        }
     }
 
     var housekeeper: PeriodicTasks {

@@ -58,6 +58,17 @@ struct PartsTests {
         }
     }
 
+    @Test("Of the readings of one millisecond, the last is the newest after a start too")
+    func newestOfOneMoment() async throws {
+        let folder = try GatewayFolder()
+        try await folder.open { await store(3, of: 1, in: $0) }
+        try await folder.open { gateway in
+            await gateway.restoreLatest()
+            let values = await gateway.parts.gateway.read { $0.latest.all.map(\.reading.value) }
+            #expect(values == [.number(2)])
+        }
+    }
+
     @Test("Messages taken over from another gateway use the route of their arrival, also after a reload")
     func takeOverAfterReload() async throws {
         func device(_ unit: String) -> String {
