@@ -48,7 +48,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: screenshots modbus-soak spreadsheets reference test-only test-program check-example lint-scripts docs
-.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-long test-boards test-container build-benchmarks drill
+.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -163,9 +163,13 @@ test-only: setup-build
 	@COVEY_TARGETS="$$(Tests/Runner/run.py --targets $(ONLY))" $(COMPILE_TESTS)
 	@$(AS_ROOT) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),test,test-only)-logs $(ONLY)
 
-MORE_TESTS := test-long sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
+MORE_TESTS := test-unit test-long sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
 test-all: test
 	@$(MAKE) --no-print-directory -j 1 --keep-going $(addprefix phase/,$(MORE_TESTS)); code=$$?; cat $(PHASES); exit $$code
+
+# It has other files and other flags than `make test`, so it can break alone.
+test-unit: setup-build
+	$(SWIFT) test --no-parallel
 
 test-long:
 	@$(MAKE) --no-print-directory test-only ONLY=long AS_ROOT=$(SUDO)

@@ -14,8 +14,9 @@ enum SocketDiagnosis {
     /// Returns the message for an `errno` of `connect`.
     static func text(_ path: String, errno number: CInt) -> String {
         switch number {
+        case EACCES where isOtherFile(path), ECONNREFUSED where isOtherFile(path):
+            "no daemon answers at \(path): that is a file, not a socket"
         case EACCES, EPERM: denied(path, rights(of: path))
-        case ECONNREFUSED where !isSocket(path): "no daemon answers at \(path): that is a file, not a socket"
         case ECONNREFUSED:
             "no daemon answers at \(path): the socket is left over from a daemon that stopped; "
                 + "sudo systemctl start covey, or covey run --config …"
@@ -37,9 +38,10 @@ enum SocketDiagnosis {
             + "then log in again"
     }
 
-    private static func isSocket(_ path: String) -> Bool {
+    /// `true` if the path exists, and is no socket.
+    private static func isOtherFile(_ path: String) -> Bool {
         var status = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFSOCK
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFSOCK
     }
 
     /// Returns the rights of the socket, or of the first folder on its path that denies access.
