@@ -64,6 +64,18 @@ import Testing
         #expect(site.machine.activeAlarms.count == (isOwn ? 1 : 0))
     }
 
+    @Test(arguments: [(Value.text("w1 off attempt"), 0), (.flag(false), 0), (.number(1), 1)])
+    func `an audit line or a will is no answer from the network`(value: Value, alarms: Int) {
+        var site = LoneRules(alarms: [Self.quiet])
+        site.reload { $0.isOfSite = { _ in true } }
+        site.run(5, at: 10)
+        site.losePeer()
+        site.run(110)
+        site.store(Reading(series: Series(device: DeviceID("heater"), metric: "m"), stamp: site.stamp, value: value))
+        site.run(20)
+        #expect(site.machine.activeAlarms.count == alarms)
+    }
+
     @Test(arguments: [false, true], [false, true])
     func `a board that loses its peers keeps its own output on only while a sensor answers`(
         answers: Bool, isAlarm: Bool

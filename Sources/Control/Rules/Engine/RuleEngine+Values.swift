@@ -42,10 +42,12 @@ extension RuleEngine {
         observeAndForward(observations, &step)
     }
 
-    /// A new reading of a device of the site has come over the network.
+    /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a line of this
+    /// gateway's audit trail, or a will from its own broker.
     private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
         let device = source.series.device
         guard source.board == nil, reading.quality != .stale, device != .derived, device != .alarms else { return }
+        guard reading.value.asNumber != nil, reading.value != .flag(false) else { return }
         step.contact.answered(at: reading.stamp.sinceBoot, now: step.now)
     }
 

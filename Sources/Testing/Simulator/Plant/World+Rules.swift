@@ -195,7 +195,10 @@ extension World {
             case .save(let bytes, let revision):
                 schedule(20 * SimulatedTime.millisecond, gateway, .rules(.saved(bytes, revision: revision)))
             case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
-            case .audit(let line): site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
+            case .audit(let line):
+                site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
+                let series = Series(device: DeviceID(line.device), metric: "command")
+                submit([Reading(series: series, stamp: stamp(gateway), value: .text(line.text))], at: gateway)
             case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
             case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
             case .duties(let event): step(gateway, duties: event)
