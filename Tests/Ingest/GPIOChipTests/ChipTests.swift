@@ -124,6 +124,8 @@ struct ChipTests {
             try chip.pull(3, up: true)
             #expect(try await driver.next().value == .flag(true))
             try chip.pull(3, up: false)
+            // The simulated chip reports an edge with a delay, so the next driver might get it.
+            #expect(try await driver.next().value == .flag(false))
             _ = try await driver.stop()
         }
     }
