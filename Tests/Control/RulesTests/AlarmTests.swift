@@ -179,4 +179,13 @@ import Testing
         #expect(rules.states() == (wasRead ? [] : ["active"]))
         #expect(rules.stored.last?.value == .flag(!wasRead))
     }
+
+    @Test(arguments: [(0.0, ["active"]), (5.0, ["history"])])
+    func `a frost in a broker's queue is history only if the next reading ends it`(next: Double, states: [String]) {
+        var rules = LoneRules(alarms: [LoneRules.frost])
+        rules.run(1)
+        rules.store(rules.reading(0, quality: .stale), rules.reading(next))
+        rules.run(3)
+        #expect(rules.states() == states)
+    }
 }

@@ -26,6 +26,8 @@ struct Backlog: Sendable {
         var episodes: [Episodes]
         var newest: Duration?
         var held: Observation?
+        /// The first current value after the burst.
+        var successor: Double?
         var heardAt: Duration?
     }
 
@@ -61,11 +63,15 @@ struct Backlog: Sendable {
             if tracks[place].episodes.contains(where: { now - reading.time > $0.rule.maximumAge }) {
                 record(reading, in: place) { now - reading.time > $0.maximumAge }
                 tracks[place].heardAt = now
+                tracks[place].successor = nil
+            } else if tracks[place].successor == nil {
+                tracks[place].successor = reading.value.asNumber
             }
             tracks[place].newest = max(tracks[place].newest ?? reading.time, reading.time)
             return true
         }
         tracks[place].heardAt = now
+        tracks[place].successor = nil
         return false
     }
 
@@ -76,14 +82,13 @@ struct Backlog: Sendable {
         for place in tracks.indices where tracks[place].heardAt.map({ now - $0 >= Self.quietTime }) ?? false {
             tracks[place].heardAt = nil
             let held = tracks[place].held.take()
+            let present = held?.value.asNumber ?? tracks[place].successor
             current += [held].compactMap(\.self)
             for index in tracks[place].episodes.indices {
                 let entry = tracks[place].episodes[index]
                 tracks[place].episodes[index].count = 0
                 // The alarm itself tells of a violation that lasts.
-                let lasts =
-                    entry.isBeyond
-                    && held?.value.asNumber.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
+                let lasts = entry.isBeyond && present.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
                 guard entry.count > (lasts ? 1 : 0), let last = entry.last else { continue }
                 let detail = entry.rule.detail(of: (last.value, last.unit), isBeyond: true, isPast: true)
                 history.append(
