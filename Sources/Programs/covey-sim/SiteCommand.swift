@@ -11,10 +11,13 @@ struct SiteCommand: ParsableCommand {
     @Flag(help: "Print every fault, takeover and notification.")
     var trace = false
 
+    @Option(help: "A bug to plant, as listed by `covey-sim planted`.")
+    var bug: SiteSimulation.PlantedBug?
+
     func run() throws {
         var (notifications, failed) = (0, 0)
         for seed in seeds.first...seeds.last {
-            let outcome = SiteSimulation.run(seed: seed, trace: trace ? { print($0) } : nil)
+            let outcome = SiteSimulation.run(seed: seed, bug: bug, trace: trace ? { print($0) } : nil)
             notifications += outcome.notifications
             guard let violation = outcome.violation else { continue }
             failed += 1
@@ -24,3 +27,5 @@ struct SiteCommand: ParsableCommand {
         if failed > 0 { throw ExitCode(1) }
     }
 }
+
+extension SiteSimulation.PlantedBug: ExpressibleByArgument {}

@@ -28,11 +28,13 @@ extension SiteSimulation {
     private static let restTime = Duration.seconds(70)
     private static let takeoverTime = Duration.seconds(6)
 
-    func runEpisodes() {
+    func runEpisodes(seed: UInt64) {
         for board in boards { start(board) }
         apply(SiteFile(), on: boards[0])
         publishTemperature()
         rest()
+        // It has histories of its own, as a relay that loses its state again and again is left alone for minutes.
+        if seed.isMultiple(of: 25) { return unreportedReboot() }
         for _ in 0..<4 where violations.isEmpty {
             scheduler.pick([turmoil, turmoil, oneCut, oneCut, lostCard, splitApply, blackout, lastOne, deadUplink])()
             rest()
@@ -135,6 +137,13 @@ extension SiteSimulation {
                 note("the sensor has \(temperature.map { "\($0)" } ?? "nothing") for \(board.name)")
             }
         }
+    }
+
+    /// The fan loses its state, and only its periodic report shows that.
+    private func unreportedReboot() {
+        note("the fan reboots")
+        relays[SiteFile.fan] = SimulatedRelay()
+        rest()
     }
 
     private func randomFile() -> SiteFile {

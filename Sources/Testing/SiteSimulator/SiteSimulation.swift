@@ -52,7 +52,7 @@ package final class SiteSimulation {
         seed: UInt64, bug: PlantedBug? = nil, trace: ((String) -> Void)? = nil
     ) -> (notifications: Int, violation: String?) {
         let simulation = SiteSimulation(seed: seed, bug: bug, trace: trace)
-        simulation.runEpisodes()
+        simulation.runEpisodes(seed: seed)
         simulation.scheduler.finish()
         return (simulation.messages.count, simulation.violations.first.map { "seed \(seed): \($0)" })
     }
