@@ -127,7 +127,7 @@ extension RuleEngine {
             return (own.isEmpty ? all : own).map { RelayInput("control \(rule.name)", $0, at: stamp) }
         }
         let alarms = ledger.index.alarms.compactMap { _, alarm -> RelayInput? in
-            guard let demand = alarm.demand, demand.device == device, demand.board ?? gateway == gateway,
+            guard let demand = alarm.demand, demand.device == device, [nil, gateway].contains(demand.board),
                 let newest = alarm.source.flatMap({ values[$0]?.newest })
             else { return nil }
             return RelayInput(demand.source, newest, at: stamp)

@@ -124,7 +124,8 @@ struct ControlRun {
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
     func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [Condition] {
         let isHeld = count == .unheard || count == .awaitingReport && !isOver
-        let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: relay.isShared ? nil : step.name)
+        let board = relay.isShared ? nil : step.name
+        let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: board)
         let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
         if let next, kept == nil { step.add(.phase(next)) }

@@ -40,8 +40,12 @@ struct TotalCheck: Sendable {
     mutating func advance(by elapsed: Duration, in plant: Plant) {
         calmTime += elapsed
         let energy = Self.energy(of: elapsed, at: plant.power)
-        if plant.capableBoards.isEmpty { tolerance += energy }
-        unsavedEnergy = plant.hasCard ? 0 : unsavedEnergy + (plant.capableBoards.isEmpty ? 0 : energy)
+        if plant.capableBoards.isEmpty {
+            tolerance += energy
+        } else {
+            unsavedEnergy += energy
+        }
+        if plant.hasCard { unsavedEnergy = 0 }
     }
 
     /// Returns how the total is wrong; `nil` if it is right.
