@@ -1,7 +1,7 @@
 package import Devices
 package import Environment
 import Model
-import Outputs
+package import Outputs
 import Posix
 import Synchronization
 
@@ -11,7 +11,7 @@ package final class OutputDriver: Driver {
     package enum Event: Sendable {
         /// Why the output cannot be switched; `nil` if it can.
         case notReadyReason(String?)
-        case result(ticket: UInt64, refusal: String?)
+        case result(ticket: UInt64, refusal: Refusal?)
         case level(Bool)
     }
 

@@ -34,7 +34,7 @@ enum OutputPacket {
 
     case level(Bool)
     /// With a refusal, the line has not changed.
-    case result(ticket: UInt64, refusal: String?)
+    case result(ticket: UInt64, refusal: Refusal?)
     case closed(String)
 
     var text: String {
@@ -44,7 +44,8 @@ enum OutputPacket {
         case .perform(let ticket, let verb, let argument, let before):
             "perform\t\(ticket)\t\(before.nanoseconds)\t\(verb)\t\(argument ?? "")"
         case .level(let level): "level\t\(level ? 1 : 0)"
-        case .result(let ticket, let refusal): "result\t\(ticket)\t\(refusal ?? "")"
+        case .result(let ticket, let refusal):
+            "result\t\(ticket)\t\(refusal?.description ?? "")\t\(refusal?.awaitedTime?.rawValue ?? "")"
         case .closed(let reason): "closed\t\(reason)"
         }
     }
@@ -59,7 +60,9 @@ enum OutputPacket {
                 ticket: ticket, verb: fields[3], argument: fields.dropFirst(4).first,
                 before: MonotonicInstant(nanoseconds: Int64(fields[2]) ?? 0))
         case ("level", let level?, _): self = .level(level == 1)
-        case ("result", let ticket?, _): self = .result(ticket: ticket, refusal: fields.dropFirst(2).first)
+        case ("result", let ticket?, _):
+            let time = fields.dropFirst(3).first.flatMap(Refusal.MinimumTime.init)
+            self = .result(ticket: ticket, refusal: fields.dropFirst(2).first.map { Refusal($0, awaiting: time) })
         case ("closed", _, 2...): self = .closed(fields[1])
         default: return nil
         }

@@ -111,7 +111,7 @@ package final class OutputServer {
                 driveLines()
                 if client.output != nil { client.socket.send(.result(ticket: ticket, refusal: nil)) }
             } catch {
-                client.socket.send(.result(ticket: ticket, refusal: error.description))
+                client.socket.send(.result(ticket: ticket, refusal: error))
             }
         case (_, let name?): abandon(name, because: "the gateway has disconnected")
         case (_, nil): disconnect(client, because: "unexpected message")

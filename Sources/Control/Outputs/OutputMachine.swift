@@ -71,7 +71,9 @@ package struct OutputMachine: Sendable {
         let minimum = output.level ? output.rules.minimumOn : output.rules.minimumOff
         if level != output.level, elapsed < minimum {
             let state = output.level ? "on" : "off"
-            throw Refusal("it must stay \(state) for another \((minimum - elapsed).text) (min_\(state))")
+            throw Refusal(
+                "it must stay \(state) for another \((minimum - elapsed).text) (min_\(state))",
+                awaiting: output.level ? .on : .off)
         }
         if level, let other = interlocked(with: name).first(where: { outputs[$0]?.level == true }) {
             throw Refusal("\(other) is on, and the two are interlocked")
@@ -80,7 +82,9 @@ package struct OutputMachine: Sendable {
             guard let partner = outputs[other] else { continue }
             let rest = max(output.rules.interlockPause, partner.rules.interlockPause) - partner.since.duration(to: now)
             if rest > .zero {
-                throw Refusal("\(other) must stay off for another \(rest.text) before (interlock_pause)")
+                throw Refusal(
+                    "\(other) must stay off for another \(rest.text) before (interlock_pause)",
+                    awaiting: .interlockPause)
             }
         }
         if case .pulse(let length) = action, length + (output.level ? elapsed : .zero) < output.rules.minimumOn {

@@ -41,17 +41,24 @@ package enum OutputAction: Hashable, Sendable {
 
 /// The reason why an output does not perform a command.
 package struct Refusal: Error, Hashable, CustomStringConvertible {
+    /// Raw values are the keys of the configuration.
+    package enum MinimumTime: String, Sendable {
+        case on = "min_on"
+        case off = "min_off"
+        case interlockPause = "interlock_pause"
+    }
+
     package let description: String
+    /// The time that is not over yet, if that is the reason.
+    package let awaitedTime: MinimumTime?
 
-    package init(_ description: String) { self.description = description }
-
-    /// The key of the time that is not over yet, if that is the reason.
-    package var awaitedTime: String? {
-        ["min_on", "min_off", "interlock_pause"].first { description.hasSuffix("(\($0))") }
+    package init(_ description: String, awaiting time: MinimumTime? = nil) {
+        self.description = description
+        awaitedTime = time
     }
 
     init(unknown verb: String, verbs: [String]) {
-        description = "unknown verb \"\(verb)\"; the verbs are " + verbs.joined(separator: ", ")
+        self.init("unknown verb \"\(verb)\"; the verbs are " + verbs.joined(separator: ", "))
     }
 }
 

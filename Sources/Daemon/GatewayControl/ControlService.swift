@@ -247,7 +247,9 @@ extension CommandService {
         case .level(let isOn): receive(DeviceNews.level(isOn), of: device)
         case .result(let ticket, let refusal):
             receive(
-                DeviceNews.outcome(ticket: ticket, CommandOutcome(refusal == nil ? .done : .failed, refusal)),
+                DeviceNews.outcome(
+                    ticket: ticket, CommandOutcome(refusal == nil ? .done : .failed, refusal?.description),
+                    awaited: refusal?.awaitedTime),
                 of: device)
         }
     }

@@ -121,7 +121,7 @@ import Testing
         try machine.perform(.on, on: "up", now: at(1000))
         try machine.perform(.off, on: "up", now: at(1100))
         let refusal = #expect(throws: Refusal.self) { try machine.perform(.on, on: "down", now: at(2099)) }
-        #expect(refusal?.awaitedTime == "interlock_pause")
+        #expect(refusal?.awaitedTime == .interlockPause)
         try machine.perform(.on, on: "down", now: at(2100))
     }
 }

@@ -103,7 +103,7 @@ final class MQTTActuator: Actuator {
 
 /// What a message of a device means.
 enum DeviceNews {
-    case outcome(ticket: UInt64, CommandOutcome)
+    case outcome(ticket: UInt64, CommandOutcome, awaited: Refusal.MinimumTime? = nil)
     case remark(ticket: UInt64, String)
     case level(Bool)
     case presenceChanged

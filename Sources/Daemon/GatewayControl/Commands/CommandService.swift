@@ -112,16 +112,13 @@ final class CommandService: Sendable {
         case .remark(let ticket, let text):
             if ticket == sent?.ticket { relayReports.offer((device, .refused(text))) }
             handle(.remark(device: device, ticket: ticket, text))
-        case .outcome(let ticket, let outcome):
+        case .outcome(let ticket, let outcome, let awaited):
             if ticket == plain, outcome.state == .done { relayReports.offer((device, .commanded)) }
             guard let sent, sent.ticket == ticket else {
                 return handle(.reported(device: device, ticket: ticket, outcome))
             }
-            let report: RelayReport =
-                outcome.reason.map { reason in
-                    Refusal(reason).awaitedTime.map { .postponed("it waits for \($0)") } ?? .refused(reason)
-                }
-                ?? .state(isOn: sent.isOn)
+            var report = outcome.reason.map(RelayReport.refused) ?? .state(isOn: sent.isOn)
+            if let awaited { report = .postponed("it waits for \(awaited.rawValue)") }
             relayReports.offer((device, report))
         }
     }
