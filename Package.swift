@@ -143,7 +143,7 @@ addFolder(
         module("SiteVersions", ["Model"], small),
         module("MDNS", ["CAvahi", "Model"], small),
         module("KeySelection", ["Environment", "Model"], fast),
-        module("ClusterLink", ["Environment", "KeySelection", "Model", "TLS", nioTLS] + nio),
+        module("ClusterLink", ["Environment", "KeySelection", "Model", "Posix", "TLS", nioTLS] + nio),
         tests("ClusterLinkTests", ["ClusterLink", "Environment", "Model", "TLS", "TestKit", nioTLS] + nio),
         tests("MembershipTests", ["Environment", "Membership", "Model"]),
         tests("GossipStateTests", ["Environment", "GossipState", "Model"]),

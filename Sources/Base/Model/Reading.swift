@@ -93,6 +93,12 @@ package struct Stamp: Hashable, Sendable {
             isTrusted: isTrusted)
     }
 
+    /// `false` also if that is not known: the stamps are of two boots, and a wall clock was not trusted.
+    package func isEarlier(than other: Stamp) -> Bool {
+        if boot == other.boot { return uptime < other.uptime }
+        return isTrusted && other.isTrusted && wall < other.wall
+    }
+
     /// The estimated Unix time.
     package var wall: Milliseconds { Milliseconds((uptime.rawValue + wallOffset.rawValue).flooredDivision(by: 1000)) }
 }
@@ -149,7 +155,7 @@ package struct Reading: Hashable, Sendable {
     /// `true` for a value from a device's history that was measured before `other`, and must not replace it as the
     /// current one.
     package func predates(_ other: Reading) -> Bool {
-        guard let deviceTime, stamp.boot == other.stamp.boot, stamp.uptime < other.stamp.uptime else { return false }
+        guard let deviceTime, stamp.isEarlier(than: other.stamp) else { return false }
         return other.deviceTime.map { deviceTime < $0 } ?? (other.quality != .stale)
     }
 }

@@ -1,14 +1,12 @@
 import Glibc
 package import Model
 import NIOCore
+import Posix
 
 // Finds the address at which peers reach this gateway. Nothing is sent for that.
 extension PeerAddress {
     /// Members whose routes are looked up. Each costs a socket, and nearly all have the same route.
     private static let routedMembers = 8
-    /// Addresses of interfaces that are examined.
-    private static let maxInterfaces = 64
-
     /// The address at which peers reach a gateway that listens at `host`. For a wildcard address, it is the first of:
     ///
     /// 1. the source address of packets to a seed,
@@ -70,26 +68,6 @@ extension PeerAddress {
         }
     }
 
-    /// The IPv4 addresses of the interfaces that have a link, without the loopback interface. `getifaddrs` would need a
-    /// netlink socket, which the service's sandbox refuses.
-    package static func interfaceHosts() -> [String] {
-        let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return [] }
-        defer { close(descriptor) }
-        var entries = [ifreq](repeating: ifreq(), count: maxInterfaces)
-        let count = entries.withUnsafeMutableBufferPointer { buffer in
-            var list = ifconf()
-            list.ifc_len = Int32(buffer.count * MemoryLayout<ifreq>.stride)
-            list.ifc_ifcu.ifcu_req = buffer.baseAddress
-            guard ioctl(descriptor, UInt(SIOCGIFCONF), &list) == 0 else { return 0 }
-            return Int(list.ifc_len) / MemoryLayout<ifreq>.stride
-        }
-        return entries.prefix(count).compactMap { entry in
-            var request = entry
-            guard ioctl(descriptor, UInt(SIOCGIFFLAGS), &request) == 0 else { return nil }
-            let flags = Int(request.ifr_ifru.ifru_flags)
-            guard flags & Int(IFF_RUNNING) != 0, flags & Int(IFF_LOOPBACK) == 0 else { return nil }
-            return SocketAddress(unsafeBitCast(entry.ifr_ifru.ifru_addr, to: sockaddr_in.self)).ipAddress
-        }
-    }
+    /// The IPv4 addresses of the interfaces that have a link, without the loopback interface.
+    package static func interfaceHosts() -> [String] { FoundInterface.all.filter(\.hasLink).map(\.host) }
 }

@@ -7,19 +7,32 @@
 /// | has received no packet since it lost all peers | for 15 s |
 ///
 /// keepalived takes the address whenever it hears no holder. That is right for a last survivor. But a board that can only send
-/// would displace the holder, and so would one whose cable returns.
+/// would displace the holder, and so would one whose cable returns. So a holder that has proved to work is *senior*, and has a
+/// higher priority when it meets another:
+///
+/// | seniority | event | next |
+/// |---|---|---|
+/// | none | it is the only holder that it knows of, and has a peer or a connected sensor | on trial |
+/// | on trial | that has lasted for 5 s | senior |
+/// | senior | it has neither a peer nor a connected sensor | stands down: it may hold the address again after 10 s |
 package struct AddressMachine: Sendable {
     /// What the gateway sees of its board.
     package struct Look: Sendable {
-        let isBrokerConnected: Bool
+        /// `true` if the broker is connected, and keepalived watches the right interface.
+        let isServing: Bool
         let hasDisk: Bool
         /// `true` if an interface has the address.
         let isHolder: Bool
         /// A counter of the interface in the address's network; `nil` if it is not known.
         let receivedPackets: UInt64?
+        /// `true` if another machine has a connection to the address at this board. It is needed only without peers.
+        let hasClients: Bool
 
-        package init(isBrokerConnected: Bool, hasDisk: Bool, isHolder: Bool, receivedPackets: UInt64?) {
-            self.isBrokerConnected = isBrokerConnected
+        package init(
+            isServing: Bool, hasDisk: Bool, isHolder: Bool, receivedPackets: UInt64?, hasClients: Bool
+        ) {
+            self.hasClients = hasClients
+            self.isServing = isServing
             self.hasDisk = hasDisk
             self.isHolder = isHolder
             self.receivedPackets = receivedPackets
@@ -42,28 +55,61 @@ package struct AddressMachine: Sendable {
         case proven
     }
 
+    private enum Seniority {
+        case none
+        case onTrial(since: Duration)
+        case senior
+        /// A holder that has become deaf keeps its peers from taking over, as they still hear it.
+        case standsDown(until: Duration)
+    }
+
     package static let leaseTime = Duration.seconds(15)
     /// A broker that is restarted, or a gateway that has just started, needs a moment to connect.
     private static let brokerPatience = Duration.seconds(2)
     /// Sensors with the keep-alive of the guide send within this time. Later ones still reach the board, and then end the doubt.
     private static let receptionPatience = Duration.seconds(15)
+    /// Two holders that hear each other have settled within this time.
+    private static let trialTime = Duration.seconds(5)
+    /// Longer than a peer needs to take the address, and to become senior.
+    private static let standDownTime = Duration.seconds(10)
 
     private let startedAt: Duration
     private var connectedAt: Duration?
     private var reception = Reception.withPeers
+    private var seniority = Seniority.none
+
+    package var isSenior: Bool { if case .senior = seniority { true } else { false } }
 
     package init(now: Duration) { startedAt = now }
 
     /// Call it about four times a second. Returns the state for ``DutyMachine/Event/address(_:)``, and what becomes of the lease.
     package mutating func step(_ look: Look, duties: DutyMachine, now: Duration) -> (state: AddressState, lease: Lease)
     {
-        if look.isBrokerConnected { connectedAt = now }
+        if look.isServing { connectedAt = now }
         let hasBroker = connectedAt.map { now - $0 < Self.brokerPatience } == true
-        let canReceive = canReceive(look.receivedPackets, duties: duties, now: now)
+        updateSeniority(look, duties: duties, now: now)
+        var canReceive = canReceive(look.receivedPackets, duties: duties, now: now)
+        if case .standsDown = seniority { canReceive = false }
         let state = AddressState(isHolder: look.isHolder, isReady: hasBroker && look.hasDisk && canReceive)
         guard connectedAt != nil || now - startedAt > Self.brokerPatience * 2 else { return (state, .unchanged) }
         let hasReadyPeer = duties.addressStates.dropFirst().contains(where: \.state.isReady)
         return (state, hasBroker && canReceive && (look.hasDisk || !hasReadyPeer) ? .renewed : .revoked)
+    }
+
+    private mutating func updateSeniority(_ look: Look, duties: DutyMachine, now: Duration) {
+        let hasPeers = !duties.presentPeers.isEmpty
+        let isSoleHolder = !duties.addressStates.dropFirst().contains(where: \.state.isHolder)
+        switch seniority {
+        case .standsDown(let end): if hasPeers || end <= now { seniority = .none }
+        case _ where !look.isHolder: seniority = .none
+        case .senior:
+            if !hasPeers, !look.hasClients, !duties.knownPeers.isEmpty {
+                seniority = .standsDown(until: now + Self.standDownTime)
+            }
+        case _ where !isSoleHolder || !hasPeers && !look.hasClients: seniority = .none
+        case .none: seniority = .onTrial(since: now)
+        case .onTrial(let since): if now - since >= Self.trialTime { seniority = .senior }
+        }
     }
 
     private mutating func canReceive(_ packets: UInt64?, duties: DutyMachine, now: Duration) -> Bool {

@@ -103,7 +103,7 @@ actor BrokerFeed {
             if inbound.isFurtherCopy || isAnnouncement(inbound.message.topic) { continue }
             let routing = router.route(inbound.message)
             // The sensor has said `Online` at the new broker long before the old one misses it.
-            if stored.contains(index) || hasLostAddress && SiteFeed.isWill(inbound.message) {
+            if stored.contains(index) || hasLostAddress && inbound.message.hasWillPayload {
                 work.countDuplicate(routing.targets.first?.device ?? Ledger.unrouted)
                 continue
             }

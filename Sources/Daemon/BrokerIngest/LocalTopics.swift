@@ -26,33 +26,49 @@ package struct LocalTopics: Sendable {
     }
 
     /// Publishes the newest value of each series. Older ones of the same batch would be overwritten at once.
-    package func announce(_ readings: [StoredReading], latest: LatestTable) {
+    package func announce(_ readings: [StoredReading], latest: LatestTable, commitWindow: Duration, at stamp: Stamp) {
+        let links = links
         guard !links.isEmpty else { return }
-        var newest: [Series: Value] = [:]
+        var newest: [Series: Reading] = [:]
         for reading in readings.lazy.map(\.reading) {
             if reading.deviceTime != nil, let current = latest.reading(of: reading.series),
                 reading.predates(current.reading)
             {
                 continue
             }
-            newest[reading.series] = reading.value
+            newest[reading.series] = reading
         }
-        publish(newest)
+        for (series, reading) in newest.sorted(by: { $0.key < $1.key }) {
+            let isOfSite = names.isOfSite(series.device)
+            let topic = topic(of: series, isOfSite: isOfSite)
+            let lifetime =
+                isOfSite ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow, at: stamp) : nil
+            for link in links { link.offerLatest(topic: topic, payload: reading.value.plainText, lifetime: lifetime) }
+        }
     }
 
     /// Only brokers with `publish` have the gateway's presence.
-    private var links: [PublishLink] { publishers.all.values.filter { $0.presence != nil } }
+    package var links: [PublishLink] { publishers.all.values.filter { $0.presence != nil } }
 
-    package func publish(_ values: [Series: Value]) {
-        let (site, publishers) = (names.name, links)
-        for (series, value) in values.sorted(by: { $0.key < $1.key }) {
-            // Slashes in a device's name separate topic levels.
-            let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
-                String($0).asTopicLevel
-            }
-            let owner = site.flatMap { names.isOfSite(series.device) ? $0 : nil } ?? names.gateway
-            let topic = Self.prefix(owner) + "\(device.joined(separator: "/"))/\(series.metric.asTopicLevel)"
-            for publisher in publishers { publisher.offerLatest(topic: topic, payload: value.plainText) }
+    /// Publishes values of the table again.
+    ///
+    /// - Parameter topics: `nil` for all.
+    package func publish(_ values: [NewestValue], to link: PublishLink, topics: Set<String>?) {
+        for value in values {
+            let topic = topic(of: value.reading.series, isOfSite: value.isOfSite)
+            guard topics?.contains(topic) != false else { continue }
+            link.offerLatest(
+                topic: topic, payload: value.reading.value.plainText,
+                lifetime: value.isOfSite ? RetainedSchedule.lifetime : nil)
         }
+    }
+
+    private func topic(of series: Series, isOfSite: Bool) -> String {
+        // Slashes in a device's name separate topic levels.
+        let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
+            String($0).asTopicLevel
+        }
+        let owner = isOfSite ? names.name ?? names.gateway : names.gateway
+        return Self.prefix(owner) + "\(device.joined(separator: "/"))/\(series.metric.asTopicLevel)"
     }
 }

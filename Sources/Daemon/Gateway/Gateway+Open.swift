@@ -97,7 +97,11 @@ private struct Assembly {
             publishers[broker.name] = PublishLink(broker, in: configuration, log: log)
         }
         let ruleInbox = RuleInbox()
-        let directory = DeviceDirectory { ruleInbox.offer($0) }
+        let valueEnds = Mailbox<ValueEnd>(capacity: Limits.valuesPerMessage, overflow: .dropOldest)
+        let directory = DeviceDirectory { reports in
+            ruleInbox.offer(reports)
+            valueEnds.offer(contentsOf: reports.compactMap(\.end))
+        }
         let names = SiteNames(gateway: name, directory: directory)
         let topics = LocalTopics(names: names, publishers: publishers)
         let sinks = SinkRunners()
@@ -187,7 +191,7 @@ private struct Assembly {
             control: control,
             rules: RuleService(inbox: ruleInbox, site: site, links: ingestLinks, control: control),
             tracer: tracer,
-            memberChanges: memberChanges)
+            memberChanges: memberChanges, valueEnds: valueEnds)
     }
 
     // MARK: Core
@@ -250,9 +254,8 @@ private struct Assembly {
         let ringUse = OnceFlag()
         var outlets = GatewayActor.DirectiveHandlers(
             send: { sinks.offer($1, to: $0) },
-            stored: { readings, latest, clock in
-                topics.announce(readings, latest: latest)
-                ruleInbox.offer(readings)
+            stored: { [system = clock, window = configuration.storage.commitWindow] readings, latest, clock in
+                topics.announce(readings, latest: latest, commitWindow: window, at: system.stamp)
                 guard tails.isFollowed else { return }
                 for stored in readings {
                     tails.publish(stored.reading.series) { stored.line(owner: owner, clock: clock) }
@@ -265,6 +268,7 @@ private struct Assembly {
                 guard readings > 0, ringUse.set() else { return }
                 deferred.write([.put(.identity, key: Storage.usedKey, value: Array("1".utf8))])
             })
+        outlets.observed = { ruleInbox.offer($0) }
         if let peerLink {
             outlets.datagram = { peerLink.send(datagram: $0, to: $1) }
             outlets.frame = { peerLink.send(frame: $0, to: $1) }

@@ -2,11 +2,13 @@ import BrokerIngest
 import ConnectorKit
 import Duties
 import Environment
+import GatewayCore
 import GatewayRuntime
 import GatewaySetup
 import GatewaySite
 import GatewayTasks
 import Logging
+import MQTTLink
 import Model
 import Supervision
 import Synchronization
@@ -29,6 +31,7 @@ extension Gateway {
             group.addTask { try await self.follow(parts.site.files.arrivals, self.applySiteFile) }
             group.addTask { try await self.follow(parts.site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(parts.site.address.moves, self.reconnectToAddress) }
+            group.addTask { await self.publishDueValues() }
             try await group.next()
             group.cancelAll()
         }
@@ -80,26 +83,43 @@ extension Gateway {
         let links = parts.sinks.all.filter { $0.upload.target.sessionBroker == broker }.map { children(of: $0)[0] }
         await replace(links, with: links, under: "uploads", &report)
         log(ReloadReport(failures: report.failures), as: "site address")
-        await publishLatestAgain()
-        Task {
-            // By then the copies of the last readings are here, and a dead holder counts as absent.
-            try await parts.clock.sleep(for: .seconds(5))
-            await publishLatestAgain()
+        addressMoves.add(1, ordering: .relaxed)
+    }
+
+    /// Publishes the overdue values of which this gateway has the newest reading. Retained topics do not move with the address,
+    /// and a broker that had it earlier has old ones. So all are due after a move, and again when a dead holder counts as absent.
+    private func publishDueValues() async {
+        let topics = LocalTopics(names: parts.context.names, publishers: parts.context.publishers)
+        var schedule = RetainedSchedule()
+        var published: (moves: Int, peers: [String])?
+        var lastMove = (moves: 0, at: Duration.zero)
+        for await _ in parts.site.duties.updates() {
+            let (duties, links, now) = (parts.site.duties.machine, topics.links, parts.clock.uptime)
+            let moves = addressMoves.load(ordering: .relaxed)
+            if moves != lastMove.moves { lastMove = (moves, now) }
+            let isSettled = schedule.step(
+                presentPeers: duties.presentPeers, hasKnownPeers: !duties.knownPeers.isEmpty,
+                connections: links.reduce(0) { $0 + $1.status.connects }, now: now)
+            guard isSettled else { continue }
+            let hasLostPeer = published?.peers.contains { !duties.presentPeers.contains($0) } == true
+            let isAllDue =
+                moves != published?.moves ?? 0 || hasLostPeer && now - lastMove.at < DutyMachine.peerTimeout * 2
+            published = (moves, duties.presentPeers)
+            for link in links {
+                let overdue = link.takeOverdueTopics()
+                guard isAllDue || !overdue.isEmpty else { continue }
+                topics.publish(await valuesToPublish(), to: link, topics: isAllDue ? nil : overdue)
+            }
         }
     }
 
-    /// Retained topics do not move with the address, and a broker that had it earlier has old ones. Each gateway publishes the
-    /// series of which it has the newest reading, and the holder also those of absent gateways.
-    private func publishLatestAgain() async {
-        let (names, present) = (parts.context.names, parts.site.duties.machine.presentPeers)
+    /// Those of which this gateway has the newest reading. The holder of the address also has those of absent gateways.
+    private func valuesToPublish() async -> [NewestValue] {
+        let present = parts.site.duties.machine.presentPeers
         let isHolder = parts.site.address.holds(broker: SiteConfiguration.brokerName)
-        var newest: [Series: (item: NativeBatch.Item, gateway: String)] = [:]
-        for (item, gateway) in await parts.context.latestOfAll()
-        where gateway == parts.name || names.name != nil && names.isOfSite(item.series.device, storedBy: gateway) {
-            if newest[item.series].map({ $0.item.time < item.time }) ?? true { newest[item.series] = (item, gateway) }
+        return parts.context.newestValues(of: await parts.gateway.read { $0 }).filter { value in
+            value.entry.owner == nil || isHolder && value.isOfSite && !present.contains(value.owner.name)
         }
-        let due = newest.filter { $1.gateway == parts.name || isHolder && !present.contains($1.gateway) }
-        LocalTopics(names: names, publishers: parts.context.publishers).publish(due.mapValues(\.item.value))
     }
 }
 

@@ -41,6 +41,8 @@ package final class Gateway: Sendable {
     let changes = AsyncLock()
     /// The configuration that the files ask for, without the brokers of other boards.
     let wanted: Mutex<GatewayConfiguration>
+    /// How often the gateway has connected to a new holder of the site's address.
+    let addressMoves = Atomic(0)
     /// See ``APIConfiguration/fileDigests``.
     let apiFilesAtStart: [UInt64?]
     private let lock: InstanceLock
@@ -116,37 +118,28 @@ package final class Gateway: Sendable {
 
     /// Restores the newest values from before this start: those of quiet series from the key-value store, and the others from the ring.
     func restoreLatest() async {
-        do {
-            for stored in try await parts.quietSeries.load() {
-                await parts.gateway.recall(stored)
-            }
-        } catch {
+        var saved: [NodeID?: [StoredReading]] = [:]
+        do { saved = try await parts.quietSeries.load() } catch {
             logger.warning("the newest values of the last run cannot be read: \(error.message)")
         }
-        let plan = await parts.gateway.read {
-            $0.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: QuietSeries.recalledReadings)
+        let (own, copies) = await parts.gateway.read { ($0.ring.logs.map(\.log), $0.ring.copies) }
+        await restoreLatest(of: nil, saved: saved[nil] ?? [], logs: Set(own))
+        // Each gateway has its own limit, so that a busy one does not hide the others.
+        for case (let owner?, let logs) in Dictionary(grouping: copies, by: \.node) {
+            await restoreLatest(of: owner, saved: saved[owner] ?? [], logs: Set(logs.map(\.log)))
         }
-        let result = await parts.onReader { plan.perform(on: $0) { _ in true } }
-        await recall(result.readings)
-        await restoreLatestOfOthers()
     }
 
-    /// Restores the newest values of other gateways from the copies in the ring. The key-value store has none of them.
-    private func restoreLatestOfOthers() async {
-        guard await parts.gateway.read({ !$0.ring.copies.isEmpty }) else { return }
+    private func restoreLatest(of owner: NodeID?, saved: [StoredReading], logs: Set<LogID>) async {
         let plan = await parts.gateway.read {
-            $0.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: QuietSeries.recalledReadings, copies: true)
+            $0.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: QuietSeries.recalledReadings) {
+                logs.contains($0) ? .all : .nothing
+            }
         }
-        let isCopy = await parts.gateway.read { core in Set(core.ring.copies.map(\.log)) }
         let result = await parts.onReader { plan.perform(on: $0) { _ in true } }
-        await recall(result.readings.filter { isCopy.contains($0.stored.log) })
-    }
-
-    /// Readings of one millisecond keep the order of their log, such as the beginning and the end of a short alarm.
-    private func recall(_ readings: [TimedReading]) async {
-        for timed in readings.sorted(by: { ($0.time, $0.stored.offset) < ($1.time, $1.stored.offset) }) {
-            await parts.gateway.recall(timed.stored)
-        }
+        // Readings of one millisecond keep the order of their log, such as the beginning and the end of a short alarm.
+        let readings = result.readings.sorted { ($0.time, $0.stored.offset) < ($1.time, $1.stored.offset) }
+        await parts.gateway.recall(saved + readings.map(\.stored), of: owner)
     }
 
     var housekeeper: PeriodicTasks {

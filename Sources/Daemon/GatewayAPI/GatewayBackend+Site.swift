@@ -40,26 +40,4 @@ extension GatewayBackend {
             && !parts.site.members.contains { $0.isAlive && BrokerConfiguration.name(ofPeer: $0.name) == name }
         return document
     }
-
-    /// The entries with their owners. A series of the site comes once, with its newest reading and the name of the site.
-    func named(
-        _ entries: [LatestTable.Entry], _ owners: LogOwners, _ clock: ClockTable
-    ) -> [(entry: LatestTable.Entry, owner: LogOwners.Owner)] {
-        let names = parts.context.names
-        guard let site = names.name else { return entries.map { ($0, owners[$0.stored.log]) } }
-        var named: [(entry: LatestTable.Entry, owner: LogOwners.Owner)] = []
-        var newest: [Series: LatestTable.Entry] = [:]
-        for entry in entries {
-            let (reading, owner) = (entry.stored.reading, owners[entry.stored.log])
-            guard names.isOfSite(reading.series.device, storedBy: owner.name) else {
-                named.append((entry, owner))
-                continue
-            }
-            let known = newest[reading.series].map { clock.time(of: $0.stored.reading.stamp).time }
-            if known.map({ $0 < clock.time(of: reading.stamp).time }) ?? true { newest[reading.series] = entry }
-        }
-        return newest.sorted { $0.key < $1.key }.map {
-            ($1, LogOwners.Owner(node: owners[$1.stored.log].node, name: site))
-        } + named
-    }
 }

@@ -121,15 +121,15 @@ package struct GatewayBackend: ControlBackend {
 
     private func latest(_ globs: [Glob], history: Int, retained: [Reading], _ core: GatewayCore) -> [UInt8] {
         let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: history) }
-        let (clock, owners) = (core.ring.clock, core.owners(node: parts.node, name: parts.name))
+        let (clock, site) = (core.ring.clock, parts.context.names.name)
         let shown = Set(entries.map(\.stored.reading.series))
         let retained = retained.filter { !shown.contains($0.series) }
         let own = LogOwners.Owner(node: parts.node, name: parts.name)
         var json = JSONWriter(reserving: entries.count * (160 + 8 * history))
         json.array { json in
             for reading in retained { reading.writeRetained(to: &json, owner: own, clock: clock) }
-            for (entry, owner) in named(entries, owners, clock) {
-                entry.stored.write(to: &json, owner: owner, clock: clock, history: history > 0 ? entry : nil)
+            for value in parts.context.newestValues(of: core, among: entries, node: parts.node) {
+                value.write(to: &json, site: site, clock: clock, withHistory: history > 0)
             }
         }
         return json.bytes

@@ -2,7 +2,9 @@ package import ControlAPI
 import Environment
 import GatewayCore
 import GatewayRules
+import GatewayRuntime
 import GatewayStatus
+import GatewayTasks
 import Model
 import Posix
 import RingLog
@@ -21,26 +23,26 @@ package actor LiveUpdates {
         var (status, values) = (JSONWriter(), JSONWriter())
         document.write(to: &status, isBrief: true)
         let core = document.core
-        let all = core.latest.all + core.copiedLatest.all
+        let all = backend.parts.context.newestValues(of: core, node: document.node)
         let changed = all.filter { sent?.contains(ReadingPosition($0)) == false }.shuffled()
         sent = Set(all.map(ReadingPosition.init)).subtracting(changed.dropFirst(Self.limit).map(ReadingPosition.init))
-        let (owners, clock) = (core.owners(node: document.node, name: document.gateway), core.ring.clock)
         values.array { json in
-            for stored in changed.prefix(Self.limit) {
-                stored.write(to: &json, owner: owners[stored.log], clock: clock)
-            }
+            // Events name the gateway that has stored a reading.
+            for value in changed.prefix(Self.limit) { value.write(to: &json, site: nil, clock: core.ring.clock) }
         }
         return EventFeed.Update(status: status.bytes, latest: changed.isEmpty ? nil : values.bytes)
     }
 }
 
-/// Identifies a reading among all logs.
+/// Identifies a reading among all logs. Its end is news too.
 private struct ReadingPosition: Hashable {
     private let log: LogID
     private let offset: Offset
+    private let hasEnded: Bool
 
-    init(_ stored: StoredReading) {
-        log = stored.log
-        offset = stored.offset
+    init(_ value: NewestValue) {
+        log = value.entry.stored.log
+        offset = value.entry.stored.offset
+        hasEnded = value.endedAt != nil
     }
 }

@@ -2,7 +2,7 @@
 package import Environment
 import LogFormat
 import Membership
-package import Model
+import Model
 import Replication
 package import RingLog
 import Uploads
@@ -18,6 +18,7 @@ import Uploads
 /// | ``commits`` | `Commit` | when a block is written, and what follows once it is durable |
 /// | ``ledger``, ``tallies`` | `Accounting` | what became of every reading, by stream |
 /// | ``sinks``, ``uploadable``, ``holds`` | `Uploads` | what sinks get, and what may leave the ring |
+/// | ``latest``, ``copiedLatest``, ``ends`` | `Latest` | the newest reading of each series, and whether it still holds |
 /// | ``maintenance`` | `Maintenance` | scrubs, repairs, downsampling, wear |
 /// | ``cluster`` | `Cluster` | copies on other gateways, who uploads what, membership, keys, queries |
 package struct GatewayCore: Sendable {
@@ -68,6 +69,8 @@ package struct GatewayCore: Sendable {
     package internal(set) var latest = LatestTable()
     /// The newest readings of other gateways, as far as this one has copies.
     package internal(set) var copiedLatest = LatestTable()
+    /// The values that have ended at this gateway.
+    var ends = ValueEnds()
     /// `nil` for a gateway alone.
     package internal(set) var cluster: Cluster?
 
@@ -92,6 +95,7 @@ package struct GatewayCore: Sendable {
         finishDownsampling(now: now)
         readForRepair(now: now)
         cutIfDue(now: now)
+        announceWaiting()
         releaseUploadedFromMemory(now: now)
         tallyEvicted()
         attributeTheRest(now: now)
@@ -154,6 +158,7 @@ package struct GatewayCore: Sendable {
         case .keysStored(let version, let failure): stepKeys(.kept(version: version, failure: failure), now: now)
         case .served(let broker, let pages): serve(broker, pages, now: now)
         case .configurations(let copies): publishConfigurations(copies, now: now)
+        case .valuesEnded(let ends): endValues(ends, now: now)
         case .conditions(let conditions): publishConditions(conditions, now: now)
         case .brokerMessage(let payload, let node): send(.brokers, payload, to: node)
         case .queryMessage(let payload, let node): send(.queries, payload, to: node)
@@ -169,12 +174,6 @@ package struct GatewayCore: Sendable {
     /// Writes a line to the log.
     mutating func report(_ severity: Report.Severity, _ text: String) {
         directives.append(.report(Report(severity, text)))
-    }
-
-    /// Adds a reading of an earlier process to the newest readings, unless this process has one of the same series.
-    package mutating func recall(_ stored: StoredReading) {
-        guard ring.isCopy(stored.log) else { return latest.recall(stored) }
-        if let owner = ring.owner(ofCopy: stored.log) { noteCopy(stored, of: owner) }
     }
 
     /// `true` if everything that was submitted is durable and nothing is being written.

@@ -91,6 +91,8 @@ package enum GatewayEvent: Sendable {
     case served(broker: UInt64, pages: [[UInt8]])
     /// Publish these configurations, and no others.
     case configurations([ConfigurationCopy])
+    /// Devices have said that these values no longer hold.
+    case valuesEnded([ValueEnd])
     /// Publish these conditions of this gateway, and no others. The most severe come first.
     case conditions([Condition])
     /// Send to that member, about such a broker. At most a frame.
@@ -143,6 +145,8 @@ package enum GatewayDirective: Sendable {
     case acknowledge([Ticket])
     /// These readings have become durable, in order. Without a writable disk: the sinks have them.
     case stored([StoredReading])
+    /// Rules may act on these readings. Each comes once: when it is durable, or at once if there is no writable disk.
+    case observed([StoredReading])
     /// Read the source, send, and answer `sent` or `unreadable`.
     case send(sink: Int, SendRequest, SendSource)
     /// Send once. The datagram may be lost.

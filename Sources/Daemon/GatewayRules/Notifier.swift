@@ -142,7 +142,7 @@ package final class Notifier: Sendable {
                 earlier == nil ? .warning : .notice, source: source, "\(source): \(outcome.failure ?? "it works again")"
             )
         }
-        if outcome.failure == nil { await outbox.handle(.receiverAnswered) }
+        if outcome.failure == nil { await outbox.handle(.answered) }
         // Another gateway would not wait as long as the receiver has asked.
         if case .unavailable(_, nil) = outcome {
             site.duties.record(false, for: duty)

@@ -28,6 +28,8 @@ extension RuleInput {
             switch report {
             case .unchanged(let reading): .unchanged(reading)
             case .stillHolds(let reading): .lineRead(reading)
+            case .heard(let device, let stamp, let declarations): .heard(device, stamp, holds: declarations.includes)
+            case .ended(let end): .ended(end)
             case .unreachable(let device, let stamp): .unreachable(device, stamp)
             }
     }

@@ -71,6 +71,7 @@ actor RuleRunner {
             group.addTask { try await self.receiveInputs() }
             group.addTask { try await self.receiveMessages() }
             group.addTask { try await self.followRelays() }
+            group.addTask { try await self.followAnswers() }
             group.addTask { try await self.store() }
             group.addTask { try await self.write() }
             for await _ in site.duties.updates() {
@@ -151,6 +152,10 @@ actor RuleRunner {
         while let reports = try await control.relayReports.next(upTo: 64) {
             for (device, report) in reports { await handle(.relay(device, report)) }
         }
+    }
+
+    private func followAnswers() async throws {
+        while try await site.address.answers.next(upTo: 1) != nil { await handle(.answered) }
     }
 
     private func tick() async {

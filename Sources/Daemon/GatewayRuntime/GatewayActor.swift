@@ -53,6 +53,7 @@ package actor GatewayActor {
         /// Stores keys and uses them. Returns the error; `nil` for success. Blocks.
         package var storeKeys: @Sendable (KeyState) -> String? = { _ in "there is no link" }
         package var peersWithPrimaryKey: @Sendable ([PeerAddress]) -> Void = { _ in }
+        package var observed: @Sendable ([StoredReading]) -> Void = { _ in }
         package var brokers: @Sendable (BrokerNews) -> Void = { _ in }
         package var query: @Sendable (QueryNews) -> Void = { _ in }
         /// The part of the ring with readings that some sink lacks, in percent.
@@ -190,8 +191,10 @@ package actor GatewayActor {
         }
     }
 
-    /// Adds a reading of an earlier process to the newest readings.
-    package func recall(_ stored: StoredReading) { core.recall(stored) }
+    /// See ``GatewayCore/recall(_:of:)``. The oldest must come first.
+    package func recall(_ readings: [StoredReading], of owner: NodeID? = nil) {
+        for stored in readings { core.recall(stored, of: owner) }
+    }
 
     package func read<Result: Sendable>(_ body: @Sendable (GatewayCore) -> Result) -> Result { body(core) }
 
@@ -261,6 +264,7 @@ package actor GatewayActor {
         case .acknowledge(let tickets):
             for ticket in tickets { waiting.removeValue(forKey: ticket)?.resume() }
         case .stored(let readings): outlets.stored(readings, core.latest, core.ring.clock)
+        case .observed(let readings): outlets.observed(readings)
         case .send(let sink, let request, let source):
             guard !retiring.contains(sinkKeys[sink]) else { break }
             inFlight[sinkKeys[sink], default: []].insert(request.id)

@@ -1,7 +1,7 @@
 package import ConnectorKit
 import Devices
 import Environment
-import GatewayCore
+package import GatewayCore
 import GatewaySetup
 import HTTPClient
 import MQTTLink
@@ -60,13 +60,26 @@ extension GatewayContext {
 }
 
 extension GatewayContext {
-    /// The newest readings of the site's series, one for each gateway that has stored some.
+    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``.
+    ///
+    /// - Parameter entries: `nil` for all series.
+    package func newestValues(of core: GatewayCore, among entries: [LatestTable.Entry]? = nil, node: NodeID? = nil)
+        -> [NewestValue]
+    {
+        core.newestValues(
+            among: entries ?? core.latest.allEntries + core.copiedLatest.allEntries,
+            owners: core.owners(node: node ?? NodeID(high: 0, low: 0), name: names.gateway),
+            isOfSite: names.isOfSite)
+    }
+
+    /// The newest reading of each of the site's series.
     ///
     /// - Parameter wanted: `nil` for all series.
     package func latestOfSite(_ wanted: Set<Series>?) async -> [NativeBatch.Item] {
-        await latestOfAll().filter { item, owner in
-            wanted?.contains(item.series) ?? true && names.isOfSite(item.series.device, storedBy: owner)
-        }.map(\.item)
+        let core = await gateway.read { $0 }
+        return newestValues(of: core).filter { $0.isOfSite && wanted?.contains($0.reading.series) != false }.map {
+            NativeBatch.Item($0.entry.stored, clock: core.ring.clock)
+        }
     }
 
     /// The newest reading of each series and gateway that is known here.
@@ -75,6 +88,6 @@ extension GatewayContext {
         let (own, copies, clock, owners) = await gateway.read {
             ($0.latest, $0.copiedLatest, $0.ring.clock, $0.owners(node: NodeID(high: 0, low: 0), name: name))
         }
-        return (own.all + copies.all).map { (NativeBatch.Item($0, clock: clock), owners[$0.log].name) }
+        return (own.allEntries + copies.allEntries).map { (NativeBatch.Item($0.stored, clock: clock), owners[$0].name) }
     }
 }

@@ -2,12 +2,31 @@ import Model
 
 /// The record of a reading in the key-value store: a version byte, fields of fixed width, and texts after their lengths. Decoding is total: other
 /// bytes give `nil`.
-enum StoredReadingRecord {
-    private static let version: UInt8 = 1
+struct StoredReadingRecord {
+    /// Raw values are the version byte. Earlier versions read only their own readings, and must skip the others.
+    private enum Kind: UInt8 {
+        case own = 1
+        /// The node id of its gateway comes first.
+        case copy
+    }
 
-    static func encode(_ stored: StoredReading) -> [UInt8] {
+    let stored: StoredReading
+    /// `nil` for this gateway.
+    let owner: NodeID?
+
+    /// Those of copies come last in a scan, whose limit earlier versions need for their own.
+    var key: String {
+        let series = stored.reading.series
+        return (owner.map { "\u{10FFFF}\($0) " } ?? "") + "\(series)\u{1F}\(series.unit ?? "")"
+    }
+
+    var encoded: [UInt8] {
         let reading = stored.reading
-        var writer = RecordWriter(version: Self.version)
+        var writer = RecordWriter(version: (owner == nil ? Kind.own : .copy).rawValue)
+        if let owner {
+            writer.integer(owner.high)
+            writer.integer(owner.low)
+        }
         writer.integer(stored.log.rawValue)
         writer.integer(stored.offset.rawValue)
         writer.text(reading.series.device.rawValue)
@@ -34,10 +53,19 @@ enum StoredReadingRecord {
         }
         return writer.bytes
     }
+}
 
-    static func decode(_ bytes: [UInt8]) -> StoredReading? {
-        var reader = RecordReader(bytes)
-        guard reader.byte() == version, let log = reader.integer(), let offset = reader.integer(),
+extension StoredReadingRecord {
+    init?(encoded: [UInt8]) {
+        var reader = RecordReader(encoded)
+        switch reader.byte().flatMap(Kind.init) {
+        case nil: return nil
+        case .own: owner = nil
+        case .copy:
+            guard let high = reader.integer(), let low = reader.integer() else { return nil }
+            owner = NodeID(high: high, low: low)
+        }
+        guard let log = reader.integer(), let offset = reader.integer(),
             let device = reader.text().flatMap({ DeviceID(validating: $0) }), let metric = reader.text(),
             let unit = reader.text(), let high = reader.integer(), let low = reader.integer(),
             let uptime = reader.integer(), let wallOffset = reader.integer(), let isTrusted = reader.byte(),
@@ -50,7 +78,7 @@ enum StoredReadingRecord {
         let reading = Reading(
             series: Series(device: device, metric: metric, unit: unit.isEmpty ? nil : unit), stamp: stamp, value: value,
             quality: quality, deviceTime: hasDeviceTime == 1 ? Milliseconds(Int64(bitPattern: deviceTime)) : nil)
-        return StoredReading(log: LogID(log), offset: Offset(offset), reading: reading)
+        stored = StoredReading(log: LogID(log), offset: Offset(offset), reading: reading)
     }
 }
 

@@ -4,30 +4,50 @@ package import RingLog
 
 extension StoredReading {
     /// A reading in the form of the contract, with the members that name its gateway and log.
-    ///
-    /// - Parameter history: The last values of the series and their interval; `nil` if the caller did not request them.
-    package func write(
-        to json: inout JSONWriter, owner: LogOwners.Owner, clock: ClockTable, history: LatestTable.Entry? = nil
-    ) {
-        json.object { json in
-            NativeBatch.Item(self, clock: clock).write(to: &json)
-            json.member("gateway", owner.name)
-            json.member("node", owner.node.description)
-            json.member("log", log.description)
-            guard let history else { return }
-            if let interval = history.interval { json.member("interval_ms", interval) }
-            json.key("history")
-            json.array { json in
-                // Converted by their text, so that 0.1 stays 0.1.
-                for value in history.history { json.number(Double(value.description) ?? Double(value)) }
-            }
-        }
+    package func write(to json: inout JSONWriter, owner: LogOwners.Owner, clock: ClockTable) {
+        json.object { writeMembers(to: &$0, owner: owner, clock: clock) }
+    }
+
+    fileprivate func writeMembers(to json: inout JSONWriter, owner: LogOwners.Owner, clock: ClockTable) {
+        NativeBatch.Item(self, clock: clock).write(to: &json)
+        json.member("gateway", owner.name)
+        json.member("node", owner.node.description)
+        json.member("log", log.description)
     }
 
     package func line(owner: LogOwners.Owner, clock: ClockTable) -> [UInt8] {
         var json = JSONWriter(reserving: 192)
         write(to: &json, owner: owner, clock: clock)
         return json.bytes
+    }
+}
+
+extension NewestValue {
+    /// A value that has ended is `stale`, and has the time of its end.
+    ///
+    /// - Parameters:
+    ///   - site: The name that a series of the site gets in place of its gateway's.
+    ///   - withHistory: `true` adds the last values of the series, and their interval.
+    package func write(to json: inout JSONWriter, site: String?, clock: ClockTable, withHistory: Bool = false) {
+        var stored = entry.stored
+        if endedAt != nil, reading.quality != .bad {
+            let stale = Reading(
+                series: reading.series, stamp: reading.stamp, value: reading.value, quality: .stale,
+                deviceTime: reading.deviceTime)
+            stored = StoredReading(log: stored.log, offset: stored.offset, reading: stale)
+        }
+        let name = isOfSite ? site ?? owner.name : owner.name
+        json.object { json in
+            stored.writeMembers(to: &json, owner: LogOwners.Owner(node: owner.node, name: name), clock: clock)
+            if let endedAt { json.member("ended_t", endedAt.rawValue) }
+            guard withHistory else { return }
+            if let interval = entry.interval { json.member("interval_ms", interval) }
+            json.key("history")
+            json.array { json in
+                // Converted by their text, so that 0.1 stays 0.1.
+                for value in entry.history { json.number(Double(value.description) ?? Double(value)) }
+            }
+        }
     }
 }
 

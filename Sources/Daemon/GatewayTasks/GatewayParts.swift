@@ -69,6 +69,8 @@ package struct GatewayParts: Sendable {
     package let conditions = ConditionMonitor()
     /// Has an element when the members may have changed.
     package let memberChanges: Mailbox<Void>
+    /// Those that the core does not have yet.
+    package let valueEnds: Mailbox<ValueEnd>
 
     package init(
         name: String, live: LiveConfiguration, node: NodeID, clock: SystemClock, startedAt: MonotonicInstant,
@@ -80,7 +82,7 @@ package struct GatewayParts: Sendable {
         sharing: SharedBrokers?, sinks: SinkRunners, sinkSurroundings: SinkRunner.Surroundings, site: SiteService,
         context: GatewayContext, intake: Intake, discovery: Discovery, discoveryLinks: DiscoveryLinks,
         firstContact: FirstSubscription, findings: [String], control: ControlService, rules: RuleService,
-        tracer: Tracer?, memberChanges: Mailbox<Void>
+        tracer: Tracer?, memberChanges: Mailbox<Void>, valueEnds: Mailbox<ValueEnd>
     ) {
         self.name = name
         self.live = live
@@ -119,6 +121,7 @@ package struct GatewayParts: Sendable {
         self.rules = rules
         self.tracer = tracer
         self.memberChanges = memberChanges
+        self.valueEnds = valueEnds
     }
 
     /// Runs `body` on a thread that may block on the disk.

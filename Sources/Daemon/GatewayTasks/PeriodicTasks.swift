@@ -12,7 +12,7 @@ package import Posix
 import RingLog
 package import Supervision
 
-/// The periodic work of a gateway: checks the clock, reports silent devices, saves the values of quiet series, and expires old readings.
+/// The periodic work of a gateway: checks the clock, reports silent devices and ended values, saves the values of quiet series, and expires old readings.
 /// It never waits for the disk.
 package struct PeriodicTasks: Sendable {
     package let parts: GatewayParts
@@ -49,6 +49,9 @@ package struct PeriodicTasks: Sendable {
             wasTrusted = isTrusted
             await storeIdentity(&node)
             await reportSilentDevices()
+            if parts.valueEnds.counts.waiting > 0, let ends = try await parts.valueEnds.next(upTo: .max) {
+                await parts.gateway.handle(.valuesEnded(ends))
+            }
             await updateSenders(mayLearn: turn < 30 || turn % 10 == 0 && parts.roster.senders.isInUse)
             turn += 1
             if turn % Self.turnsPerTrim == 0 { ProcessMemory.trimHeap() }

@@ -14,6 +14,14 @@ package struct Message: Sendable {
         self.payload = payload
         self.isRetained = isRetained
     }
+
+    /// MQTT does not mark a will. These are the payloads of Tasmota, ESPHome, zigbee2mqtt and Shelly.
+    package var hasWillPayload: Bool {
+        Self.willPayloads.contains(payload) || payload == Self.shellyWill && topic.hasSuffix("/online")
+    }
+
+    private static let willPayloads = ["offline", "Offline", #"{"state":"offline"}"#].map { Array($0.utf8) }
+    private static let shellyWill = Array("false".utf8)
 }
 
 /// One decoded value, without a timestamp of the gateway.
@@ -83,8 +91,11 @@ package struct Rejection: Error, Hashable, Sendable {
     package let reason: Reason
     /// The place and the fault, at most one line: `$.meta.rssi: "high" is not a number`.
     package let detail: String
+    /// The metric whose sensor has reported its own failure.
+    package let failedMetric: String?
 
-    package init(_ reason: Reason, _ detail: String) {
+    package init(_ reason: Reason, _ detail: String, failedMetric: String? = nil) {
+        self.failedMetric = failedMetric
         self.reason = reason
         self.detail = detail
     }
@@ -97,6 +108,10 @@ package struct Decoded: Hashable, Sendable {
     package var rejections: [Rejection]
     /// Configured paths that the message lacks. This is no fault: many devices send some values only now and then.
     package var missing: [PathSetting]
+    /// The metrics of which the sender says that they have no value now.
+    package var absent: [String] = []
+    /// The values that senders of this format send only when they change.
+    package var sentOnChange: SentOnChange?
     /// `true` if the values were measured at the device's time, even when the message arrives much later.
     package var isTimeOfValues = false
     /// What was left out without being a fault.
@@ -138,6 +153,11 @@ package struct Decoded: Hashable, Sendable {
         } catch {
             rejections.append(error)
         }
+    }
+
+    /// Records that the sender has no value for the metric.
+    package mutating func addAbsent(_ metric: String) {
+        if absent.count < Limits.valuesPerMessage, metric.utf8.count <= Limits.metricNameBytes { absent.append(metric) }
     }
 
     package func checkSize() throws(Rejection) {

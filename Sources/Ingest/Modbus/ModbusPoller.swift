@@ -57,6 +57,7 @@ package struct ModbusPoller: Sendable {
             do throws(Rejection) {
                 guard let measurement = try value(of: register, answers, poll.failure, device) else {
                     poll.decoded.dropped.add(1, .noValue)
+                    poll.decoded.addAbsent(register.metric)
                     continue
                 }
                 poll.decoded.add { measurement }

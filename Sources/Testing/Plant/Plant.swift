@@ -53,7 +53,10 @@ package struct Plant: Sendable {
 
     package func canSend(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.mute, on: board) }
 
-    package func canReceive(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.deaf, on: board) }
+    package func canReceive(board: Int) -> Bool { receivesFrames(board: board) && !has(.filtered, on: board) }
+
+    /// `true` if at least ARP reaches the board.
+    package func receivesFrames(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.deaf, on: board) }
 
     /// The boards that run and reach the devices. They may lack their card or the time.
     var capableBoards: [Int] {

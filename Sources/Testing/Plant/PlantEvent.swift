@@ -5,6 +5,8 @@ package enum BoardFault: String, Hashable, Sendable, CaseIterable {
     case powerCut = "has no power"
     case cableOut = "has no cable"
     case deaf = "can send, but not receive"
+    /// As behind a wrong firewall rule.
+    case filtered = "can send, but receives only ARP"
     case mute = "can receive, but not send"
     /// Its broker and keepalived go on.
     case frozen = "has a frozen gateway"
@@ -14,7 +16,7 @@ package enum BoardFault: String, Hashable, Sendable, CaseIterable {
     case noClock = "lacks the time"
 
     /// A board with one of these can do nothing for the plant.
-    static let disabling: [BoardFault] = [.powerCut, .cableOut, .deaf, .mute, .frozen]
+    static let disabling: [BoardFault] = [.powerCut, .cableOut, .deaf, .filtered, .mute, .frozen]
 }
 
 package enum PlantFault: Hashable, Sendable, CustomStringConvertible {

@@ -4,7 +4,8 @@
 extension PlantScenario {
     /// Each is the smallest case of one kind of fault.
     package static let scripted = [
-        calm, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, returningProbe, noTime,
+        calm, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, filteredBoard, frozenBoard,
+        shortFrost, returningProbe, noTime,
     ]
 
     /// Nothing fails, so every property must hold with any gateway.
@@ -102,6 +103,50 @@ extension PlantScenario {
             scenario.wait(120)
         }
         scenario.wait(20)
+        return scenario
+    }
+
+    /// Each board in turn receives only ARP, while the pump must stop. One of them has the address.
+    package static var filteredBoard: PlantScenario {
+        var scenario = PlantScenario("filtered-board", boards: 2)
+        for board in 0..<scenario.boards {
+            scenario.add(.set(Plant.tank.sensor, 5))
+            scenario.wait(25)
+            scenario.during(.board(board, .filtered)) { scenario in
+                scenario.add(.set(Plant.tank.sensor, 65))
+                scenario.wait(90)
+            }
+            scenario.wait(15)
+        }
+        return scenario
+    }
+
+    /// Each gateway in turn is frozen, while the load runs and the total grows.
+    package static var frozenBoard: PlantScenario {
+        var scenario = PlantScenario("frozen-board", boards: 2)
+        scenario.add(.load(isOn: true))
+        for board in [0, 1, 0] {
+            scenario.wait(25)
+            scenario.during(.board(board, .frozen)) { $0.wait(45) }
+        }
+        scenario.wait(25)
+        return scenario
+    }
+
+    /// A board loses its cable during a frost that is too short for the alarm, and does not learn of its end.
+    package static var shortFrost: PlantScenario {
+        var scenario = PlantScenario("short-frost", boards: 2)
+        for board in 0..<scenario.boards {
+            scenario.wait(25)
+            scenario.add(.set(Plant.beds[0], -3))
+            scenario.wait(2)
+            scenario.during(.board(board, .cableOut)) { scenario in
+                scenario.wait(4)
+                scenario.add(.set(Plant.beds[0], 10))
+                scenario.wait(95)
+            }
+        }
+        scenario.wait(25)
         return scenario
     }
 

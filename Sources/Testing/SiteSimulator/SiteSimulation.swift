@@ -272,7 +272,7 @@ package final class SiteSimulation {
             [self] in
             process.delivery = nil
             record(isDelivered, for: SiteFile.phone.id, at: board)
-            if isDelivered { step(board, rules: .receiverAnswered) }
+            if isDelivered { step(board, rules: .answered) }
             if isDelivered || bug == .finishedWithoutDelivery { step(board, rules: .finished(id)) }
         }
     }

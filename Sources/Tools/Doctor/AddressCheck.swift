@@ -31,6 +31,9 @@ struct AddressCheck: Sendable {
                     Self.name, .problem, "mosquitto and keepalived are not set up for the site's present settings",
                     remedy: AddressInstaller.command)
             }
+            if let fault = try BrokerSetup(configuration)?.interfaceFault {
+                return Finding(Self.name, .problem, fault, remedy: AddressInstaller.command)
+            }
         } catch {
             return Finding(Self.name, .problem, (error as? Failure)?.message ?? "\(error)")
         }

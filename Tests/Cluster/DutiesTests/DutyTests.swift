@@ -108,7 +108,7 @@ private struct Gateways {
         func lease(packets: UInt64, after seconds: Int) throws -> AddressMachine.Lease {
             site.run(for: .seconds(seconds))
             let look = AddressMachine.Look(
-                isBrokerConnected: true, hasDisk: true, isHolder: true, receivedPackets: packets)
+                isServing: true, hasDisk: true, isHolder: true, receivedPackets: packets, hasClients: false)
             return address.step(look, duties: try #require(site.machines["east"]), now: site.now).lease
         }
         site.separated = "east"
@@ -116,6 +116,30 @@ private struct Gateways {
         #expect(try lease(packets: receives ? 8 : 7, after: 15) == (receives ? .renewed : .revoked))
         #expect(try lease(packets: 9, after: 1) == .renewed)
         #expect(try lease(packets: 9, after: 600) == .renewed)
+    }
+
+    @Test(arguments: [false, true]) func `a holder that loses its peers stands down only if it loses its sensors too`(
+        keepsSensors: Bool
+    ) throws {
+        var site = Gateways()
+        var address = AddressMachine(now: site.now)
+        var packets: UInt64 = 0
+        func leases(_ seconds: Int, hasClients: Bool) throws -> [AddressMachine.Lease] {
+            try (0..<seconds).map { _ in
+                site.run(for: .seconds(1))
+                packets += 1
+                let look = AddressMachine.Look(
+                    isServing: true, hasDisk: true, isHolder: true, receivedPackets: packets, hasClients: hasClients)
+                return address.step(look, duties: try #require(site.machines["east"]), now: site.now).lease
+            }
+        }
+        _ = try leases(4, hasClients: true)
+        #expect(!address.isSenior)
+        _ = try leases(4, hasClients: true)
+        site.separated = "east"
+        #expect(try !leases(20, hasClients: true).contains(.revoked) && address.isSenior)
+        let later = try leases(60, hasClients: keepsSensors)
+        #expect(later.count { $0 == .revoked } == (keepsSensors ? 0 : 10) && address.isSenior == keepsSensors)
     }
 
     @Test func `a duty moves for a lasting handicap, to the board that lacks least, and not back`() {

@@ -22,6 +22,62 @@ import Testing
         #expect(!site.isOn)
     }
 
+    @Test(arguments: [false, true]) func `a value that is sent on change holds while its device is heard`(
+        isDeclared: Bool
+    ) {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        site.run(1, at: 10)
+        for _ in 0..<5 {
+            site.run(30)
+            site.step(.inputs([.heard(DeviceID("air"), site.stamp) { _, _ in isDeclared }]))
+        }
+        #expect(site.isOn == isDeclared)
+        site.run(61)
+        #expect(!site.isOn)
+    }
+
+    @Test(arguments: ["t", "humidity", nil])
+    func `an end stops the control of that value, and a sign of life does not undo it`(
+        metric: String?
+    ) {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        site.run(1, at: 10)
+        site.run(1)
+        site.step(.inputs([.ended(ValueEnd(of: DeviceID("air"), metric: metric, at: site.stamp))]))
+        site.run(1)
+        site.step(.inputs([.heard(DeviceID("air"), site.stamp) { _, _ in true }]))
+        #expect(site.isOn == (metric == "humidity"))
+        site.run(1, at: 10)
+        #expect(site.isOn)
+    }
+
+    @Test func `after a start, a sign of life makes the stored value current, until a reading that it has overtaken`() {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        site.run(600)
+        let old = site.reading(10, age: .seconds(500))
+        site.ring.latest = [
+            RingSnapshot.Entry(
+                SiteSeries(old.series), old.value, quality: .good, time: old.stamp.wall, storer: .thisGateway)
+        ]
+        site.restart()
+        site.run(1)
+        site.step(.inputs([.heard(DeviceID("air"), site.stamp) { _, _ in true }]))
+        #expect(site.isOn)
+        site.store(site.reading(25, age: .milliseconds(500)))
+        #expect(!site.isOn)
+    }
+
+    @Test(arguments: [false, true]) func `a gateway without peers counts no silence while it is frozen`(isSite: Bool) {
+        var site = LoneRules(alarms: [Self.quiet], isSite: isSite)
+        site.run(1, at: 10)
+        site.run(40)
+        site.freeze(for: 500)
+        site.run(55)
+        #expect(site.machine.activeAlarms.isEmpty)
+        site.run(10)
+        #expect(site.machine.activeAlarms.count == 1)
+    }
+
     @Test func `a confirmation that overtakes a short frost does not hide it`() {
         var site = LoneRules(alarms: [LoneRules.frost])
         site.run(5, at: 10)

@@ -24,6 +24,16 @@ import Testing
         #expect(rules.derived.count == count)
     }
 
+    @Test func `a gateway without peers adds no energy for the time in which it is frozen`() {
+        var rules = LoneRules(derived: [Self.energy])
+        rules.store(rules.reading(3600, unit: "kW"))
+        rules.run(20)
+        rules.freeze(for: 100)
+        rules.store(rules.reading(0, unit: "kW"))
+        rules.run(20)
+        #expect(rules.derived.last == 20)
+    }
+
     @Test(arguments: [false, true])
     func `energy continues from its total, and not through a gap`(isSite: Bool) {
         var ring = RingSnapshot()

@@ -65,6 +65,8 @@ struct LoneRules {
         start()
     }
 
+    mutating func freeze(for seconds: Int) { now += .seconds(seconds) }
+
     /// A start with an empty ledger, as if a peer had ended the alarms of this gateway.
     mutating func restartWithoutLedger() {
         saved = nil

@@ -24,6 +24,7 @@ final class Bench {
     var sends: [(sink: Int, request: SendRequest, source: SendSource)] = []
     var acknowledged: [Ticket] = []
     var stored: [StoredReading] = []
+    var observed: [StoredReading] = []
     var wake: MonotonicInstant?
 
     init(
@@ -77,6 +78,7 @@ final class Bench {
             case .tally(let plan): step(.tallied(plan.perform(on: disk)))
             case .acknowledge(let tickets): acknowledged += tickets
             case .stored(let readings): stored += readings
+            case .observed(let readings): observed += readings
             case .send(let sink, let request, let source): sends.append((sink, request, source))
             case .wake(let moment): wake = moment
             case .read(let work): works.append(work)

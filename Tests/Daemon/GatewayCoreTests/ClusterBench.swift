@@ -242,7 +242,7 @@ final class ClusterBench {
             case .read(let work):
                 later(5, .event(index, life: box.life, .readCompleted(work.perform(on: box.disk, cache: &box.blocks))))
             case .acknowledge(let tickets): box.settled += tickets
-            case .stored: break
+            case .stored, .observed: break
             case .left: kill(index)
             case .storeKeys(let keys, let version):
                 later(5, .event(index, life: box.life, .keysStored(version: version, failure: nil)))

@@ -59,7 +59,7 @@ import Testing
         let newest = try #require(cluster.core(1).copiedLatest.readings(matching: []).first)
         for offset: UInt64 in [14, 3] {
             let stored = StoredReading(log: log, offset: Offset(offset), reading: newest.reading)
-            table.updateCopy(stored, of: ClusterBench.node(0), clock: cluster.core(1).ring.clock)
+            table.updateCopy(stored, of: ClusterBench.node(0), clock: cluster.core(1).ring.clock, arrival: nil)
         }
         #expect(table.readings(matching: []).map(\.offset) == [Offset(14)])
     }

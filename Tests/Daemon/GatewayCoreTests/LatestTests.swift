@@ -88,6 +88,22 @@ struct LatestTests {
         #expect(history(table, "d0") == [1, 2])
     }
 
+    @Test func `a logger's reading of yesterday does not replace the value of an earlier boot`() {
+        func stored(_ value: Double, boot: UInt64, second: Int64, isLogged: Bool) -> StoredReading {
+            let stamp = Stamp(
+                boot: BootID(high: 0, low: boot), uptime: Microseconds(5), wallOffset: Microseconds(second * 1_000_000),
+                isTrusted: true)
+            let reading = Reading(
+                series: Series(device: DeviceID("a"), metric: "t"), stamp: stamp, value: .number(value),
+                deviceTime: isLogged ? stamp.wall : nil)
+            return StoredReading(log: LogID(boot), offset: .zero, reading: reading)
+        }
+        var table = LatestTable()
+        table.recall(stored(20, boot: 1, second: 90_000, isLogged: false))
+        table.note(stored(-5, boot: 2, second: 3600, isLogged: true))
+        #expect(history(table, "a") == [20])
+    }
+
     private func history(_ table: LatestTable, _ device: String) -> [Float] {
         table.entries(matching: [Glob(device)], values: Limits.historyValues).first?.history ?? []
     }
@@ -99,4 +115,8 @@ struct LatestTests {
         let reading = Reading(series: Series(device: DeviceID(device), metric: "t"), stamp: stamp, value: value)
         return StoredReading(log: LogID(1), offset: Offset(offset), reading: reading)
     }
+}
+
+extension LatestTable {
+    mutating func note(_ stored: StoredReading) { note(stored, now: MonotonicInstant(nanoseconds: 0)) }
 }

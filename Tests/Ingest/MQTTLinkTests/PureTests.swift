@@ -38,15 +38,15 @@ import Testing
         let surplus = queue.makeTicket()
         let isSurplusAdded = queue.add(surplus, topic: "x", payload: [], retain: false, now: at(2))
         #expect(!isSurplusAdded)
-        for id in 1...2 { queue.sent(queue.next()!, messageID: Int32(id)) }
-        #expect(queue.next() == nil, "the window is full")
+        for id in 1...2 { queue.sent(queue.next(now: at(0))!, messageID: Int32(id)) }
+        #expect(queue.next(now: at(0)) == nil, "the window is full")
         #expect(queue.acknowledged(messageID: 1) == tickets[0])
         #expect(queue.acknowledged(messageID: 1) == nil)
         #expect(queue.expired(now: at(31)) == [tickets[1]])
         #expect(queue.acknowledged(messageID: 2) == nil, "its caller has timed out")
         #expect(queue.nextDeadline == at(32))
         #expect(queue.disconnected() == [tickets[2]])
-        #expect(queue.next() == nil)
+        #expect(queue.next(now: at(0)) == nil)
     }
 
     @Test(
@@ -61,16 +61,26 @@ import Testing
         queue.offer(topic: "a", payload: [3])
         queue.offer(topic: "c", payload: [4])
         #expect(queue.superseded == 1 && queue.droppedLatest == 1 && queue.latestCount == 2)
-        let first = queue.next()!
+        let first = queue.next(now: at(0))!
         #expect(first.topic == "a" && first.payload == [3] && first.retain)
         queue.sent(first, messageID: 1)
-        let second = queue.next()!
+        let second = queue.next(now: at(0))!
         queue.sent(second, messageID: 2)
         queue.offer(topic: "a", payload: [5])
         let waiters = queue.disconnected()
         #expect(waiters.isEmpty)
-        let again = [queue.next()!, queue.next()!].sorted { $0.topic < $1.topic }
+        let again = [queue.next(now: at(0))!, queue.next(now: at(0))!].sorted { $0.topic < $1.topic }
         #expect(again.map(\.payload) == [[5], [2]])
-        #expect(queue.next() == nil)
+        #expect(queue.next(now: at(0)) == nil)
+    }
+
+    @Test func `a value that waits beyond its expiry is reported instead of sent, also after a lost connection`() {
+        var queue = PublishQueue(limits: PublishLimits())
+        for topic in ["total", "door"] { queue.offer(topic: topic, payload: [1], expiry: at(3)) }
+        queue.sent(queue.next(now: at(2))!, messageID: 1)
+        _ = queue.disconnected()
+        #expect(queue.next(now: at(3)) == nil)
+        queue.offer(topic: "door", payload: [2], expiry: at(6))
+        #expect(queue.takeOverdue() == ["total"] && queue.next(now: at(3))?.payload == [2])
     }
 }

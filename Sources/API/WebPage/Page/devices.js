@@ -125,6 +125,7 @@ function deviceActions(device) {
 
 /** @param {Reading} reading */
 function readingDetail(reading) {
+  if (reading.ended_t) return `${ago(reading.t)} · no value since ${moment(reading.ended_t)}`;
   const remark = reading.retained ? "kept by the broker" : reading.quality !== "good" && reading.quality.replaceAll("-", " ");
   return [ago(reading.t), remark].filter(Boolean).join(" · ");
 }

@@ -33,7 +33,7 @@ function relayExplanation({ device, reported, wanted, reason, obstacle, override
  */
 function relayInput({ reason, inputs }) {
   const input = inputs.find(({ rule }) => reason === rule || reason?.startsWith(rule + ","));
-  return input && element("small", {}, `${input.value === null ? "No usable value" : amount(input.value, input.unit)}, ${ago(input.t)}`);
+  return input && element("small", {}, `${capitalized(input.rule)}: ${input.value === null ? "no usable value" : amount(input.value, input.unit)}, ${ago(input.t)}`);
 }
 
 /** @param {Device} device @param {Relay} relay */

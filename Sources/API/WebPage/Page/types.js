@@ -5,7 +5,8 @@
 /** @typedef {{role: "read" | "control", token: "valid" | "wrong" | "none", now_t: number}} Session */
 /**
  * @typedef {{device: string, metric: string, gateway: string, node?: string, unit?: string, t: number, value: number | boolean | string,
- *   quality: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean, receivedAt?: number}} Reading
+ *   quality: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
+ *   ended_t?: number, receivedAt?: number}} Reading
  */
 /** @typedef {{t: number, min: number, max: number, mean: number, count: number}} Step */
 /** @typedef {{code: string, severity: string, subject: string, text: string, remedy: string, since_t: number, peer: string | null}} Condition */

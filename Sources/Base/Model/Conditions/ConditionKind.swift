@@ -124,7 +124,8 @@ package struct ConditionKind: Hashable, Sendable {
             "run sudo systemctl restart keepalived on them; if the network drops multicast, set unicast_peers in [site]"
     )
     package static let siteAddressUnguarded = ConditionKind(
-        "site-address-unguarded", .degraded, "keepalived does not run on this board.",
+        "site-address-unguarded", .degraded,
+        "keepalived does not run on this board, or watches another network interface.",
         remedy: "run sudo systemctl restart keepalived")
     package static let siteVersionSetAside = ConditionKind(
         "site-version-set-aside", .warning,

@@ -21,6 +21,9 @@ extension ValueRule {
                 "deadband", .nonNegative, "A value is stored only if it differs from the last one by more.")
             rule.minimumInterval = table.optional(
                 "min_interval", .duration(Bounds.interval), "The shortest time between two stored values.")
+            rule.isSentOnChange = table.optional(
+                "on_change", .flag,
+                "The device sends the value only when it changes, so it stays current while the device sends anything.")
             if rule.scale == 0 { table.fault("scale", "must not be 0") }
             if let low = rule.minimum, let high = rule.maximum, low > high { table.fault("min", "is above `max`") }
             return rule

@@ -21,7 +21,7 @@ struct EntityDecoder: Decoder {
             let json =
                 needsJSON
                 ? try JSONValue(payload: message.payload) : mayUseJSON ? try? JSONValue(payload: message.payload) : nil
-            var absent = 0
+            var absent: [String] = []
             for (metric, source, template) in entities {
                 decoded.add { () throws(Rejection) in
                     do throws(Rejection) {
@@ -34,14 +34,16 @@ struct EntityDecoder: Decoder {
                             }
                         guard let text = text.flatMap(source.selecting) else { return nil }
                         let measurement = try source.measurement(metric, of: text)
-                        if measurement == nil, !text.isEmpty { absent += 1 }
+                        if measurement == nil, !text.isEmpty { absent.append(metric) }
                         return measurement
                     } catch {
                         throw Rejection(error.reason, "\(excerpt(metric.utf8)): \(error.detail)")
                     }
                 }
             }
-            decoded.dropped.add(absent, .noValue)
+            decoded.dropped.add(absent.count, .noValue)
+            for metric in absent { decoded.addAbsent(metric) }
+            decoded.sentOnChange = .flags
             return decoded
         }
     }

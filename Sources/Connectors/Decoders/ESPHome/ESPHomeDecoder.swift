@@ -10,10 +10,12 @@ struct ESPHomeDecoder: Decoder {
         let name = levels.last == "status" ? "status" : String(levels[levels.count - 2])
         return Decoded { () throws(Rejection) in
             var decoded = Decoded()
+            decoded.sentOnChange = .flags
             if message.payload.first == UInt8(ascii: "{") {
                 try decoded.add(JSONValue(payload: message.payload), as: name)
             } else {
                 decoded.add { () throws(Rejection) in try PlainValue.optional(message.payload, metric: name) }
+                if decoded.measurements.isEmpty, PlainValue.isAbsence(message.payload) { decoded.addAbsent(name) }
             }
             // A sensor and a switch may have one name.
             if levels.last == "state" { decoded.origin = message.topic }

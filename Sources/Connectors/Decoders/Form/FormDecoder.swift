@@ -87,7 +87,7 @@ struct FormDecoder: Decoder {
             }
             let fields = FormFields(text).all
             let isStation = fields.contains { ["dateutc", "stationtype", "PASSKEY", "softwaretype"].contains($0.name) }
-            var (members, absent, seen) = ([JSONValue.Member](), 0, Set<String>())
+            var (members, absent, seen) = ([JSONValue.Member](), [String](), Set<String>())
             var rejections: [Rejection] = []
             var secrets = 0
             for (name, value) in fields where name != "PASSKEY" && name != "PASSWORD" {
@@ -95,7 +95,7 @@ struct FormDecoder: Decoder {
                 if Credentials.isSecret(name) {
                     secrets += 1
                 } else if Self.isAbsence(value) {
-                    absent += 1
+                    absent.append(settings.paths.first { $0.path == name }?.metric ?? name)
                 } else if value.hasPrefix("{") || value.hasPrefix("[") {
                     rejections.append(
                         Rejection(.wrongType, "the field \(excerpt(name.utf8)) has a document: send that as the body"))
@@ -120,7 +120,8 @@ struct FormDecoder: Decoder {
                 decoded.measurements[index].unit = Units.weather(
                     settings.paths.first { $0.metric == found.metric }?.path ?? found.metric, isStation: isStation)
             }
-            decoded.dropped.add(absent, .noValue)
+            decoded.dropped.add(absent.count, .noValue)
+            for metric in absent { decoded.addAbsent(metric) }
             decoded.dropped.add(secrets, .credential)
             decoded.rejections += rejections
             return decoded

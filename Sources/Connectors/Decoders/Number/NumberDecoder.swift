@@ -34,7 +34,9 @@ package struct NumberDecoder: Decoder {
                 return Decoded(measurements: [Measurement(metric: metric, value: try PlainValue.text(text))])
             }
         } catch {
-            return Decoded(rejections: [error])
+            var decoded = Decoded(rejections: [error])
+            if PlainValue.isAbsence(message.payload) { decoded.addAbsent(metric) }
+            return decoded
         }
     }
 }

@@ -13,11 +13,15 @@ struct ShellyDecoder: Decoder {
     private static let skipped: Set<String> = ["id", "ts", "by_minute", "minute_ts"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
+    /// From Gen 2 on, a notification has only what has changed. Temperatures are left out, as they may be those of a dead probe.
+    private static let sentOnChange = SentOnChange(
+        ["*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos"])
 
     func decode(_ message: Message) -> Decoded {
         let levels = TopicFilter.split(message.topic)
         return Decoded { () throws(Rejection) in
             var decoded = Decoded()
+            decoded.sentOnChange = Self.sentOnChange
             if levels.suffix(2) == ["events", "rpc"] {
                 try notification(JSONValue(payload: message.payload), &decoded)
             } else if levels.count > 2, levels[levels.count - 2] == "status" {
@@ -62,7 +66,9 @@ struct ShellyDecoder: Decoder {
             decoded.rejections += decoded.measurements.filter(isMarker).map(Rejection.marker)
             return decoded.measurements.removeAll(where: isMarker)
         }
-        guard var measurement = try PlainValue.optional(payload, metric: name) else { return }
+        guard var measurement = try PlainValue.optional(payload, metric: name) else {
+            return decoded.addAbsent(name)
+        }
         let quantity = path.last { Int($0) == nil } ?? ""
         let hasMarker = quantity.contains("temperature") || quantity.contains("humidity")
         switch measurement.value {

@@ -53,7 +53,11 @@ struct SparkplugDecoder: Decoder {
         return Decoded { () throws(Rejection) in
             let payload = try SparkplugPayload(message.payload)
             var decoded = Decoded()
+            decoded.sentOnChange = .all
             for metric in payload.metrics where topic.kind != .death {
+                if case .null = metric.content, let name = metric.name ?? definition(of: metric)?.name {
+                    decoded.addAbsent(name)
+                }
                 decoded.add { () throws(Rejection) in try measurement(metric, sent: payload.time) }
                 try decoded.checkSize()
             }

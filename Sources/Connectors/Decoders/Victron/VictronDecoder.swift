@@ -18,15 +18,16 @@ struct VictronDecoder: Decoder {
     }
 
     func decode(_ message: Message) -> Decoded {
-        // The payload is empty when a device has left the bus.
-        guard let topic = Topic(message.topic), !message.payload.isEmpty else { return Decoded() }
+        guard let topic = Topic(message.topic) else { return Decoded() }
         return Decoded { () throws(Rejection) in
-            guard let value = try JSONValue(payload: message.payload)["value"] else {
+            // The payload is empty when a device has left the bus.
+            guard let value = message.payload.isEmpty ? .null : try JSONValue(payload: message.payload)["value"] else {
                 throw Rejection(.missingPath, "$.value: not in the document")
             }
             var decoded = Decoded()
+            decoded.sentOnChange = .all
             // Lists repeat the values of other topics.
-            if value.scalar != nil { try decoded.add(value, as: topic.metric, units: Units.victron) }
+            if value.scalar != nil || value == .null { try decoded.add(value, as: topic.metric, units: Units.victron) }
             return decoded
         }
     }

@@ -51,7 +51,11 @@ package struct Zigbee2MQTTDecoder: Decoder {
     /// One value of a device, as Zigbee2MQTT publishes it with `output: attribute`.
     private func attribute(_ message: Message, metric: String) throws(Rejection) -> Decoded {
         // Zigbee2MQTT publishes these for a value that does not exist yet.
-        if message.payload.isEmpty || message.payload.elementsEqual("null".utf8) { return Decoded() }
+        if message.payload.isEmpty || message.payload.elementsEqual("null".utf8) {
+            var decoded = Decoded()
+            decoded.addAbsent(settings.paths.first { $0.path == metric }?.metric ?? metric)
+            return decoded
+        }
         let text = try PlainValue.content(of: message)
         if metric == "last_seen" { return Decoded() }
         let path = Array(metric.utf8)

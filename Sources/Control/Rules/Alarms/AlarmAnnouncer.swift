@@ -94,6 +94,17 @@ struct AlarmAnnouncer: Sendable {
         clear(change, alarm.key, &step)
     }
 
+    /// Takes back the notifications of an active alarm, unless one has been delivered.
+    func withhold(_ key: AlarmKey, _ step: inout Step) {
+        guard let alarm = step.index.alarm(key) else { return }
+        let waiting = step.index.pending.filter { $0.content.alarm == key }
+        let unsent = waiting.reversed().prefix(while: \.content.saysActive)
+        guard !unsent.isEmpty, unsent.count >= alarm.notifiers.count else { return }
+        step.remove(unsent.map(\.entry))
+        step.add(.mark(AlarmMark(key: key, kind: .withheld)))
+        step.ledger.commit()
+    }
+
     /// Ends an alarm without a word. Without a site, another gateway continues it, or has announced its end.
     mutating func handOver(_ key: AlarmKey, metric: String, _ step: inout Step) {
         step.ledger.end(key)

@@ -43,6 +43,8 @@ struct AlarmEvidence: Sendable {
     private(set) var hasReading = false
     /// The last value within the `deadband`. It is no reading, but ends a silence.
     private var repeatedAt: Duration?
+    /// The part of the present silence in which this gateway could not listen.
+    private var deafTime = Duration.zero
     /// The value that is compared, which may be that of a window.
     private var value: Double?
     /// Without hysteresis.
@@ -77,7 +79,12 @@ struct AlarmEvidence: Sendable {
         value = number
     }
 
-    mutating func repeated(at time: Duration) { repeatedAt = max(repeatedAt ?? time, time) }
+    mutating func repeated(at time: Duration) {
+        repeatedAt = max(repeatedAt ?? time, time)
+        deafTime = .zero
+    }
+
+    mutating func discountSilence(by time: Duration) { deafTime += time }
 
     /// Without a site: a peer has stored the reading.
     mutating func handOver(_ reading: Observation) {
@@ -89,6 +96,7 @@ struct AlarmEvidence: Sendable {
     private mutating func hear(_ reading: Observation) {
         heardAt = hasReading ? max(heardAt, reading.time) : reading.time
         hasReading = true
+        deafTime = .zero
         source = reading.source
     }
 
@@ -113,7 +121,7 @@ struct AlarmEvidence: Sendable {
     {
         if announced != .silent { wasBeyondLimit = announced == .beyondLimit }
         // A silence that is known does not end because this gateway cannot confirm it.
-        let end = announced == .silent ? time : min(time, heardUntil)
+        let end = announced == .silent ? time : min(time, heardUntil) - deafTime
         if let silence = rule.silence, end - max(heardAt, repeatedAt ?? heardAt) > silence { return .silent }
         guard hasReading else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
@@ -144,6 +152,7 @@ struct AlarmEvidence: Sendable {
         if !hasReading || other.heardAt > heardAt + CurrentValues.tolerance {
             hasReading = true
             heardAt = other.heardAt
+            deafTime = .zero
             value = other.value
             // The other gateway may have other limits for a moment.
             violatedSince = isViolated(rule) ? other.violatedSince ?? heardAt : nil

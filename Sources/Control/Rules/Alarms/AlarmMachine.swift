@@ -35,6 +35,8 @@ struct AlarmMachine: Sendable {
     var peerAlarms: Set<String> = []
     private var watches: [Watch] = []
     private var announcer = AlarmAnnouncer()
+    /// Alarms that this gateway has raised without its peers, from readings of the time before.
+    private var guesses: [AlarmKey] = []
     /// `true` until the alarms from before the site are taken over.
     private var mayInherit: Bool
 
@@ -178,6 +180,15 @@ struct AlarmMachine: Sendable {
         }
     }
 
+    /// The gateway could not listen for this time.
+    mutating func discountSilence(by time: Duration) {
+        for index in watches.indices {
+            for place in watches[index].alarms.indices {
+                watches[index].alarms[place].evidence.discountSilence(by: time)
+            }
+        }
+    }
+
     /// An alarm that a merge has changed shows that its holder has seen what this gateway has seen.
     mutating func ledgerMerged(from earlier: LedgerIndex, _ step: Step) {
         for index in watches.indices {
@@ -202,6 +213,17 @@ struct AlarmMachine: Sendable {
         step.ledger.commit()
         let missing = watches.flatMap { $0.alarms.lazy.filter { $0.missingSince != nil }.map(\.metric) }
         announcer.endStoredAlarms(except: missing, &step)
+    }
+
+    /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner announces such an
+    /// alarm again, unless the readings of the peers end it first.
+    mutating func reviewGuesses(_ step: inout Step) {
+        guard !guesses.isEmpty else { return }
+        if !step.duties.presentPeers.isEmpty {
+            for key in exchange(&guesses, with: []) { announcer.withhold(key, &step) }
+        } else if !step.contact.doubts(valueOf: .zero) {
+            guesses = []
+        }
     }
 
     private mutating func evaluate(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) {
@@ -232,6 +254,9 @@ struct AlarmMachine: Sendable {
         if verdict == .normal {
             announcer.clear(change, key, &step)
         } else {
+            let isGuess =
+                announced == .normal && source.board != step.name && step.contact.doubts(valueOf: evidence.heardAt)
+            if isGuess, !guesses.contains(key) { guesses.append(key) }
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
     }

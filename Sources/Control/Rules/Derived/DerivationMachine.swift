@@ -60,6 +60,14 @@ struct DerivationMachine: Sendable {
         }
     }
 
+    /// Leaves out a time in which no gateway has read the inputs.
+    mutating func skip(_ gap: Range<Duration>, _ values: CurrentValues) {
+        for index in derivations.indices {
+            integrate(index, until: gap.lowerBound, values)
+            derivations[index].integratedUntil = gap.upperBound
+        }
+    }
+
     // MARK: Totals
 
     /// Continues from a total that the ring has. It may be later than the saved one, or from before the site.

@@ -23,8 +23,8 @@ extension RuleEngine {
         case sending(RuleLedger.EntryID, ticket: UInt64)
         /// A notification was delivered, or is given up.
         case finished(RuleLedger.EntryID)
-        /// The receiver of a notification or a heartbeat has answered.
-        case receiverAnswered
+        /// A connected sensor, or the receiver of a notification or a heartbeat, has answered.
+        case answered
         /// The state of ``Directive/save(_:revision:)`` is on the disk, or cannot be written.
         case saved(revision: UInt64)
         /// Send it about four times a second, and when duties have changed.

@@ -29,17 +29,33 @@ extension RuleEngine {
                 let source = source(of: reading.series, step)
                 observations.append(
                     Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .held))
+            case .heard(let device, let stamp, let holds):
+                // Earlier inputs of this batch must be in the table first.
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                observations = lastingValues(of: device, step).filter { holds($0.series.metric, $0.value) }.map {
+                    Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .repeated)
+                }
+            case .ended(let end):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                observations = ends(by: end, step)
             case .unreachable(let device, let stamp):
                 relays.receive(.presenceChanged, of: device.rawValue, &step)
-                // Earlier readings of this batch must be in the table first.
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                observations = values.all.compactMap(\.newest).filter { known in
-                    known.series.device == device && known.kind != .ended
-                        && known.source == source(of: known.series, step)
-                }.map { Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .ended) }
+                observations = ends(by: ValueEnd(of: device, at: stamp), step)
             }
         }
         observeAndForward(observations, &step)
+    }
+
+    /// The values of a device of this gateway that have not ended, however old they are.
+    private func lastingValues(of device: DeviceID, _ step: Step) -> [Observation] {
+        values.newest(of: device, on: board(of: device, step)).filter { $0.kind != .ended }
+    }
+
+    private func ends(by end: ValueEnd, _ step: Step) -> [Observation] {
+        lastingValues(of: end.device, step).filter { [nil, $0.series.metric].contains(end.metric) }.map {
+            Observation(source: $0.source, value: $0.value, time: end.stamp.sinceBoot, kind: .ended)
+        }
     }
 
     /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a line of this
@@ -52,7 +68,11 @@ extension RuleEngine {
     }
 
     private func source(of series: Series, _ step: Step) -> SiteSeries {
-        SiteSeries(series, board: !step.rules.isSite || step.rules.isOfSite(series.device) ? nil : name)
+        SiteSeries(series, board: board(of: series.device, step))
+    }
+
+    private func board(of device: DeviceID, _ step: Step) -> String? {
+        !step.rules.isSite || step.rules.isOfSite(device) ? nil : name
     }
 
     mutating func observeAndForward(_ observations: [Observation], _ step: inout Step) {
@@ -138,9 +158,12 @@ extension RuleEngine {
         case .state(let state, let wantsAnswer, let sentAt):
             clock.receive(state.clock, from: peer, sentAt: sentAt, knownPeers: step.duties.knownPeers)
             if step.rules.isSite { step.siteTime = clock.corrected(step.stamp) }
+            let alarmsBefore = step.index.alarms.map(\.entry.id)
             merge(state, of: peer, &step)
             exchange.receivedState(from: peer, wantsAnswer: wantsAnswer, sentAt: sentAt)
             step.awaitsPeer = exchange.isWaiting
+            // A peer that returns may bring an alarm that is over. That must not switch a relay.
+            if step.index.alarms.map(\.entry.id) != alarmsBefore { alarms.tick(&step) }
         // A gateway that has not got the site file yet goes by the copies of logs.
         case _ where !step.rules.isSite: break
         case .readings(let readings): for reading in readings { observe(reading, &step) }

@@ -96,7 +96,10 @@ extension RuleEngine {
     /// The notification to deliver next; `nil` if there is none, or while a peer may know that it was delivered.
     package func nextNotification(for notifier: DutyID) -> (id: RuleLedger.EntryID, content: SiteNotification)? {
         guard !exchange.isWaiting else { return nil }
-        return ledger.index.pending.first { $0.content.notifier == notifier }.map { ($0.entry.id, $0.content) }
+        let index = ledger.index
+        return index.pending.first { $0.content.notifier == notifier && !Outbox.isOvertaken($0, index) }.map {
+            ($0.entry.id, $0.content)
+        }
     }
 
     /// `true` if the notifier has got an alarm or a fault that has not ended.

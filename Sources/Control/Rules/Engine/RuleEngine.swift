@@ -67,12 +67,18 @@ package struct RuleEngine: Sendable {
     package mutating func step(_ event: Event, duties: DutyMachine, at stamp: Stamp) -> [Directive] {
         let now = stamp.sinceBoot
         exchange.setPeers(duties.presentPeers, now: now)
-        contact.update(hasPeers: exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite, now: now)
+        let hasPeers = exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite
+        if let suspendedAt = contact.update(hasPeers: hasPeers, now: now), duties.presentPeers.isEmpty {
+            // No peer can tell what has happened meanwhile.
+            derivation.skip(suspendedAt..<now, values)
+            alarms.discountSilence(by: now - suspendedAt)
+        }
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
             name: name, run: run, duties: duties, stamp: stamp, siteTime: rules.isSite ? clock.corrected(stamp) : stamp,
             now: now, rules: rules, formerDuties: formerDuties,
             contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
+        alarms.reviewGuesses(&step)
         handle(event, &step)
         step.ledger.commit()
         step.ledger.stampEntries(now: now)
@@ -121,7 +127,7 @@ package struct RuleEngine: Sendable {
                 step.directives.append(.answer(ticket: ticket, refusal: nil))
             }
         case .finished(let id): lastWords.recordFinished(id, &step)
-        case .receiverAnswered: step.contact.answered(at: step.now, now: step.now)
+        case .answered: step.contact.answered(at: step.now, now: step.now)
         case .saved(let revision): saving.saved(revision: revision)
         case .tick: tick(&step)
         }

@@ -85,7 +85,7 @@ struct LastWords: Sendable {
 extension SiteNotification {
     /// What the ledger keeps of it: a record for its alarm if that is of a site, or one for each of its faults.
     fileprivate var lastWords: [SiteNotification] {
-        let kept = members.filter { ["alarm", "state", "severity", "id"].contains($0.key) }
+        let kept = members.filter { ["alarm", "state", "severity", "id", "time"].contains($0.key) }
         let record = SiteNotification(notifier: notifier, notifierName: notifierName, alarm: alarm, members: kept)
         if let alarm { return alarm.owner == nil ? [record] : [] }
         return faults.map { fault in

@@ -42,7 +42,22 @@ struct Outbox: Sendable {
         }
     }
 
+    /// `true` if people have got later news of its alarm already. That happens when the parts of a partition meet again. The
+    /// notifications of one part are sent in their order, so their records are never later than one that waits.
+    static func isOvertaken(_ item: LedgerIndex.Item<SiteNotification>, _ index: LedgerIndex) -> Bool {
+        guard item.content.alarm != nil, item.content.saysActive, item.entry.isTimeTrusted else { return false }
+        return index.sent.contains { entry, sent in
+            guard sent.concernsSame(as: item.content), !sent.saysActive, entry.isTimeTrusted,
+                entry.author != item.entry.author, let time = sent.members["time"]
+            else { return false }
+            // Times in this form sort as texts.
+            return time > item.entry.time.iso8601 && item.content.alarm.flatMap(index.alarm) == nil
+        }
+    }
+
     mutating func review(_ step: inout Step) {
+        step.remove(step.index.pending.filter { Self.isOvertaken($0, step.index) }.map(\.entry))
+        step.ledger.commit()
         // A gateway that stops offers no duties, and still has its notifiers.
         func isGone(_ item: LedgerIndex.Item<SiteNotification>) -> Bool {
             !step.rules.notifiers.contains { $0.duty == item.content.notifier }

@@ -37,9 +37,12 @@ struct Contact: Sendable {
     /// When ``heard`` has last advanced without peers.
     private var confirmedAt: Duration?
 
+    /// Returns when a suspension of the process has begun that ends now; `nil` if there was none.
+    ///
     /// - Parameter hasPeers: `true` if a peer is present and has sent its state, or if the gateway needs none.
-    mutating func update(hasPeers: Bool, now: Duration) {
-        if let lastUpdate, now - lastUpdate > Self.suspensionTime { catchesUpUntil = now + Self.suspensionTime }
+    mutating func update(hasPeers: Bool, now: Duration) -> Duration? {
+        let suspendedAt = lastUpdate.flatMap { now - $0 > Self.suspensionTime ? $0 : nil }
+        if suspendedAt != nil { catchesUpUntil = now + Self.suspensionTime }
         if lastUpdate == nil { heard = now }
         lastUpdate = now
         switch state {
@@ -56,6 +59,7 @@ struct Contact: Sendable {
             confirm(now: now)
         case .alone, .learning: break
         }
+        return suspendedAt
     }
 
     /// Records that something on the network has answered at `time`.

@@ -27,8 +27,11 @@ struct CurrentValues: Sendable {
         fileprivate mutating func observe(_ observation: Observation) {
             if observation.kind == .undated {
                 if observation.time >= undated?.time ?? observation.time { undated = observation }
-            } else if observation.kind.isConfirmation, let current, current.kind != .ended {
-                if observation.value == current.value, observation.time > current.time { confirmation = observation }
+            } else if observation.kind.isConfirmation {
+                guard let newest else { return confirmation = observation }
+                // A line that is read again, or a value within its deadband, is proof by itself.
+                let fits = observation.value == newest.value || newest.kind == .ended || newest.origin == .ring
+                if fits, observation.time > newest.time { confirmation = observation }
             } else if observation.time >= dated?.time ?? observation.time {
                 dated = observation
                 confirmation = nil
@@ -43,11 +46,19 @@ struct CurrentValues: Sendable {
 
     /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the series.
     private var entries: [String: [Entry]] = [:]
+    private var names: [DeviceID: [String]] = [:]
 
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
     subscript(source: SiteSeries) -> Entry? {
         self[source.series.description].first { $0.newest?.source.board == source.board }
+    }
+
+    /// The newest observation of each series of a device.
+    ///
+    /// - Parameter board: `nil` for a device of the site.
+    func newest(of device: DeviceID, on board: String?) -> [Observation] {
+        (names[device] ?? []).flatMap { self[$0] }.compactMap(\.newest).filter { $0.source.board == board }
     }
 
     /// Ascending by name.
@@ -67,7 +78,10 @@ struct CurrentValues: Sendable {
 
     /// - Parameter name: `DEVICE/METRIC` of the observation.
     mutating func observe(_ observation: Observation, named name: String) {
-        guard entries.count < Limits.series || entries[name] != nil else { return }
+        if entries[name] == nil {
+            guard entries.count < Limits.series else { return }
+            names[observation.series.device, default: []].append(name)
+        }
         Self.update(&entries[name, default: []], with: observation)
     }
 
@@ -77,6 +91,7 @@ struct CurrentValues: Sendable {
             let kept = boards.filter { $0.newest.map { $0.source.board == nil || exists($0.source) } == true }
             return kept.isEmpty ? nil : kept
         }
+        names = names.mapValues { [entries] in $0.filter { entries[$0] != nil } }
     }
 
     private static func update(_ boards: inout [Entry], with observation: Observation) {

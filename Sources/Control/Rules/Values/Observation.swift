@@ -7,6 +7,9 @@ package enum RuleInput: Sendable {
     case unchanged(Reading)
     /// A GPIO line was read, and still has the stored value.
     case lineRead(Reading)
+    /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on change.
+    case heard(DeviceID, Stamp, holds: @Sendable (String, Value) -> Bool)
+    case ended(ValueEnd)
     /// Several polls of the device in a row have failed.
     case unreachable(DeviceID, Stamp)
 }
@@ -23,7 +26,7 @@ struct Observation: Sendable {
         case undated
         /// The series has no value from now on.
         case ended
-        /// The source has sent a value within the `deadband` of this one.
+        /// The source has sent a value within the `deadband` of this one, or sends only changes and has sent other values.
         case repeated
 
         /// `true` if it only extends the life of a value.

@@ -91,9 +91,11 @@ package enum ClusterSpace {
     package static let configurations = KeySpaceName(10)
     /// Key: a place in the list. Value: a condition of that gateway, see ``PublishedConditions``.
     package static let conditions = KeySpaceName(11)
+    /// Key: hash of device and metric. Value: the last ``ValueEnd`` that a gateway has got for them.
+    package static let ends = KeySpaceName(12)
 
     static let declarations = [
-        holdings, uploads, sinks, anchors, health, devices, latest, brokers, keys, configurations, conditions,
+        holdings, uploads, sinks, anchors, health, devices, latest, brokers, keys, configurations, conditions, ends,
     ].map { SpaceDeclaration($0, Eventual.own) }
 }
 

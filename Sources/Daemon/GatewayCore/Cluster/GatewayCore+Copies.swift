@@ -81,7 +81,8 @@ extension GatewayCore {
             if !new.isEmpty, let cluster { commits.schedule(by: now.advanced(by: cluster.setup.copyWindow)) }
             for (index, reading) in chunk.readings.enumerated() where !isOwn {
                 let offset = chunk.first.advanced(by: index)
-                noteCopy(StoredReading(log: log.log, offset: offset, reading: reading), of: log.node)
+                let stored = StoredReading(log: log.log, offset: offset, reading: reading)
+                copiedLatest.updateCopy(stored, of: log.node, clock: ring.clock, arrival: now)
             }
         } catch {
             let refusal: StoreRefusal =

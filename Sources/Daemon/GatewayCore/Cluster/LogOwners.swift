@@ -69,11 +69,6 @@ extension GatewayCore {
         return LogOwners(own: own, others: others, members: members)
     }
 
-    /// Adds a reading of another gateway to the table of its newest values.
-    mutating func noteCopy(_ stored: StoredReading, of owner: NodeID) {
-        copiedLatest.updateCopy(stored, of: owner, clock: ring.clock)
-    }
-
     /// Readings that the cluster would lose with this disk: a required sink lacks them, and too few other gateways hold them.
     package var heldHereAlone: UInt64 {
         guard let cluster else { return 0 }

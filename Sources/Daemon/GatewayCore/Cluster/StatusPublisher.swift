@@ -76,7 +76,7 @@ extension GatewayCore {
     }
 
     /// 8 bytes: names are longer than keys may be.
-    private static func key(of text: String) -> [UInt8] {
+    static func key(of text: String) -> [UInt8] {
         var key: [UInt8] = []
         key.append(fixed: text.stableHash)
         return key

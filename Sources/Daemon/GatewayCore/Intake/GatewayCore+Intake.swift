@@ -47,6 +47,7 @@ extension GatewayCore {
     /// Readings below `end` are safe: on the disk, or at every sink that must have them.
     mutating func markDurable(_ log: LogID, upTo end: Offset, now: MonotonicInstant) {
         ledger.position = LedgerPosition(log: log, offset: end)
+        let announced = intake.pending.announced
         let stored = intake.removeDurable(upTo: end, in: log)
         guard !stored.isEmpty else { return }
         forEachRun(of: stored.lazy.map { $0.reading.series.device }) { ledger.store($1, from: $0) }
@@ -54,8 +55,18 @@ extension GatewayCore {
         commits.countStored(stored.count, now: now)
         cluster?.statusPublisher.note(stored, now: now)
         let fresh = maintenance.downsampling == nil ? stored : stored.filter { !$0.reading.series.isDownsampled }
-        for reading in fresh { latest.note(reading) }
+        for reading in fresh { latest.note(reading, now: now) }
         if !fresh.isEmpty { directives.append(.stored(fresh)) }
+        if stored.count > announced {
+            directives.append(.observed(announced == 0 ? stored : Array(stored[announced...])))
+        }
+    }
+
+    /// Without a disk, readings wait for their upload. A heater must not wait for the uplink.
+    mutating func announceWaiting() {
+        guard isMemoryOnly, let log = ring.currentLog else { return }
+        let waiting = intake.announceWaiting(in: log)
+        if !waiting.isEmpty { directives.append(.observed(waiting)) }
     }
 
     /// Answers sources whose readings are safe, here and on as many other disks as they wait for.

@@ -45,6 +45,8 @@ struct Intake: Sendable {
         pending.removeDurable(upTo: end, in: log)
     }
 
+    mutating func announceWaiting(in log: LogID) -> [StoredReading] { pending.announce(in: log) }
+
     private mutating func append(_ submission: Submission, to ring: inout RingLog) -> (Appended, rest: Submission?) {
         var appended = Appended()
         for (index, entry) in submission.entries.enumerated() {

@@ -7,6 +7,8 @@ struct PendingReadings: Sendable {
     private static let usualCapacity = 8192
 
     private var entries: [(offset: Offset, reading: Reading)] = []
+    /// The number of the first entries that ``announce(in:)`` has returned.
+    private(set) var announced = 0
 
     var count: Int { entries.count }
     var isEmpty: Bool { entries.isEmpty }
@@ -23,12 +25,20 @@ struct PendingReadings: Sendable {
         let count = entries.firstIndex { $0.offset >= end } ?? entries.count
         guard count > 0 else { return [] }
         let durable = entries[..<count].map { StoredReading(log: log, offset: $0.offset, reading: $0.reading) }
+        announced = max(0, announced - count)
         if count == entries.count {
             entries.removeAll(keepingCapacity: entries.capacity <= Self.usualCapacity)
         } else {
             entries.removeFirst(count)
         }
         return durable
+    }
+
+    /// Returns the readings that it has not returned before.
+    mutating func announce(in log: LogID) -> [StoredReading] {
+        entries[exchange(&announced, with: entries.count)...].map {
+            StoredReading(log: log, offset: $0.offset, reading: $0.reading)
+        }
     }
 
     /// How many readings below `end` each device has.

@@ -1,4 +1,3 @@
-import ClusterLink
 import Duties
 import Environment
 import GatewayLog
@@ -6,13 +5,15 @@ import GatewayRuntime
 import Glibc
 import Logging
 import Model
+import Posix
 package import Supervision
 import Synchronization
 import TOMLConfiguration
 
 /// The shell of ``AddressMachine``. It follows the site's address, and tells keepalived whether this board may hold it.
 ///
-/// The lease is a file with a number: the uptime in seconds until which the board may hold the address.
+/// The lease is a file with a number: the uptime in seconds until which the board may hold the address. A second file exists
+/// while the board is senior.
 package final class AddressWatcher: Sendable {
     private struct State {
         var holders: [String] = []
@@ -20,13 +21,19 @@ package final class AddressWatcher: Sendable {
         var movedAt: Milliseconds?
         /// Why mosquitto and keepalived must be set up; `nil` if they are.
         var setupFault: String?
+        /// Why keepalived cannot take the address although it runs; `nil` if it can.
+        var interfaceFault: String?
         /// When keepalived has last read the lease; `nil` without an address.
         var leaseReadAt: Duration?
     }
 
     /// Longer than a move, and than the start of keepalived.
     private static let conditionPatience = Duration.seconds(15)
+    private static let askInterval = Duration.seconds(2)
+    private static let setupInterval = Duration.seconds(15)
 
+    /// Has an element when a sensor has answered a gateway that has no peers.
+    package let answers = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
     /// Has an element when another board has got the address. Connections to the address must be made anew then.
     package let moves = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
     private let site: SiteSurroundings
@@ -53,6 +60,9 @@ package final class AddressWatcher: Sendable {
         guard let address = site.context.configuration.site?.address?.host else { return [] }
         let state = state.withLock(\.self)
         if let fault = state.setupFault { return [Condition(.siteSetupNeeded, "", fault)] }
+        if let fault = state.interfaceFault {
+            return [Condition(.siteAddressUnguarded, address, fault, remedy: "run sudo covey init --address")]
+        }
         if let readAt = state.leaseReadAt, site.clock.uptime - max(readAt, state.changedAt) > Self.conditionPatience {
             return [
                 Condition(
@@ -74,6 +84,10 @@ package final class AddressWatcher: Sendable {
         async let _ = checkSetup()
         var machine = AddressMachine(now: site.clock.uptime)
         var lease: Int64?
+        var isSenior: Bool?
+        var clients = AddressClients()
+        var askedAt: Duration?
+        defer { _ = clients.takeAnswer() }
         for await _ in site.duties.updates() {
             let (configuration, now) = (site.context.configuration, site.clock.uptime)
             guard let address = configuration.site?.address?.host else {
@@ -87,19 +101,37 @@ package final class AddressWatcher: Sendable {
             state.withLock { if wasRead || $0.leaseReadAt == nil { $0.leaseReadAt = now } }
             let hasDisk = await site.hasDisk
             let duties = site.duties.machine
+            let interfaces = FoundInterface.all.filter(\.hasLink)
+            // Only a board without peers needs other signs of its network.
+            let isAlone = duties.presentPeers.isEmpty && !duties.knownPeers.isEmpty
+            if !isAlone {
+                askedAt = nil
+            } else if askedAt.map({ now - $0 >= Self.askInterval }) != false {
+                if clients.takeAnswer(), askedAt != nil { answers.offer(()) }
+                clients.read(host: address, port: configuration.site?.address?.port ?? 0)
+                clients.ask()
+                askedAt = now
+            }
             let look = AddressMachine.Look(
-                isBrokerConnected: isBrokerConnected(), hasDisk: hasDisk,
-                isHolder: PeerAddress.interfaceHosts().contains(address),
-                // Only a board without peers needs it.
-                receivedPackets: duties.presentPeers.isEmpty ? receivedPackets(inNetworkOf: address) : nil)
+                isServing: isBrokerConnected() && state.withLock { $0.interfaceFault == nil }, hasDisk: hasDisk,
+                isHolder: interfaces.contains { $0.host == address },
+                receivedPackets: isAlone ? interfaces.first { $0.isNeighbour(address) }?.receivedPackets : nil,
+                hasClients: isAlone && !clients.isEmpty)
             let decision = machine.step(look, duties: duties, now: now)
+            // A gateway that restarts keeps the seniority of its board for as long as that has the address.
+            let isSettled =
+                decision.lease != .unchanged && (isSenior != nil || machine.isSenior || !decision.state.isHolder)
+            if isSettled, exchange(&isSenior, with: machine.isSenior) != machine.isSenior {
+                let file = BrokerSetup.seniorityFile(of: BrokerSetup.leaseFile(of: configuration))
+                if machine.isSenior { _ = write("", to: file) } else { unlink(file) }
+            }
             site.duties.handle(.address(decision.state))
             let states = site.duties.machine.addressStates
             follow(states.filter(\.state.isHolder).map(\.gateway).sorted(), at: address, now: now)
             guard decision.lease != .unchanged else { continue }
             let uptime = site.clock.stamp.uptime.rawValue / 1_000_000
             let end = decision.lease == .renewed ? uptime + AddressMachine.leaseTime.components.seconds : 0
-            if end != lease, write(lease: end, to: BrokerSetup.leaseFile(of: configuration)) { lease = end }
+            if end != lease, write("\(end)\n", to: BrokerSetup.leaseFile(of: configuration)) { lease = end }
         }
     }
 
@@ -125,8 +157,8 @@ package final class AddressWatcher: Sendable {
     }
 
     /// The folder is in memory, so this needs no sync and does not block.
-    private func write(lease: Int64, to path: String) -> Bool {
-        let (text, new) = ("\(lease)\n", path + ".new")
+    private func write(_ text: String, to path: String) -> Bool {
+        let new = path + ".new"
         let descriptor = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         defer { if descriptor >= 0 { close(descriptor) } }
         if descriptor >= 0, Glibc.write(descriptor, text, text.utf8.count) == text.utf8.count, rename(new, path) == 0 {
@@ -140,11 +172,17 @@ package final class AddressWatcher: Sendable {
         var checked: (edition: Int, at: Duration)?
         for await _ in site.duties.updates() {
             let (edition, now) = (site.context.live.edition, site.clock.uptime)
-            let interval = Duration.seconds(state.withLock { $0.setupFault } == nil ? 60 : 1)
+            let isSound = state.withLock { $0.setupFault == nil && $0.interfaceFault == nil }
+            let interval = isSound ? Self.setupInterval : .seconds(1)
             if let checked, checked.edition == edition, now - checked.at < interval { continue }
             checked = (edition, now)
             let fault = await setupFault()
+            let configuration = site.context.configuration
+            let interfaceFault =
+                configuration.site?.address == nil
+                ? nil : await site.onDisk { _ in (try? BrokerSetup(configuration))?.interfaceFault }
             state.withLock { state in
+                state.interfaceFault = interfaceFault
                 if state.setupFault != fault { state.changedAt = now }
                 state.setupFault = fault
             }

@@ -23,6 +23,8 @@ package struct BrokerSetup: Sendable {
         "covey", "covey-set", "covey-result", "covey-state", "covey-state-set", "covey-values", "covey-alarms",
     ]
 
+    package static let keepalivedFile = "/etc/keepalived/keepalived.conf"
+
     /// The filters of these topics, which sensors may never use.
     package static var ownFilters: [String] { ownTopics.map { $0 + "/#" } }
 
@@ -67,6 +69,9 @@ package struct BrokerSetup: Sendable {
     /// The file that keepalived touches whenever it reads the lease.
     package static func markFile(of leaseFile: String) -> String { leaseFile + ".read" }
 
+    /// The file that exists while the board is a senior holder. See ``AddressMachine``.
+    package static func seniorityFile(of leaseFile: String) -> String { leaseFile + ".senior" }
+
     /// systemd removes the folder of the socket when the gateway is stopped, and keeps it during a restart.
     static func leaseFile(of configuration: GatewayConfiguration) -> String { configuration.api.socket + ".lease" }
 
@@ -80,4 +85,17 @@ package struct BrokerSetup: Sendable {
 
     /// `true` if `covey init --address` has run for these settings.
     package var isInstalled: Bool { (try? File.readText(checkFile, limit: 4096))?.contains(digest) ?? false }
+
+    /// Set if keepalived watches another interface than the one in the network of the address. It then never takes the address.
+    package var interfaceFault: String? {
+        // The check of an earlier version does not name the interface.
+        let lines = [checkFile, Self.keepalivedFile].lazy.flatMap {
+            ((try? File.readText($0, limit: 1 << 20)) ?? "").split(separator: "\n")
+        }
+        let words = lines.map { $0.split { $0 == " " || $0 == "#" } }.first { $0.count == 2 && $0[0] == "interface" }
+        let present = FoundInterface.all.filter { $0.hasLink && $0.isNeighbour(address.host) }.map(\.name)
+        guard let watched = words?[1], let first = present.first, !present.contains(String(watched)) else { return nil }
+        return
+            "keepalived watches \(watched), but the site's network is at \(first), so this board cannot take \(address.host)"
+    }
 }

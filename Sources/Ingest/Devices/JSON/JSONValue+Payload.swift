@@ -89,6 +89,7 @@ extension Decoded {
                     spelling: spelling)
             }
         }
+        if json == .null { return addAbsent(name.isEmpty ? "value" : name) }
         let prefix = name.isEmpty ? "" : name + "."
         for member in json.members where !skipped.contains(member.name) {
             try add(member.value, as: prefix + member.name, time: time, skipping: skipped, units: units)
@@ -102,6 +103,14 @@ extension Decoded {
 }
 
 extension PlainValue {
+    /// `true` for the words with which a sensor says that it has no value.
+    package static func isAbsence(_ payload: [UInt8]) -> Bool {
+        let bytes = trimmed(payload)
+        guard !bytes.isEmpty, bytes.count <= 16 else { return false }
+        return NotFinite.end(in: bytes, at: 0) == bytes.count
+            || SeriesType.absenceWords.contains(String(decoding: bytes, as: UTF8.self).lowercased())
+    }
+
     /// A number, a state or a text; `nil` if the sensor says that it has no value.
     package static func optional(_ payload: [UInt8], metric: String) throws(Rejection) -> Measurement? {
         let bytes = trimmed(payload)

@@ -64,8 +64,8 @@ package struct LeafCollector: JSONVisitor {
     package private(set) var metadata: [Metadata] = []
     package private(set) var times: [Metadata] = []
     package private(set) var rejections: [Rejection] = []
-    /// `true` if a member had no value: sensors that are not ready send `null` or an empty text.
-    private var hasGaps = false
+    /// The members without a value: sensors that are not ready send `null`, an empty text or `nan`.
+    fileprivate var absent: [String] = []
 
     /// Configured paths that the document lacks.
     var missing: [PathSetting] { rules.paths.indices.filter { !isSeen[$0] }.map { rules.paths[$0].setting } }
@@ -82,7 +82,7 @@ package struct LeafCollector: JSONVisitor {
             collector.add(named)
         }
         let isEmpty = collector.found.isEmpty && collector.rejections.isEmpty && rules.paths.isEmpty
-        if isEmpty, !collector.hasGaps { throw Rejection(.empty, "no value in the document") }
+        if isEmpty, collector.absent.isEmpty { throw Rejection(.empty, "no value in the document") }
         return collector
     }
 
@@ -97,6 +97,7 @@ package struct LeafCollector: JSONVisitor {
         for (index, named) in rules.paths.enumerated() where !isSeen[index] && other.isSeen[index] {
             isSeen[index] = true
             found += other.found.filter { $0.path == named.bytes }
+            absent += other.absent.filter { $0 == named.setting.metric ?? named.setting.path }
         }
     }
 
@@ -133,14 +134,15 @@ package struct LeafCollector: JSONVisitor {
     // MARK: Values
 
     private mutating func add(_ leaf: JSONLeaf, at path: [UInt8], as setting: PathSetting? = nil) {
+        let metric = setting?.metric ?? (path.isEmpty ? "value" : String(decoding: path, as: UTF8.self))
         switch leaf {
-        case .null: return hasGaps = true
-        case .text(let text) where text.isEmpty: return hasGaps = true
+        case .null: return addAbsent(metric)
+        case .text(let text) where text.isEmpty: return addAbsent(metric)
+        case .notFinite: addAbsent(metric)
         default: break
         }
         do throws(Rejection) {
             let read = try value(of: leaf, at: path, kind: setting?.kind)
-            let metric = setting?.metric ?? (path.isEmpty ? "value" : String(decoding: path, as: UTF8.self))
             found.append(Found(path: path, metric: metric, unit: setting?.unit ?? read.unit, value: read.value))
             if case .text(let text) = leaf, setting?.kind == nil {
                 found[found.count - 1].spelling = String(decoding: text, as: UTF8.self)
@@ -148,6 +150,10 @@ package struct LeafCollector: JSONVisitor {
         } catch {
             rejections.append(error)
         }
+    }
+
+    private mutating func addAbsent(_ metric: String) {
+        if absent.count < Limits.valuesPerMessage { absent.append(metric) }
     }
 
     private func value(
@@ -245,5 +251,6 @@ extension Decoded {
                 value: leaf.value, deviceTime: time, spelling: leaf.spelling)
         }
         self.init(measurements: measurements, rejections: leaves.rejections, missing: leaves.missing)
+        absent = leaves.absent
     }
 }

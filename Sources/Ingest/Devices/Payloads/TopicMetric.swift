@@ -63,13 +63,19 @@ struct TopicMetricDecoder: Decoder {
         var decoded = decoder.decode(message)
         rename(&decoded.measurements, after: name)
         rename(&decoded.asBatch, after: name)
+        decoded.absent = decoded.absent.map { self.metric($0, after: name) }
         return decoded
+    }
+
+    private func metric(_ member: String, after name: String) -> String {
+        if member == "value" { return name }
+        return naming.isForValueOnly ? member : "\(name).\(member)"
     }
 
     private func rename(_ measurements: inout [Measurement], after name: String) {
         for (index, measurement) in measurements.enumerated()
         where !naming.isForValueOnly || measurement.metric == "value" {
-            let metric = measurement.metric == "value" ? name : "\(name).\(measurement.metric)"
+            let metric = metric(measurement.metric, after: name)
             measurements[index].metric = metric
             measurements[index].unit = units[metric] ?? measurement.unit
         }

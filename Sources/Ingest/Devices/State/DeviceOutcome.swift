@@ -77,16 +77,6 @@ package struct RejectionReport: Hashable, Sendable {
     package let suppressed: Int
 }
 
-/// What a device knows of its values besides its readings. It is not stored.
-package enum SourceReport: Hashable, Sendable {
-    /// A value within the `deadband` has arrived. The reading has the last stored value, and the time of that arrival.
-    case unchanged(Reading)
-    /// The driver has read its source, which still has the last stored value.
-    case stillHolds(Reading)
-    /// Several attempts in a row to read the device have failed.
-    case unreachable(DeviceID, Stamp)
-}
-
 /// The result of processing one batch of input.
 package struct DeviceOutcome: Sendable {
     /// The readings of all inputs, in the order of the inputs.

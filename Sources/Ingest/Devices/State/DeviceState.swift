@@ -19,14 +19,12 @@ package struct DeviceState: Sendable {
     private var lastRejection: (rejection: Rejection, at: MonotonicInstant)?
     /// Number of messages in a row that gave only rejections.
     private var unreadInRow = 0
-    /// Number of attempts in a row in which the driver could not read the device.
-    private var failedReads = 0
     /// Number of messages that gave neither a value nor a rejection.
     private var emptyMessages = 0
     /// `true` once a message has given a value.
     private var hasDecoded = false
-    /// Uptime assigned to the last queued message that had no time of its own.
-    private var lastQueued = Microseconds(.min)
+    private var times = MessageTimes()
+    private var source: SourceWatch
     /// Retained values of series that have no reading yet, by slot.
     private var retained: [Int: Reading] = [:]
     /// Number of messages that lacked each configured path, while the path has never had a value.
@@ -34,15 +32,11 @@ package struct DeviceState: Sendable {
     private var mixing: DeviceNotice?
     package var recent = RecentMessages()
 
-    /// Milliseconds. A state published again that is older than this is no sign of life from its device.
-    private static let repeatedAfter: Int64 = 600_000
     /// Number of messages that must lack a configured path before it is reported.
     private static let absencesNoticed = 20
     /// Number of unreadable messages in a row before the device is reported as unreadable. A single bad message is no
     /// fault.
     private static let unreadNoticed = 3
-    /// Microseconds. A fast sensor within its `deadband` must not fill the queue of the rules.
-    private static let unchangedInterval: Int64 = 500_000
 
     package init(
         id: DeviceID, policy: DevicePolicy = DevicePolicy(), series budget: SeriesBudget = SeriesBudget(),
@@ -52,6 +46,7 @@ package struct DeviceState: Sendable {
         self.policy = policy
         self.pressure = pressure
         createdAt = now
+        source = SourceWatch(id, rules: policy.rules)
         series = SeriesTable(device: id, budget: budget)
         bucket = policy.quota.map { TokenBucket($0) }
     }
@@ -60,6 +55,7 @@ package struct DeviceState: Sendable {
     package mutating func adopt(_ policy: DevicePolicy, now: MonotonicInstant) {
         if policy.quota != self.policy.quota { bucket = policy.quota.map { TokenBucket($0) } }
         self.policy = policy
+        source.adopt(policy.rules)
         mixing = nil
         series.forgetSenders()
     }
@@ -75,7 +71,6 @@ package struct DeviceState: Sendable {
         for (index, input) in messages.enumerated() {
             var decoded = input.decoder.decode(input.message)
             if !decoded.asBatch.isEmpty, isBatch(decoded, input) { decoded.measurements = decoded.asBatch }
-            countFailedRead(decoded, input, &outcome)
             ErrorMarkers.remove(from: &decoded)
             let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))
             outcome.rejections = []
@@ -85,6 +80,8 @@ package struct DeviceState: Sendable {
             } else {
                 accept(decoded, rules, input, &outcome, now)
             }
+            let isOld = outcome.readings.count > start && outcome.readings[start...].allSatisfy { $0.quality == .stale }
+            source.observe(decoded, input, series, isOld: isOld, into: &outcome.sourceReports)
             recent.add(
                 input.message, at: input.stamp.wall, following: messages.count - 1 - index,
                 readings: outcome.readings[start...],
@@ -93,13 +90,6 @@ package struct DeviceState: Sendable {
             outcome.ends.append(outcome.readings.count)
         }
         return finished(outcome, now)
-    }
-
-    /// Only a driver's message, which has no topic, speaks for the whole device.
-    private mutating func countFailedRead(_ decoded: Decoded, _ input: RoutedMessage, _ outcome: inout DeviceOutcome) {
-        let hasFailed = decoded.measurements.isEmpty && decoded.rejections.contains { $0.reason == .readFailed }
-        failedReads = hasFailed && input.message.topic.isEmpty ? failedReads + 1 : 0
-        if failedReads == Self.unreadNoticed { outcome.sourceReports.append(.unreachable(id, input.stamp)) }
     }
 
     private func isBatch(_ decoded: Decoded, _ input: RoutedMessage) -> Bool {
@@ -161,7 +151,9 @@ package struct DeviceState: Sendable {
         guard reason == .deadband, reading.quality != .stale, reading.quality != .bad, let last = series[slot].latest
         else { return }
         let uptime = reading.stamp.uptime
-        if let earlier = series[slot].reportedUnchangedAt, uptime.rawValue - earlier.rawValue < Self.unchangedInterval {
+        if let earlier = series[slot].reportedUnchangedAt,
+            uptime.rawValue - earlier.rawValue < SourceWatch.confirmationInterval
+        {
             return
         }
         series[slot].reportedUnchangedAt = uptime
@@ -190,15 +182,17 @@ package struct DeviceState: Sendable {
             note(Rejection(.tooManyReadings, size), count: decoded.measurements.count, &outcome, now)
             return
         }
-        let moment = moment(of: decoded, input)
+        let moment = times.moment(of: decoded, input)
         let start = outcome.readings.count
         var slots: [Int] = []
         slots.reserveCapacity(decoded.measurements.count)
         for (index, var measurement) in decoded.measurements.enumerated() {
-            guard let slot = findSlot(conforming: &measurement, after: slots.last, &outcome, now) else { continue }
+            guard let slot = findSlot(conforming: &measurement, of: input, after: slots.last, &outcome, now) else {
+                continue
+            }
             if let origin = decoded.origin { note(origin, of: slot, &outcome) }
-            let time = measurement.timing == .current ? nil : Self.time(of: measurement, input)
-            let isUndated = time == nil && Self.isHistory(measurement, of: decoded, input)
+            let time = measurement.timing == .current ? nil : MessageTimes.time(of: measurement, input)
+            let isUndated = time == nil && MessageTimes.isHistory(measurement, of: decoded, input)
             let reading = Reading(
                 series: series[slot].series, stamp: time?.stamp ?? moment.stamp, value: measurement.value,
                 quality: measurement.quality != .good
@@ -229,59 +223,6 @@ package struct DeviceState: Sendable {
         } else {
             outcome.readings.removeLast(slots.count)
         }
-    }
-
-    /// The best estimate of when the values of a message were measured.
-    ///
-    /// | message | time | quality |
-    /// |---|---|---|
-    /// | delivered without a delay | arrival | `good` |
-    /// | queued by the broker, with the device's time | the device's time | `good` |
-    /// | queued by the broker, without a time | arrival, each at least 1 ms after the previous | `stale` |
-    /// | repeats a state that is known to be old | arrival | `stale` |
-    private mutating func moment(
-        of decoded: Decoded, _ input: RoutedMessage
-    ) -> (stamp: Stamp, quality: Quality, age: Duration) {
-        let stamp = input.stamp
-        guard input.isQueued || decoded.isTimeOfValues else { return (stamp, .good, .zero) }
-        var age: Int64?
-        if stamp.isTrusted, let time = decoded.measurements.first?.deviceTime {
-            // Programs write the year 1 or 1601 for a time that was never set.
-            age = stamp.wall.rawValue &- max(time.rawValue, 0)
-        }
-        guard input.isQueued else {
-            guard let age, age > Self.repeatedAfter else { return (stamp, .good, .zero) }
-            return (stamp, .stale, .milliseconds(age))
-        }
-        if let age, (0...Limits.queuedMilliseconds).contains(age) {
-            return (stamp.earlier(by: Microseconds(age * 1000)), .good, .milliseconds(age))
-        }
-        lastQueued = max(stamp.uptime, Microseconds(lastQueued.rawValue &+ 1000))
-        return (stamp.earlier(by: Microseconds(stamp.uptime.rawValue - lastQueued.rawValue)), .stale, .zero)
-    }
-
-    /// The time of a value that says when it was measured; `nil` if that is in the future or implausibly long ago.
-    private static func time(of value: Measurement, _ input: RoutedMessage) -> (stamp: Stamp, quality: Quality)? {
-        let age: Int64
-        var quality = Quality.good
-        if case .earlier(let milliseconds) = value.timing {
-            age = milliseconds
-            if input.isQueued { quality = .stale }
-        } else {
-            guard input.stamp.isTrusted, let time = value.deviceTime else { return nil }
-            age = input.stamp.wall.rawValue &- time.rawValue
-        }
-        guard (0...Limits.queuedMilliseconds).contains(age) else { return nil }
-        return (input.stamp.earlier(by: Microseconds(age * 1000)), quality)
-    }
-
-    /// `true` for a value of a batch whose time cannot be used, as one of the clocks is wrong. It is not the present value.
-    private static func isHistory(_ value: Measurement, of decoded: Decoded, _ input: RoutedMessage) -> Bool {
-        guard value.timing == .history || value.timing == .atDeviceTime, let time = value.deviceTime,
-            (time.rawValue &- input.stamp.wall.rawValue).magnitude > 60_000
-        else { return false }
-        return value.timing == .history
-            || [decoded.measurements.first, decoded.measurements.last].contains { $0?.deviceTime != time }
     }
 
     /// Stores retained values of series that have no reading yet.
@@ -317,7 +258,8 @@ package struct DeviceState: Sendable {
 
     /// Also gives the value the type of its series, or a series of its type.
     private mutating func findSlot(
-        conforming measurement: inout Measurement, after previous: Int?, _ outcome: inout DeviceOutcome,
+        conforming measurement: inout Measurement, of input: RoutedMessage, after previous: Int?,
+        _ outcome: inout DeviceOutcome,
         _ now: MonotonicInstant
     ) -> Int? {
         let isNumber = if case .number = measurement.value { true } else { false }
@@ -325,6 +267,9 @@ package struct DeviceState: Sendable {
         case nil: break
         case .noValue:
             outcome.counts.dropped.add(1, .noValue)
+            if !input.isQueued, measurement.timing == .current {
+                source.end(measurement.metric, at: input.stamp, series, &outcome.sourceReports)
+            }
             return nil
         case .sibling(let suffix):
             if !series.contains(metric: measurement.metric + suffix) {
@@ -462,7 +407,7 @@ package struct DeviceState: Sendable {
     /// Records that another gateway of the cluster received a reading of this device.
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {
         activeOnPeerAt = now
-        failedReads = 0
+        source.forgetFailures()
         guard staleSince != nil else { return nil }
         staleSince = nil
         return .fresh

@@ -77,6 +77,7 @@ extension Rejection {
         let value = String(decoding: measurement.value.plainText, as: UTF8.self)
         return Rejection(
             .readFailed,
-            "\(excerpt(measurement.metric.utf8)): \(value) is the sensor's sign of a failure: check its wiring")
+            "\(excerpt(measurement.metric.utf8)): \(value) is the sensor's sign of a failure: check its wiring",
+            failedMetric: measurement.metric)
     }
 }

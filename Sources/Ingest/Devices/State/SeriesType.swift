@@ -24,7 +24,7 @@ enum SeriesType: Sendable {
         case sibling(String)
     }
 
-    private static let absenceWords: Set<String> = [
+    static let absenceWords: Set<String> = [
         "unknown", "unavailable", "none", "null", "nan", "n/a", "na", "-", "--", "---", "undefined",
     ]
 

@@ -14,6 +14,8 @@ package struct ValueRule: Hashable, Sendable {
     /// A number is stored if it differs from the last stored one by more than this; other values, if they differ.
     package var deadband: Double?
     package var minimumInterval: Duration?
+    /// `nil` leaves it to the decoder.
+    package var isSentOnChange: Bool?
 
     package init(_ pattern: String) {
         self.pattern = Glob(pattern)
@@ -22,7 +24,7 @@ package struct ValueRule: Hashable, Sendable {
     /// Equal on all gateways with the same rule.
     package var fingerprint: String {
         let numbers = [scale, offset, minimum, maximum, deadband, minimumInterval?.inSeconds].map { "\($0 ?? .nan)" }
-        let words = map.map { "\($0.key)=\($0.value)" }.sorted()
+        let words = map.map { "\($0.key)=\($0.value)" }.sorted() + (isSentOnChange.map { ["on_change=\($0)"] } ?? [])
         return ([pattern.pattern, rename ?? "", unit ?? ""] + numbers + words).joined(separator: " ")
     }
 
@@ -78,6 +80,9 @@ extension [ValueRule] {
     package func rule(for metric: String) -> ValueRule? {
         first { $0.pattern.pattern == metric } ?? first { $0.pattern.matches(metric) }
     }
+
+    /// The name under which a metric is stored.
+    func storedName(of metric: String) -> String { rule(for: metric)?.rename ?? metric }
 
     /// Converts the values. Returns the rule of each that remains, or nothing if there are no rules.
     func apply(to decoded: inout Decoded) -> [ValueRule?] {

@@ -122,10 +122,16 @@ package final class PublishLink: Sendable {
 
     /// Queues a retained value for QoS 1. A newer value of the same topic replaces one that is still queued. Values are
     /// kept while there is no connection. Can be called on any thread and does not block.
-    package func offerLatest(topic: String, payload: [UInt8]) {
-        shared.withLock { $0.queue.offer(topic: topic, payload: payload) }
+    ///
+    /// - Parameter lifetime: If the value is not sent within it, its topic is among ``takeOverdueTopics()`` instead.
+    package func offerLatest(topic: String, payload: [UInt8], lifetime: Duration? = nil) {
+        let expiry = lifetime.map { monotonicNow().advanced(by: $0) }
+        shared.withLock { $0.queue.offer(topic: topic, payload: payload, expiry: expiry) }
         wake()
     }
+
+    /// The topics whose values were not sent in time. Each is returned once.
+    package func takeOverdueTopics() -> Set<String> { shared.withLock { $0.queue.takeOverdue() } }
 
     /// Ends the present connection as a stop does, and connects again at once.
     package func reconnect() {

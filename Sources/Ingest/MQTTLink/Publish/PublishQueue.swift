@@ -53,6 +53,8 @@ struct PublishQueue: Sendable {
         let retain: Bool
         /// `nil` for a latest value, which has no waiting caller.
         let ticket: Ticket?
+        /// A latest value is not sent after it.
+        var expiry: MonotonicInstant?
     }
 
     private struct Deadline: Sendable {
@@ -64,7 +66,9 @@ struct PublishQueue: Sendable {
     private var nextTicket: UInt64 = 0
     private var waiting = FirstInFirstOut<Item>()
     private var waitingBytes = 0
-    private var latest: [String: [UInt8]] = [:]
+    private var latest: [String: Item] = [:]
+    /// The topics whose latest values have expired.
+    private var overdue: Set<String> = []
     private var latestOrder = FirstInFirstOut<String>()
     private var inFlight: [Int32: Item] = [:]
     /// Tickets without a result yet. Cancelled ones are removed.
@@ -106,8 +110,10 @@ struct PublishQueue: Sendable {
     }
 
     /// Sets the latest value of a topic. It replaces an older one that is still queued.
-    mutating func offer(topic: String, payload: [UInt8]) {
-        if latest.updateValue(payload, forKey: topic) != nil {
+    mutating func offer(topic: String, payload: [UInt8], expiry: MonotonicInstant? = nil) {
+        if !overdue.isEmpty { overdue.remove(topic) }
+        let item = Item(topic: topic, payload: payload, retain: true, ticket: nil, expiry: expiry)
+        if latest.updateValue(item, forKey: topic) != nil {
             superseded += 1
         } else if latest.count > limits.latestTopics {
             latest[topic] = nil
@@ -117,15 +123,19 @@ struct PublishQueue: Sendable {
         }
     }
 
+    mutating func takeOverdue() -> Set<String> { exchange(&overdue, with: []) }
+
     /// The next message for the broker, if the window has room. Pass it to ``sent(_:messageID:)`` or ``answered(_:)``.
-    mutating func next() -> Item? {
+    mutating func next(now: MonotonicInstant) -> Item? {
         guard inFlight.count < limits.window else { return nil }
         while true {
             let isLatest = latestOrder.count > 0 && (waiting.count == 0 || !wasLatest)
             wasLatest = isLatest
             if isLatest, let topic = latestOrder.popFirst() {
-                guard let payload = latest.removeValue(forKey: topic) else { continue }
-                return Item(topic: topic, payload: payload, retain: true, ticket: nil)
+                guard let item = latest.removeValue(forKey: topic) else { continue }
+                guard let expiry = item.expiry, expiry <= now else { return item }
+                if overdue.count < limits.latestTopics { overdue.insert(topic) } else { droppedLatest += 1 }
+                continue
             }
             guard let item = waiting.popFirst() else { return nil }
             waitingBytes -= item.payload.count
@@ -163,7 +173,7 @@ struct PublishQueue: Sendable {
     /// again, unless there is a newer one.
     mutating func disconnected() -> [Ticket] {
         for (_, item) in inFlight.sorted(by: { $0.key < $1.key }) where item.ticket == nil {
-            if latest[item.topic] == nil { offer(topic: item.topic, payload: item.payload) }
+            if latest[item.topic] == nil { offer(topic: item.topic, payload: item.payload, expiry: item.expiry) }
         }
         inFlight = [:]
         waiting = FirstInFirstOut()

@@ -141,7 +141,7 @@ final class PublishSession: ConnectionOwner {
                 link.shared.withLock { $0.status.refused += 1 }
             }
         }
-        while let item = link.shared.withLock({ $0.queue.next() }) {
+        while let item = link.shared.withLock({ $0.queue.next(now: monotonicNow()) }) {
             switch connection.publish(topic: item.topic, payload: item.payload, retain: item.retain) {
             case .success(let messageID): link.shared.withLock { $0.queue.sent(item, messageID: messageID) }
             case .failure(let failure):
@@ -202,6 +202,8 @@ final class PublishSession: ConnectionOwner {
                 if connection.wantsWrite { try connection.write() }
                 try turn(connection, until: deadline)
             }
+            // The kernel would go on sending old values and commands after the close, and deliver them when the cable returns.
+            if offlineMessageID != nil { covey_discard_on_close(connection.socket) }
             connection.sendDisconnect()
             try connection.write()
         } catch {}

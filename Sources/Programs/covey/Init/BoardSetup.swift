@@ -5,6 +5,7 @@ import Drivers
 import GatewayPeers
 import MQTTLink
 import Model
+import Posix
 import Settings
 import TOMLConfiguration
 

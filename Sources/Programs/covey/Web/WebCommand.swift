@@ -5,6 +5,7 @@ import ControlClient
 import GatewayStatus
 import Glibc
 import Model
+import Posix
 
 struct WebCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -99,6 +99,14 @@ struct BrokerClient {
     /// `nil` unless the connection works.
     var broker: Int? { if case .working(let broker) = state { broker } else { nil } }
 
+    /// The broker that has the connection, also if it no longer works.
+    var connection: Int? {
+        switch state {
+        case .working(let broker), .stalled(let broker, _): broker
+        case .disconnected: nil
+        }
+    }
+
     /// Returns `true` if a new connection was made.
     ///
     /// - Parameter reachable: The broker that answers at the address.

@@ -1,6 +1,6 @@
 import Plant
 
-/// keepalived on each board, as `covey init --address` sets it up: VRRP with equal priorities and without preemption.
+/// keepalived on each board, as `covey init --address` sets it up: VRRP without preemption, and with a higher priority for senior holders.
 struct SimulatedAddress {
     private enum State {
         /// The board is off, or has no lease.
@@ -17,12 +17,14 @@ struct SimulatedAddress {
     private var states: [State]
     /// Until when each board may hold the address.
     var leases: [Int64]
+    var areSenior: [Bool]
     /// The board that the ARP caches of the network have for the address.
     private(set) var target: Int?
 
     init(boards: Int) {
         states = Array(repeating: .fault, count: boards)
         leases = Array(repeating: 0, count: boards)
+        areSenior = Array(repeating: false, count: boards)
     }
 
     func isMaster(_ board: Int) -> Bool { if case .master = states[board] { true } else { false } }
@@ -38,16 +40,24 @@ struct SimulatedAddress {
             case .fault: states[board] = .backup(heardAt: now)
             case .backup where !masters.isEmpty: states[board] = .backup(heardAt: now)
             case .backup(let heardAt): if now - heardAt >= Self.masterDownTime { announce(board, in: plant, now: now) }
-            // Of two masters, that with the higher IP address stays, and announces the address again.
-            case .master where masters.contains(where: { $0 > board }): states[board] = .backup(heardAt: now)
+            case .master where masters.contains(where: { outranks($0, board) }): states[board] = .backup(heardAt: now)
             case .master(let announcedAt):
                 if !masters.isEmpty || now - announcedAt >= Self.refreshTime { announce(board, in: plant, now: now) }
             }
         }
     }
 
+    /// Of two masters, that with the higher priority stays, or else that with the higher IP address.
+    private func outranks(_ one: Int, _ other: Int) -> Bool {
+        areSenior[one] == areSenior[other] ? one > other : areSenior[one]
+    }
+
+    /// A master that hears a lower one announces the address again, before TCP has repeated a packet.
     private mutating func announce(_ board: Int, in plant: Plant, now: Int64) {
         states[board] = .master(announcedAt: now)
-        if plant.canSend(board: board) { target = board }
+        let isOutranked = states.indices.contains { other in
+            isMaster(other) && outranks(other, board) && plant.canReceive(board: other) && plant.canSend(board: other)
+        }
+        if plant.canSend(board: board), !isOutranked { target = board }
     }
 }

@@ -1,12 +1,13 @@
 import Duties
 import Environment
+import GatewayCore
 import GatewaySetup
 import Model
 import Plant
 import Rules
 import TOMLConfiguration
 
-// What the Modbus driver and the notifiers of a simulated gateway do.
+// What the publishing link, the Modbus driver and the notifiers of a simulated gateway do.
 extension World {
     /// The limit of a Modbus response.
     private static let modbusTimeout = SimulatedTime.second
@@ -23,6 +24,32 @@ extension World {
             let hasFault = conditions(of: gateway, process).contains { $0.severity > .warning }
             site.see(
                 .heartbeat(isOK: !hasFault && (!process.engine.hasFaultOfPeer || site.bug == .faultsOfPeersIgnored)))
+        }
+    }
+
+    // MARK: The retained total
+
+    /// Returns `false` if the gateway has no connection to a broker.
+    func publish(_ total: Reading, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
+        guard let broker = site.broker(for: gateway.index) else { return false }
+        if broker == site.display.broker, let value = total.value.asNumber { site.see(.total(value)) }
+        return true
+    }
+
+    func publishOverdueTotal(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        let broker = site.broker(for: gateway.index)
+        if exchange(&process.link.broker, with: broker) != broker, broker != nil { process.link.connections += 1 }
+        let isSettled = process.retained.step(
+            presentPeers: process.duties.presentPeers, hasKnownPeers: !process.known.isEmpty,
+            connections: process.link.connections, now: uptime(gateway))
+        guard isSettled, broker != nil, exchange(&process.isTotalOverdue, with: false), let core = gateway.core else {
+            return
+        }
+        let values = core.newestValues(
+            among: core.latest.allEntries + core.copiedLatest.allEntries,
+            owners: core.owners(node: NodeID(high: 0, low: 0), name: ""), isOfSite: { _, _ in true })
+        for value in values where value.reading.series.device == .derived && value.entry.owner == nil {
+            _ = publish(value.reading, from: gateway, site)
         }
     }
 
@@ -91,7 +118,7 @@ extension World {
     private func reachesReceiver(for duty: DutyID, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
         let hasReached = site.isOnNetwork(gateway.index)
         step(gateway, duties: .attempt(duty, hasReached: hasReached))
-        if hasReached { step(gateway, rules: .receiverAnswered) }
+        if hasReached { step(gateway, rules: .answered) }
         return hasReached
     }
 }

@@ -15,6 +15,7 @@ final class RuleProcess {
     enum Event {
         case tick
         case stored([Reading])
+        case observed([Reading])
         case engine(RuleEngine.Event)
         /// An MQTT message of a sensor, and when it has reached the gateway.
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
@@ -25,6 +26,10 @@ final class RuleProcess {
     var duties: DutyMachine
     var address: AddressMachine
     var engine: RuleEngine
+    var retained = RetainedSchedule()
+    var isTotalOverdue = false
+    /// The broker that its link has reached in the last tick, and the number of its connections.
+    var link: (broker: Int?, connections: UInt64) = (nil, 0)
     var ticks = 0
     var alive: [String] = []
     var known: [String] = []
@@ -81,13 +86,11 @@ extension World {
             submit(
                 [Reading(series: series, stamp: stamp, value: .number(value), quality: isQueued ? .stale : .good)],
                 at: gateway)
+        case .observed(let readings): step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
         case .stored(let readings):
-            step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
-            if let total = readings.last(where: { $0.series.device == .derived })?.value.asNumber,
-                let broker = site.display.broker, broker == site.broker(for: gateway.index)
-            {
-                site.see(.total(total))
-            }
+            guard let total = readings.last(where: { $0.series.device == .derived }) else { break }
+            let lifetime = RetainedSchedule.lifetime(of: total, commitWindow: .seconds(1), at: stamp(gateway))
+            process.isTotalOverdue = lifetime <= .zero || !publish(total, from: gateway, site)
         case .saved(let bytes, let revision):
             if !site.plant.has(.readOnlyCard, on: gateway.index) { site.boards[gateway.index].savedRules = bytes }
             step(gateway, rules: .saved(revision: revision))
@@ -106,6 +109,7 @@ extension World {
         step(gateway, rules: .tick)
         renewLease(of: gateway, process, site)
         useDevices(from: gateway, process, site)
+        publishOverdueTotal(from: gateway, process, site)
         guard process.ticks.isMultiple(of: 4) else { return }
         var handicap: Handicap = gateway.clock.isTrusted ? [] : .noTime
         if gateway.withCore({ $0.isMemoryOnly }) == true { handicap.insert(.noDisk) }
@@ -136,14 +140,20 @@ extension World {
 
     private func renewLease(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
         // Devices ask for the address, or send to it, every few seconds.
-        if site.plant.canReceive(board: gateway.index), process.ticks.isMultiple(of: 20) {
+        if site.plant.receivesFrames(board: gateway.index), process.ticks.isMultiple(of: 20) {
             process.receivedPackets += 1
         }
+        let hasClients = site.sensors.connection == gateway.index
+        if process.duties.presentPeers.isEmpty, site.sensors.broker == gateway.index, process.ticks.isMultiple(of: 8) {
+            step(gateway, rules: .answered)
+        }
         let look = AddressMachine.Look(
-            isBrokerConnected: true, hasDisk: gateway.withCore { !$0.isMemoryOnly } == true,
-            isHolder: site.address.isMaster(gateway.index), receivedPackets: process.receivedPackets)
+            isServing: true, hasDisk: gateway.withCore { !$0.isMemoryOnly } == true,
+            isHolder: site.address.isMaster(gateway.index), receivedPackets: process.receivedPackets,
+            hasClients: hasClients)
         let (state, lease) = process.address.step(look, duties: process.duties, now: uptime(gateway))
         step(gateway, duties: .address(state))
+        site.address.areSenior[gateway.index] = process.address.isSenior
         switch lease {
         case .unchanged: break
         case .renewed: site.address.leases[gateway.index] = time + AddressMachine.leaseTime.nanoseconds

@@ -217,6 +217,8 @@ extension World {
             case .stored(let readings):
                 stored(readings, at: gateway)
                 if plant != nil { schedule(0, gateway, .rules(.stored(readings.map(\.reading)))) }
+            case .observed(let readings):
+                if plant != nil { schedule(0, gateway, .rules(.observed(readings.map(\.reading)))) }
             case .send(let sink, let request, let source):
                 gateway.process?.sends.append(sink)
                 trace.note(request.log.rawValue ^ request.range.lowerBound.rawValue << 8 ^ UInt64(sink))

@@ -60,6 +60,11 @@ extension LabNetwork {
         try await change { faults in faults.cuts = faults.cuts.filter { $0.from != place && $0.to != place } }
     }
 
+    /// Ends the cuts of packets to `place`.
+    package func mend(towards place: Place) async throws {
+        try await change { faults in faults.cuts = faults.cuts.filter { $0.to != place } }
+    }
+
     /// Applies one change at a time, so that `faults` always describes the rules in effect.
     private func change(_ body: @escaping @Sendable (inout sending LabFaults) -> Void) async throws {
         try await onThread { [self] () throws(ChildFailure) in

@@ -1,6 +1,7 @@
 import Console
 import GatewaySite
 import Glibc
+import Posix
 import Settings
 import TOMLConfiguration
 

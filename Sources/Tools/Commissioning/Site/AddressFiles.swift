@@ -1,4 +1,5 @@
 package import GatewaySite
+import Posix
 import TOMLConfiguration
 
 /// The files of mosquitto, keepalived and systemd for the site's address on one board.
@@ -34,7 +35,13 @@ package struct AddressFiles {
     package var check: String {
         "#!/bin/sh\n" + Self.mark + """
             # Succeeds while the gateway lets this board hold the site's address.
+            # With the argument "senior", it succeeds while the board has proved to be a working holder.
             # Settings: \(setup.digest)
+            # interface \(interface)
+            if [ "$1" = senior ]; then
+                [ -e \(Self.shellWord(BrokerSetup.seniorityFile(of: setup.leaseFile))) ]
+                exit
+            fi
             true 2>/dev/null >\(Self.shellWord(BrokerSetup.markFile(of: setup.leaseFile)))
             read -r lease 2>/dev/null <\(Self.shellWord(setup.leaseFile)) || exit 1
             read -r uptime _ </proc/uptime
@@ -68,6 +75,15 @@ package struct AddressFiles {
                 init_fail
             }
 
+            # A board that hears nothing takes the address too. The weight makes the working holder keep it, and announce it again.
+            vrrp_script covey_senior {
+                script "\(setup.checkFile) senior"
+                interval 2
+                timeout 5
+                weight 50
+                init_fail
+            }
+
             vrrp_instance covey {
                 version 3
                 interface \(interface)
@@ -84,6 +100,7 @@ package struct AddressFiles {
                 }
                 track_script {
                     covey_lease
+                    covey_senior
                 }
             }
 

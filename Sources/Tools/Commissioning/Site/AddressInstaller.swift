@@ -10,7 +10,7 @@ package import TOMLConfiguration
 package struct AddressInstaller {
     package static let command = "sudo covey init --address"
     private static let mosquittoFolder = BrokerFiles.mosquittoFolder
-    private static let keepalivedFile = "/etc/keepalived/keepalived.conf"
+    private static let keepalivedFile = BrokerSetup.keepalivedFile
     private static let dropInFolder = "/etc/systemd/system/keepalived.service.d"
     private static let dropInFile = dropInFolder + "/covey.conf"
 

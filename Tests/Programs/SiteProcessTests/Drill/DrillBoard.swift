@@ -39,8 +39,12 @@ final class DrillBoard {
         let changed = begun.union(ended)
         if !changed.isDisjoint(with: [.cableOut, .deaf, .mute]) {
             try await network.setCable(
-                of: board.place, sends: plant.canSend(board: index), receives: plant.canReceive(board: index))
+                of: board.place, sends: plant.canSend(board: index), receives: plant.receivesFrames(board: index))
         }
+        for other in network.places + [.outside] where begun.contains(.filtered) && other != board.place {
+            try await network.cut(from: other, to: board.place)
+        }
+        if ended.contains(.filtered) { try await network.mend(towards: board.place) }
         if begun.contains(.powerCut) { try await cutPower() }
         if changed.contains(.noClock) { try setClock(hasTime: !wanted.contains(.noClock)) }
         if begun.contains(.readOnlyCard) { try card.failUnderJournal() }

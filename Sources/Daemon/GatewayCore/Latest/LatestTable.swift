@@ -1,5 +1,6 @@
+import Environment
 package import Model
-package import RingLog
+import RingLog
 
 /// The newest durable reading and the last values of every series, at most ``Limits/series`` of them. Readings of further series are stored, but
 /// not shown here.
@@ -10,6 +11,10 @@ package struct LatestTable: Sendable {
     /// A series with its last values.
     package struct Entry: Sendable {
         package let stored: StoredReading
+        /// The gateway that has stored it; `nil` for this one.
+        package let owner: NodeID?
+        /// When this process got it; `nil` if the ring had it at the start.
+        let arrival: MonotonicInstant?
         /// Oldest first, at most ``Limits/historyValues``. Flags are 0 and 1, texts are left out.
         package let history: [Float]
         /// The longest usual time between two readings, in milliseconds; `nil` until there were three.
@@ -19,7 +24,7 @@ package struct LatestTable: Sendable {
     private struct Row: Sendable {
         let owner: NodeID?
         var stored: StoredReading
-        var isOfThisRun: Bool
+        var arrival: MonotonicInstant?
         /// The number of values, and the slot of the next one.
         var held: UInt8 = 0
         var next: UInt8 = 0
@@ -68,19 +73,19 @@ package struct LatestTable: Sendable {
 
     package init() {}
 
-    package mutating func note(_ stored: StoredReading) {
+    mutating func note(_ stored: StoredReading, now: MonotonicInstant) {
         guard let place = expectedPlace(of: stored.reading.series) ?? place(of: stored) else { return }
         if let lastNoted { rows[lastNoted].successor = Int32(place) }
         lastNoted = place
         guard !stored.reading.predates(rows[place].stored.reading) else { return }
         rows[place].advance(to: stored)
-        rows[place].isOfThisRun = true
+        rows[place].arrival = now
         remember(stored.reading.value, at: place)
     }
 
     /// Adds a reading of an earlier process, unless this process has one of the same series. Call it with the oldest first.
     package mutating func recall(_ stored: StoredReading) {
-        guard let place = place(of: stored), !rows[place].isOfThisRun else { return }
+        guard let place = place(of: stored), rows[place].arrival == nil else { return }
         let known = rows[place].stored
         if stored.reading.predates(known.reading) { return }
         // The present reading came from the key-value store, and the ring will return it again. Its value is removed, so that it appears once.
@@ -90,7 +95,9 @@ package struct LatestTable: Sendable {
     }
 
     /// Adds a reading of another gateway, unless it is older than the one in the table.
-    package mutating func updateCopy(_ stored: StoredReading, of owner: NodeID, clock: ClockTable) {
+    ///
+    /// - Parameter arrival: `nil` for a reading of an earlier process.
+    mutating func updateCopy(_ stored: StoredReading, of owner: NodeID, clock: ClockTable, arrival: MonotonicInstant?) {
         let isKnown = places[Key(series: stored.reading.series, owner: owner)] != nil
         guard let place = place(of: stored, owner) else { return }
         let known = rows[place].stored
@@ -102,6 +109,7 @@ package struct LatestTable: Sendable {
             guard isNewer, !stored.reading.predates(known.reading) else { return }
         }
         rows[place].advance(to: stored)
+        rows[place].arrival = arrival
         remember(stored.reading.value, at: place)
     }
 
@@ -120,7 +128,24 @@ package struct LatestTable: Sendable {
     /// As ``readings(matching:)``, each with its last `values`: 0 to ``Limits/historyValues``.
     package func entries(matching globs: [Glob], values: Int) -> [Entry] {
         places(matching: globs).map {
-            Entry(stored: rows[$0].stored, history: history(at: $0, values), interval: rows[$0].interval)
+            Entry(
+                stored: rows[$0].stored, owner: rows[$0].owner, arrival: rows[$0].arrival,
+                history: history(at: $0, values), interval: rows[$0].interval)
+        }
+    }
+
+    /// In no particular order, and without their last values.
+    package var allEntries: [Entry] {
+        rows.map { Entry(stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: nil) }
+    }
+
+    /// Those of the ends that concern a series of the table.
+    func known(of ends: [ValueEnd]) -> [ValueEnd] {
+        var metrics = Dictionary(ends.map { ($0.device, Set<String>()) }) { first, _ in first }
+        for row in rows { metrics[row.stored.reading.series.device]?.insert(row.stored.reading.series.metric) }
+        return ends.filter { end in
+            let known = metrics[end.device] ?? []
+            return end.metric.map(known.contains) ?? !known.isEmpty
         }
     }
 
@@ -154,7 +179,7 @@ package struct LatestTable: Sendable {
         if let place = places[key] { return place }
         guard rows.count < Limits.series, !stored.reading.series.isDownsampled else { return nil }
         places[key] = rows.count
-        rows.append(Row(owner: owner, stored: stored, isOfThisRun: false))
+        rows.append(Row(owner: owner, stored: stored))
         values.append(contentsOf: repeatElement(0, count: Self.length))
         return rows.count - 1
     }

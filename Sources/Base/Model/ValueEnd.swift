@@ -1,0 +1,13 @@
+/// From this time on, a series has no value until its next reading. It is not stored.
+package struct ValueEnd: Hashable, Sendable {
+    package let device: DeviceID
+    /// `nil` for all series of the device.
+    package let metric: String?
+    package let stamp: Stamp
+
+    package init(of device: DeviceID, metric: String? = nil, at stamp: Stamp) {
+        self.device = device
+        self.metric = metric
+        self.stamp = stamp
+    }
+}

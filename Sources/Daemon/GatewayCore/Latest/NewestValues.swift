@@ -1,0 +1,72 @@
+import Environment
+package import Model
+import RingLog
+
+/// The newest reading of a series, and whether it still holds.
+package struct NewestValue: Sendable {
+    package let entry: LatestTable.Entry
+    /// The gateway that has stored it.
+    package let owner: LogOwners.Owner
+    /// `true` if the series belongs to the site, and not to that gateway.
+    package let isOfSite: Bool
+    /// When its source has ended the value; `nil` if it has not.
+    package let endedAt: Milliseconds?
+
+    package var reading: Reading { entry.stored.reading }
+}
+
+extension GatewayCore {
+    /// The table behind `latest`, the page and the retained topics. A series of the site comes once, whichever gateways have
+    /// stored it. Those come first, and then the series of each gateway.
+    ///
+    /// - Parameters:
+    ///   - entries: Of ``latest`` and ``copiedLatest``.
+    ///   - isOfSite: Gets a device, and the name of the gateway that has stored its reading.
+    package func newestValues(
+        among entries: [LatestTable.Entry], owners: LogOwners, isOfSite: (DeviceID, String) -> Bool
+    ) -> [NewestValue] {
+        let (clock, endsOfPeers) = (ring.clock, endsOfPeers)
+        func value(_ entry: LatestTable.Entry, isOfSite: Bool) -> NewestValue {
+            let relevant =
+                isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]
+            return NewestValue(
+                entry: entry, owner: owners[entry], isOfSite: isOfSite,
+                endedAt: relevant.compactMap { $0.time(after: entry.stored.reading, clock: clock) }.min())
+        }
+        var ofSite: [Series: LatestTable.Entry] = [:]
+        var others: [NewestValue] = []
+        for entry in entries {
+            let series = entry.stored.reading.series
+            if !isOfSite(series.device, owners[entry].name) {
+                others.append(value(entry, isOfSite: false))
+            } else if ofSite[series]?.isOlder(than: entry, clock) != false {
+                ofSite[series] = entry
+            }
+        }
+        return ofSite.sorted { $0.key < $1.key }.map { value($1, isOfSite: true) } + others
+    }
+
+    /// Adds a reading of an earlier process to the newest readings, unless this process has one of the same series.
+    ///
+    /// - Parameter owner: The gateway that has stored it, if the ring may no longer have its log.
+    package mutating func recall(_ stored: StoredReading, of owner: NodeID? = nil) {
+        guard owner != nil || ring.isCopy(stored.log) else { return latest.recall(stored) }
+        guard let owner = owner ?? ring.owner(ofCopy: stored.log) else { return }
+        copiedLatest.updateCopy(stored, of: owner, clock: ring.clock, arrival: nil)
+    }
+}
+
+extension LogOwners {
+    /// The ring may have given up the log of a quiet series.
+    package subscript(entry: LatestTable.Entry) -> Owner { entry.owner.map { self[$0] } ?? self[entry.stored.log] }
+}
+
+extension LatestTable.Entry {
+    /// The clock of a board without the time may be months behind. Then the order of arrival is the better guess.
+    fileprivate func isOlder(than other: Self, _ clock: ClockTable) -> Bool {
+        let (ours, theirs) = (clock.time(of: stored.reading.stamp), clock.time(of: other.stored.reading.stamp))
+        guard !ours.isTrusted || !theirs.isTrusted, arrival != other.arrival else { return ours.time < theirs.time }
+        guard let arrival, let later = other.arrival else { return arrival == nil }
+        return arrival < later
+    }
+}

@@ -1,0 +1,79 @@
+import Environment
+import GossipState
+import Model
+import RingLog
+
+/// When each value, or all values of a device, have last ended at one gateway.
+struct ValueEnds: Sendable {
+    private struct Key: Hashable {
+        let device: DeviceID
+        let metric: String?
+    }
+
+    private var stamps: [Key: Stamp] = [:]
+
+    mutating func insert(_ end: ValueEnd) { stamps[Key(device: end.device, metric: end.metric)] = end.stamp }
+
+    /// The time of an end that is later than the reading; `nil` if there is none.
+    func time(after reading: Reading, clock: ClockTable) -> Milliseconds? {
+        guard !stamps.isEmpty else { return nil }
+        let candidates = [reading.series.metric, nil].compactMap {
+            stamps[Key(device: reading.series.device, metric: $0)]
+        }
+        return candidates.filter { end in
+            guard end.boot != reading.stamp.boot else { return reading.stamp.uptime < end.uptime }
+            return clock.time(of: reading.stamp).time < clock.time(of: end).time
+        }.map { clock.time(of: $0).time }.min()
+    }
+}
+
+extension GatewayCore {
+    /// Ends of series that have never had a value are ignored, so the tables bound their number.
+    mutating func endValues(_ new: [ValueEnd], now: MonotonicInstant) {
+        for end in latest.known(of: new) + copiedLatest.known(of: new) {
+            ends.insert(end)
+            guard cluster?.stage.hasStarted == true else { continue }
+            let key = Self.key(of: "\(end.device)\n\(end.metric ?? "")")
+            publish(end.encoded, as: StateName(ClusterSpace.ends, key), now: now)
+        }
+    }
+
+    var endsOfPeers: [NodeID: ValueEnds] {
+        var all: [NodeID: ValueEnds] = [:]
+        for entry in cluster?.gossip.ownEntries(ClusterSpace.ends) ?? [] where entry.node != cluster?.node {
+            if let end = try? ValueEnd(encoded: entry.value) { all[entry.node, default: ValueEnds()].insert(end) }
+        }
+        return all
+    }
+}
+
+// Device and metric as texts (an empty metric means all), boot id, uptime, wall offset and trust. Further bytes are ignored.
+extension ValueEnd {
+    fileprivate var encoded: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(text: device.rawValue)
+        bytes.append(text: metric ?? "")
+        bytes.append(fixed: stamp.boot.high)
+        bytes.append(fixed: stamp.boot.low)
+        bytes.append(signed: stamp.uptime.rawValue)
+        bytes.append(signed: stamp.wallOffset.rawValue)
+        bytes.append(flag: stamp.isTrusted)
+        return bytes
+    }
+
+    fileprivate init(encoded: [UInt8]) throws {
+        var reader = ByteReader(encoded)
+        let name = try reader.text(limit: GossipLimits.valueBytes, "device")
+        let metric = try reader.text(limit: Limits.metricNameBytes, "metric")
+        let boot = BootID(high: try reader.fixed(UInt64.self), low: try reader.fixed(UInt64.self))
+        let (uptime, wallOffset) = (try reader.signed(), try reader.signed())
+        // Their sum must not overflow.
+        guard let device = DeviceID(validating: name), max(uptime.magnitude, wallOffset.magnitude) < 1 << 60 else {
+            throw FormatError.invalid("end of a value")
+        }
+        let stamp = Stamp(
+            boot: boot, uptime: Microseconds(uptime), wallOffset: Microseconds(wallOffset), isTrusted: try reader.flag()
+        )
+        self.init(of: device, metric: metric.isEmpty ? nil : metric, at: stamp)
+    }
+}

@@ -1,0 +1,63 @@
+import Model
+
+/// Decides when the values in the messages of one device were measured. Pure.
+struct MessageTimes: Sendable {
+    /// Milliseconds. A state published again that is older than this is no sign of life from its device.
+    private static let repeatedAfter: Int64 = 600_000
+
+    /// Uptime assigned to the last queued message that had no time of its own.
+    private var lastQueued = Microseconds(.min)
+
+    /// The best estimate of when the values of a message were measured.
+    ///
+    /// | message | time | quality |
+    /// |---|---|---|
+    /// | delivered without a delay | arrival | `good` |
+    /// | queued by the broker, with the device's time | the device's time | `good` |
+    /// | queued by the broker, without a time | arrival, each at least 1 ms after the previous | `stale` |
+    /// | repeats a state that is known to be old | arrival | `stale` |
+    mutating func moment(
+        of decoded: Decoded, _ input: RoutedMessage
+    ) -> (stamp: Stamp, quality: Quality, age: Duration) {
+        let stamp = input.stamp
+        guard input.isQueued || decoded.isTimeOfValues else { return (stamp, .good, .zero) }
+        var age: Int64?
+        if stamp.isTrusted, let time = decoded.measurements.first?.deviceTime {
+            // Programs write the year 1 or 1601 for a time that was never set.
+            age = stamp.wall.rawValue &- max(time.rawValue, 0)
+        }
+        guard input.isQueued else {
+            guard let age, age > Self.repeatedAfter else { return (stamp, .good, .zero) }
+            return (stamp, .stale, .milliseconds(age))
+        }
+        if let age, (0...Limits.queuedMilliseconds).contains(age) {
+            return (stamp.earlier(by: Microseconds(age * 1000)), .good, .milliseconds(age))
+        }
+        lastQueued = max(stamp.uptime, Microseconds(lastQueued.rawValue &+ 1000))
+        return (stamp.earlier(by: Microseconds(stamp.uptime.rawValue - lastQueued.rawValue)), .stale, .zero)
+    }
+
+    /// The time of a value that says when it was measured; `nil` if that is in the future or implausibly long ago.
+    static func time(of value: Measurement, _ input: RoutedMessage) -> (stamp: Stamp, quality: Quality)? {
+        let age: Int64
+        var quality = Quality.good
+        if case .earlier(let milliseconds) = value.timing {
+            age = milliseconds
+            if input.isQueued { quality = .stale }
+        } else {
+            guard input.stamp.isTrusted, let time = value.deviceTime else { return nil }
+            age = input.stamp.wall.rawValue &- time.rawValue
+        }
+        guard (0...Limits.queuedMilliseconds).contains(age) else { return nil }
+        return (input.stamp.earlier(by: Microseconds(age * 1000)), quality)
+    }
+
+    /// `true` for a value of a batch whose time cannot be used, as one of the clocks is wrong. It is not the present value.
+    static func isHistory(_ value: Measurement, of decoded: Decoded, _ input: RoutedMessage) -> Bool {
+        guard value.timing == .history || value.timing == .atDeviceTime, let time = value.deviceTime,
+            (time.rawValue &- input.stamp.wall.rawValue).magnitude > 60_000
+        else { return false }
+        return value.timing == .history
+            || [decoded.measurements.first, decoded.measurements.last].contains { $0?.deviceTime != time }
+    }
+}

@@ -1,0 +1,161 @@
+package import Model
+
+/// What a device knows of its values besides its readings. It is not stored.
+package enum SourceReport: Hashable, Sendable {
+    /// A value within the `deadband` has arrived. The reading has the last stored value, and the time of that arrival.
+    case unchanged(Reading)
+    /// The driver has read its source, which still has the last stored value.
+    case stillHolds(Reading)
+    /// The device has sent a message, so the values that it sends only on change still hold.
+    case heard(DeviceID, Stamp, ChangeDeclarations)
+    case ended(ValueEnd)
+    /// Several attempts in a row to read the device have failed. That ends its values.
+    case unreachable(DeviceID, Stamp)
+
+    package var end: ValueEnd? {
+        switch self {
+        case .ended(let end): end
+        case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
+        case .unchanged, .stillHolds, .heard: nil
+        }
+    }
+}
+
+/// Finds in the messages of one device which of its values have ended, and which still hold. Pure.
+///
+/// | message | report |
+/// |---|---|
+/// | `null`, `unavailable`, or a sensor's sign of a failure | that value has ended |
+/// | a will, unless the device sleeps between its readings | all values have ended |
+/// | the third failed poll in a row | all values have ended |
+/// | any other with a value | the values that are sent on change still hold |
+/// | retained, queued or repeated | none, as it says nothing of the present |
+struct SourceWatch: Sendable {
+    /// As the device has last reported it.
+    private enum Presence: Sendable {
+        case unknown
+        /// Without the time if the message was retained.
+        case offline(since: Microseconds?)
+        /// `mayBeWaking` is `true` if it was offline long enough to have slept.
+        case online(since: Microseconds, mayBeWaking: Bool)
+    }
+
+    /// Microseconds. A fast sensor must not fill the queue of the rules.
+    static let confirmationInterval: Int64 = 500_000
+    /// Microseconds. Another gateway may have stored a value meanwhile, so a lasting absence is reported again.
+    private static let absenceInterval: Int64 = 60_000_000
+    /// Microseconds. A device that sleeps is offline for at least this time.
+    private static let shortestSleep: Int64 = 30_000_000
+    /// Microseconds. It includes one and a half keep-alives, after which the broker sends the will.
+    private static let longestWake: Int64 = 120_000_000
+    private static let failureLimit = 3
+    /// The last levels of the topics that have wills.
+    private static let presenceLevels = ["/LWT", "/online", "/availability", "/status"]
+    /// Only those Shelly devices have them that sleep.
+    private static let batteryMetrics = ["devicepower:0.battery.percent", "sensor.battery"]
+
+    private let device: DeviceID
+    private var declarations = ChangeDeclarations()
+    private var presence = Presence.unknown
+    private var failedReads = 0
+    private var heardAt: Microseconds?
+    /// When the absence of each metric was last reported.
+    private var absences: [String: Microseconds] = [:]
+
+    init(_ device: DeviceID, rules: [ValueRule]) {
+        self.device = device
+        declarations.add(nil, rules: rules)
+    }
+
+    /// The configuration has changed.
+    mutating func adopt(_ rules: [ValueRule]) {
+        declarations = ChangeDeclarations()
+        declarations.add(nil, rules: rules)
+    }
+
+    /// Another gateway has read the device.
+    mutating func forgetFailures() { failedReads = 0 }
+
+    /// - Parameters:
+    ///   - decoded: After the `rules` were applied.
+    ///   - series: With the readings of the message.
+    ///   - isOld: `true` if the message repeats a state that is known to be old.
+    mutating func observe(
+        _ decoded: Decoded, _ input: RoutedMessage, _ series: SeriesTable, isOld: Bool,
+        into reports: inout [SourceReport]
+    ) {
+        declarations.add(decoded.sentOnChange, rules: input.rules)
+        let stamp = input.stamp
+        let isOnline = Self.isOnline(by: decoded, input.message)
+        guard !input.message.isRetained, !input.isQueued, !isOld else {
+            if let isOnline { presence = isOnline ? .unknown : .offline(since: nil) }
+            return
+        }
+        countFailedRead(decoded, input, &reports)
+        for metric in decoded.absent + decoded.rejections.compactMap(\.failedMetric) {
+            end(input.rules.storedName(of: metric), at: stamp, series, &reports)
+        }
+        if isOnline == false { return receiveWill(at: stamp, series, &reports) }
+        if isOnline == true { receiveBirth(at: stamp.uptime) }
+        guard !decoded.measurements.isEmpty, !declarations.isEmpty else { return }
+        if let heardAt, stamp.uptime.rawValue - heardAt.rawValue < Self.confirmationInterval { return }
+        heardAt = stamp.uptime
+        reports.append(.heard(device, stamp, declarations))
+    }
+
+    /// - Parameter metric: Its stored name.
+    mutating func end(_ metric: String, at stamp: Stamp, _ series: SeriesTable, _ reports: inout [SourceReport]) {
+        if let reportedAt = absences[metric] {
+            let hasHadValue = series.latest(metric: metric).map { $0.stamp.uptime >= reportedAt } == true
+            guard hasHadValue || stamp.uptime.rawValue - reportedAt.rawValue >= Self.absenceInterval else { return }
+        } else if absences.count >= SeriesTable.limit {
+            absences = [:]
+        }
+        absences[metric] = stamp.uptime
+        reports.append(.ended(ValueEnd(of: device, metric: metric, at: stamp)))
+    }
+
+    /// Only a driver's message, which has no topic, speaks for the whole device.
+    private mutating func countFailedRead(_ decoded: Decoded, _ input: RoutedMessage, _ reports: inout [SourceReport]) {
+        let hasFailed = decoded.measurements.isEmpty && decoded.rejections.contains { $0.reason == .readFailed }
+        failedReads = hasFailed && input.message.topic.isEmpty ? failedReads + 1 : 0
+        if failedReads == Self.failureLimit { reports.append(.unreachable(device, input.stamp)) }
+    }
+
+    // MARK: Wills
+
+    /// `nil` unless the message is a will, or the opposite of one.
+    private static func isOnline(by decoded: Decoded, _ message: Message) -> Bool? {
+        // Sparkplug has no word in its payload.
+        if let last = decoded.measurements.last, decoded.measurements.count == 1, last.metric == "online",
+            case .flag(let isOnline) = last.value
+        {
+            return isOnline
+        }
+        guard message.payload.count < 24, presenceLevels.contains(where: message.topic.utf8.ends) else { return nil }
+        if message.hasWillPayload { return false }
+        return decoded.measurements.first?.value == .flag(true) ? true : nil
+    }
+
+    private mutating func receiveBirth(at time: Microseconds) {
+        var mayBeWaking = false
+        if case .offline(let since) = presence {
+            mayBeWaking = since.map { time.rawValue - $0.rawValue >= Self.shortestSleep } != false
+        }
+        presence = .online(since: time, mayBeWaking: mayBeWaking)
+    }
+
+    /// A sensor on a battery disconnects after each reading, and its values must hold until the next.
+    private mutating func receiveWill(at stamp: Stamp, _ series: SeriesTable, _ reports: inout [SourceReport]) {
+        var sleeps = Self.batteryMetrics.contains(where: series.contains)
+        if case .online(let since, mayBeWaking: true) = presence {
+            sleeps = sleeps || stamp.uptime.rawValue - since.rawValue < Self.longestWake
+        }
+        presence = .offline(since: stamp.uptime)
+        if !sleeps { reports.append(.ended(ValueEnd(of: device, at: stamp))) }
+    }
+}
+
+extension String.UTF8View {
+    fileprivate func ends(with suffix: String) -> Bool { reversed().starts(with: suffix.utf8.reversed()) }
+}

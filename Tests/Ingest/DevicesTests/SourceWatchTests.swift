@@ -1,0 +1,103 @@
+import Decoders
+import Devices
+import Model
+import Testing
+
+/// A device that gets one message each second.
+private struct WatchedDevice {
+    private var state = DeviceState(id: DeviceID("d"), createdAt: start)
+    private let decoder: any Decoder
+    var rules: [ValueRule] = []
+    var second: Int64 = 0
+
+    init(_ kind: DecoderKind) { decoder = kind.makeDecoder(DecoderSettings()) }
+
+    mutating func reports(_ topic: String, _ payload: String, isQueued: Bool = false, retained: Bool = false)
+        -> [SourceReport]
+    {
+        second += 1
+        let input = RoutedMessage(
+            message: message(payload, topic: topic, retained: retained), decoder: decoder, stamp: stamp(second * 1000),
+            isQueued: isQueued, rules: rules)
+        return state.process([input], now: after(.seconds(second))).sourceReports
+    }
+
+    /// `*` stands for all metrics.
+    mutating func ends(_ topic: String, _ payload: String) -> [String] {
+        reports(topic, payload).compactMap(\.end).map { $0.metric ?? "*" }
+    }
+
+    mutating func holds(_ metric: String, _ value: Value, after topic: String, _ payload: String) -> Bool {
+        reports(topic, payload).contains { report in
+            guard case .heard(_, _, let declarations) = report else { return false }
+            return declarations.includes(metric, value)
+        }
+    }
+}
+
+@Suite struct SourceWatchTests {
+    @Test(arguments: [
+        (DecoderKind.json, "a", #"{"p":3600,"t":1}"#, #"{"p":null,"t":1}"#, "p"),
+        (.json, "a", #"{"p":3600}"#, #"{"p":"unavailable"}"#, "p"),
+        (.json, "a", #"{"temp":20}"#, #"{"temp":-127}"#, "temp"),
+        (.number, "a", "20", "nan", "value"),
+        (.tasmota, "tele/d/SENSOR", #"{"A":{"Humidity":5}}"#, #"{"A":{"Humidity":nan}}"#, "A.Humidity"),
+        (.shelly, "d/status/temperature:100", #"{"tC":20}"#, #"{"tC":null}"#, "temperature:100.tC"),
+        (.esphome, "d/sensor/air/state", "20", "nan", "air"),
+        (.victron, "N/x/battery/1/Soc", #"{"value":80}"#, #"{"value":null}"#, "Soc"),
+        (.zigbee2mqtt, "zigbee2mqtt/d", #"{"power":5}"#, #"{"power":null}"#, "power"),
+    ])
+    func `a stated absence ends its value, once for each value`(
+        kind: DecoderKind, topic: String, value: String, absence: String, metric: String
+    ) {
+        var device = WatchedDevice(kind)
+        #expect(
+            [value, absence, absence, value, absence].map { device.ends(topic, $0) } == [
+                [], [metric], [], [], [metric],
+            ])
+    }
+
+    @Test(arguments: [
+        (DecoderKind.tasmota, "tele/d/LWT", "Offline"), (.shelly, "d/online", "false"),
+        (.esphome, "d/status", "offline"),
+        (.zigbee2mqtt, "zigbee2mqtt/d/availability", #"{"state":"offline"}"#),
+    ])
+    func `a will ends all values, unless it is old`(kind: DecoderKind, topic: String, will: String) {
+        var device = WatchedDevice(kind)
+        #expect(device.reports(topic, will, retained: true).isEmpty)
+        #expect(device.reports(topic, will, isQueued: true).isEmpty)
+        #expect(device.ends(topic, will) == ["*"])
+    }
+
+    @Test(arguments: [(600, 20, false), (5, 20, true), (600, 600, true)] as [(Int64, Int64, Bool)])
+    func `the will of a sensor that sleeps ends nothing`(offline: Int64, online: Int64, ends: Bool) {
+        var device = WatchedDevice(.tasmota)
+        _ = device.ends("tele/d/LWT", "Offline")
+        device.second += offline
+        _ = device.ends("tele/d/LWT", "Online")
+        device.second += online
+        #expect(device.ends("tele/d/LWT", "Offline") == (ends ? ["*"] : []))
+    }
+
+    @Test func `a Shelly keeps its power current, but not the temperature of a probe`() {
+        var device = WatchedDevice(.shelly)
+        #expect(device.holds("switch:0.apower", .number(0), after: "d/status/sys", #"{"uptime":5}"#) == true)
+        #expect(device.holds("temperature:100.tC", .number(5), after: "d/status/sys", #"{"uptime":6}"#) == false)
+        #expect(device.holds("switch:0.apower", .number(0), after: "d/online", "false") == false)
+    }
+
+    @Test func `a rule declares a value under its new name, and outranks the decoder`() {
+        var (door, motion) = (ValueRule("contact"), ValueRule("motion"))
+        door.rename = "door"
+        door.isSentOnChange = true
+        motion.isSentOnChange = false
+        var device = WatchedDevice(.json)
+        device.rules = [door]
+        #expect(device.holds("door", .flag(true), after: "a", #"{"battery":90}"#) == true)
+        #expect(device.holds("probe", .number(5), after: "a", #"{"battery":90}"#) == false)
+        device = WatchedDevice(.esphome)
+        device.rules = [motion]
+        #expect(device.holds("float", .flag(true), after: "d/sensor/wifi/state", "-60") == true)
+        #expect(device.holds("motion", .flag(true), after: "d/sensor/wifi/state", "-60") == false)
+    }
+}
