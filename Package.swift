@@ -458,7 +458,7 @@ addFolder(
                 "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads",
             ], fast),
         module("Plant", ["Environment", "Model"], fast),
-        module("SiteSimulator", ["Duties", "Model", "Rules", "SiteVersions", "StateSimulator"], fast),
+        module("SiteSimulator", ["Duties", "Model", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
             "TestKit",
@@ -574,7 +574,7 @@ case let names:
 }
 
 // Only their simulator needs the rules optimized, which takes much longer than all of their own tests.
-if package.targets.contains(where: { $0.name == "SiteSimulator" }) {
+if package.targets.contains(where: { $0.name == "Simulator" }) {
     targetsByName["Rules"]?.swiftSettings?.append(optimized)
 }
 

@@ -11,7 +11,7 @@ struct PlantCommand: ParsableCommand {
 
     @Option(
         help:
-            "One of \(PlantScenario.scripted.map(\.name).joined(separator: ", ")). Otherwise each seed draws its faults."
+            "One of \(PlantScenario.all.map(\.name).joined(separator: ", ")). Otherwise each seed draws its faults."
     )
     var scenario: String?
 
@@ -22,12 +22,12 @@ struct PlantCommand: ParsableCommand {
     var trace = false
 
     func run() throws {
-        let scripted = PlantScenario.scripted.first { $0.name == scenario }
+        let scripted = PlantScenario.all.first { $0.name == scenario }
         if let scenario, scripted == nil { throw ValidationError("there is no scenario \(scenario)") }
         var exemptions = Exemptions()
         var failed = 0
         for seed in seeds.first...seeds.last {
-            let drawn = scripted ?? .random(seed: seed, boards: Int(seed % 3) + 1, length: .seconds(minutes * 60))
+            let drawn = scripted ?? PlantHistory.scenario(seed: seed, minutes: minutes)
             let history = PlantHistory.run(drawn, seed: seed, tracer: trace ? { print($0) } : nil)
             exemptions.add(history.judge.exemptions)
             guard let fault = history.faults.first else { continue }

@@ -1,16 +1,20 @@
 // Pure.
 
-/// A device on the network that can lose its power. Raw values are the ids in the site file.
-package enum PlantDevice: String, Hashable, Sendable, CaseIterable {
+/// A device that can lose its power. Raw values are the ids in the configuration.
+package enum PlantDevice: String, Hashable, Sendable {
     /// A Tasmota relay.
     case pump
     /// A Modbus coil.
     case heater
     /// A Modbus register with the power of the load.
     case meter
+    /// A GPIO output of the first board. It is off while that has no power, or its gateway is frozen.
+    case drain
+
+    package static let onNetwork: [PlantDevice] = [.pump, .heater, .meter]
 }
 
-/// An MQTT sensor. It is slow, as fast sensors hide most faults of a gateway.
+/// A sensor. Those on MQTT are slow, as fast sensors hide most faults of a gateway.
 package struct Sensor: Hashable, Sendable {
     package let name: String
     /// The longest time between two readings.
@@ -32,7 +36,7 @@ package struct Loop: Sendable {
     package let relay: PlantDevice
     package let sensor: Sensor
     /// The relay must go on below them, and off above them.
-    let limits: ClosedRange<Double>
+    package let limits: ClosedRange<Double>
     /// The values that are physically possible.
     let range: ClosedRange<Double>
     /// Per second, while the relay is on.

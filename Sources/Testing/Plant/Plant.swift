@@ -1,7 +1,7 @@
 // Pure.
 import Model
 
-/// The equipment of a site: a tank with a pump, a room with a heater, beds that may freeze, and a load with a meter.
+/// The equipment of a site: a tank with a pump, a room with a heater, a sump with a float switch, beds that may freeze, and a load with a meter.
 ///
 /// It has no code of a gateway. Its user carries the readings to the gateways, and their commands to ``switchRelay(_:isOn:)``.
 package struct Plant: Sendable {
@@ -11,6 +11,11 @@ package struct Plant: Sendable {
     package static let room = Loop(
         relay: .heater, sensor: Sensor("air", interval: .seconds(20)), limits: 16...18, range: -10...40, rise: 0.05,
         fall: 0.03)
+    /// Its quantity is the free room. The float is up from the lower limit until the upper one.
+    package static let sump = Loop(
+        relay: .drain, sensor: Sensor("float", interval: .seconds(1)), limits: 40...60, range: 0...100, rise: 0.4,
+        fall: 0.2)
+    /// Those on the network.
     package static let loops = [tank, room]
     /// Several, as each topic has its own gateway.
     package static let beds = (1...6).map { Sensor("bed-\($0)", interval: .seconds(20), step: 1) }
@@ -18,7 +23,12 @@ package struct Plant: Sendable {
     /// In kW.
     package static let fullLoad = 36.0
 
+    /// Gateways try again to deliver a notification within this time.
+    private static let retryTime = Duration.seconds(60)
+
     package let boards: Int
+    /// It has the sump only if its first board has GPIO lines.
+    package let allLoops: [Loop]
     package private(set) var now = Duration.zero
     package private(set) var faults: Set<PlantFault> = []
     /// In kWh.
@@ -27,11 +37,16 @@ package struct Plant: Sendable {
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
     private var running: Set<PlantDevice> = []
     private var isLoadOn = false
+    private var uplinkFailedAt: Duration?
+    /// How long the override of each relay may still last. Boards without the time count only while they run.
+    private var overrides: [PlantDevice: Duration] = [:]
+    private(set) var pumpRun = PumpRun()
 
-    package init(boards: Int) {
+    package init(boards: Int, hasSump: Bool = false) {
         self.boards = boards
+        allLoops = Self.loops + (hasSump ? [Self.sump] : [])
         values = Dictionary(uniqueKeysWithValues: Self.beds.map { ($0.name, 10) })
-        for loop in Self.loops { values[loop.sensor.name] = (loop.limits.lowerBound + loop.limits.upperBound) / 2 }
+        for loop in allLoops { values[loop.sensor.name] = (loop.limits.lowerBound + loop.limits.upperBound) / 2 }
     }
 
     // MARK: State
@@ -40,7 +55,10 @@ package struct Plant: Sendable {
 
     package func isOn(_ relay: PlantDevice) -> Bool { running.contains(relay) }
 
-    package func hasPower(_ device: PlantDevice) -> Bool { faults.isDisjoint(with: [.deviceOff(device), .blackout]) }
+    package func hasPower(_ device: PlantDevice) -> Bool {
+        guard device != .drain else { return hasPower(board: 0) && !has(.frozen, on: 0) }
+        return faults.isDisjoint(with: [.deviceOff(device), .blackout])
+    }
 
     package func hasPower(board: Int) -> Bool { faults.isDisjoint(with: [.board(board, .powerCut), .blackout]) }
 
@@ -58,9 +76,18 @@ package struct Plant: Sendable {
     /// `true` if at least ARP reaches the board.
     package func receivesFrames(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.deaf, on: board) }
 
-    /// The boards that run and reach the devices. They may lack their card or the time.
+    /// `true` while gateways that run do not hear each other. Each then does all the work, and they may disagree.
+    var isSplit: Bool { faults.contains { if case .separated = $0 { true } else { false } } }
+
+    /// `false` also for a while after an outage of the uplink.
+    var reachesPhone: Bool { uplinkFailedAt.map { now - $0 > Self.retryTime } != false }
+
+    func isOverridden(_ relay: PlantDevice) -> Bool { overrides[relay] != nil }
+
+    /// The boards that run and reach the devices. They may lack their card or the time. A split site has none.
     var capableBoards: [Int] {
-        (0..<boards).filter { board in
+        guard !isSplit else { return [] }
+        return (0..<boards).filter { board in
             hasPower(board: board) && !BoardFault.disabling.contains { faults.contains(.board(board, $0)) }
         }
     }
@@ -79,6 +106,8 @@ package struct Plant: Sendable {
         case .end(let fault): faults.remove(fault)
         case .set(let sensor, let value): values[sensor.name] = value
         case .load(let isOn): isLoadOn = isOn
+        case .override(let relay, _, _): overrides[relay] = PlantRules.overrideTime
+        case .stateLost: break
         }
         // A relay is off when its power returns, and a sensor then sends at once.
         running = running.filter(hasPower)
@@ -97,11 +126,18 @@ package struct Plant: Sendable {
     package mutating func advance(by elapsed: Duration) -> [(sensor: Sensor, value: Double)] {
         now += elapsed
         energy += power * elapsed.inSeconds / 3600
-        for loop in Self.loops {
+        if faults.contains(.noUplink) { uplinkFailedAt = now }
+        let capable = capableBoards.count
+        if capable == boards { overrides = overrides.mapValues { $0 - elapsed }.filter { $0.value > .zero } }
+        pumpRun.advance(
+            by: elapsed, isOn: isOn(.pump), isFull: value(of: Self.tank.sensor) > Self.tank.limits.upperBound,
+            isServed: capable > 0, isDisturbed: isSplit || isOverridden(.pump))
+        for loop in allLoops {
             let value = value(of: loop.sensor) + (isOn(loop.relay) ? loop.rise : -loop.fall) * elapsed.inSeconds
             values[loop.sensor.name] = min(max(value, loop.range.lowerBound), loop.range.upperBound)
         }
-        let readings = Self.sensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
+        let sensors = allLoops.map(\.sensor) + Self.beds
+        let readings = sensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
         for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
         return readings
     }

@@ -26,6 +26,10 @@ package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
     case deadProbe(String)
     /// No board, device or sensor has power.
     case blackout
+    /// No board reaches the phone or the receiver of uploads.
+    case noUplink
+    /// The gateway of one board gets no packet from that of another. Both still reach the devices.
+    case separated(from: Int, to: Int)
 
     package var description: String {
         switch self {
@@ -33,6 +37,8 @@ package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
         case .deviceOff(let device): "the \(device.rawValue) has no power"
         case .deadProbe(let name): "the probe of \(name) is dead"
         case .blackout: "the site has no power"
+        case .noUplink: "the site has no uplink"
+        case .separated(let from, let to): "board \(to) does not hear board \(from)"
         }
     }
 }
@@ -44,6 +50,10 @@ package enum PlantEvent: Hashable, Sendable, CustomStringConvertible {
     /// The weather or a person changes the quantity that the sensor measures.
     case set(Sensor, Double)
     case load(isOn: Bool)
+    /// A person holds a relay for ``PlantRules/overrideTime``, by a command on that board.
+    case override(PlantDevice, isOn: Bool, board: Int)
+    /// A board without power loses the saved state of its rules.
+    case stateLost(board: Int)
 
     package var description: String {
         switch self {
@@ -51,6 +61,9 @@ package enum PlantEvent: Hashable, Sendable, CustomStringConvertible {
         case .end(let fault): "ends: \(fault)"
         case .set(let sensor, let value): "\(sensor.name) becomes \(value)"
         case .load(let isOn): "the load goes \(isOn ? "on" : "off")"
+        case .override(let relay, let isOn, let board):
+            "a person holds the \(relay.rawValue) \(isOn ? "on" : "off") at board \(board)"
+        case .stateLost(let board): "board \(board) loses its state"
         }
     }
 }

@@ -11,6 +11,38 @@ package enum PlantRules {
     static let silence = Duration.seconds(70)
     /// The alarm that heats the room when its controls lack the time begins below it.
     static let coldRoom = 8.0
+    /// `max_on` and `rest` of the pump. Filling the tank takes about 90 s.
+    static let longestRun = Duration.seconds(135)
+    static let rest = Duration.seconds(90)
+    /// `min_on` of the drain.
+    package static let shortestDrain = Duration.seconds(10)
+    package static let overrideTime = Duration.seconds(10)
+    /// The default of `fault_delay`.
+    static let faultDelay = Duration.seconds(60)
+
+    /// The sump, for the file of the first board. Draining it takes much longer than `max_age`.
+    package static let sump = """
+        [[device]]
+        id = "\(Plant.sump.sensor.name)"
+        driver = "gpio"
+        line = 17
+
+        [[device]]
+        id = "\(PlantDevice.drain.rawValue)"
+        driver = "gpio"
+        line = 22
+        mode = "output"
+        min_on = "\(shortestDrain.text)"
+
+        [[control]]
+        name = "draining"
+        device = "\(PlantDevice.drain.rawValue)"
+        series = "\(Plant.sump.sensor.name)/level"
+        on_above = 0.5
+        off_below = 0.5
+        max_age = "10 s"
+
+        """
 
     /// The devices, controls and totals of the site file.
     ///
@@ -65,6 +97,9 @@ package enum PlantRules {
         interval = "1 s"
 
         \(control("filling", Plant.tank))
+        max_on = "\(longestRun.components.seconds) s"
+        rest = "\(rest.components.seconds) s"
+
         \(control("day", Plant.room))
         schedule = "06:00-18:00"
 

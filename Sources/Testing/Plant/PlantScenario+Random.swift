@@ -3,13 +3,22 @@ import Environment
 
 extension PlantScenario {
     /// Faults of all kinds, one or two at a time, while the weather and the load change. One seed gives one scenario.
-    package static func random(seed: UInt64, boards: Int, length: Duration) -> PlantScenario {
+    ///
+    /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, overrides and times of turmoil.
+    package static func random(seed: UInt64, boards: Int, length: Duration, isSimulated: Bool = false) -> PlantScenario
+    {
         var scenario = PlantScenario("random-\(boards)", boards: boards)
         var dice = Dice(generator: SeededRandom(seed: seed))
         // Each sensor has reported before the first fault.
         scenario.wait(5)
         while scenario.length < length {
-            let first = dice.fault(boards: boards)
+            let special = isSimulated ? dice.roll(0...11) : nil
+            if special == 0, boards > 1 {
+                scenario.addTurmoil(&dice)
+                continue
+            }
+            if special == 1 { scenario.add(dice.override(boards: boards)) }
+            let first = special == 2 ? .noUplink : dice.fault(boards: boards)
             let second = dice.fault(boards: boards)
             scenario.during(first) { scenario in
                 if dice.roll(0...3) == 0, first.mayOverlap(second) {
@@ -22,6 +31,37 @@ extension PlantScenario {
         // Longer than any property waits.
         scenario.wait(120)
         return scenario
+    }
+
+    /// A minute in which gateways are separated in changing ways, while faults overlap and all quantities jump. Then all is repaired.
+    private mutating func addTurmoil(_ dice: inout Dice) {
+        var faults: [PlantFault] = [.separated(from: 0, to: 1)]
+        add(.begin(faults[0]))
+        for _ in 0..<20 {
+            wait(dice.roll(0...6))
+            let board = dice.roll(0...boards - 1)
+            let other = (board + dice.roll(1...boards - 1)) % boards
+            var toggled: [PlantFault] = []
+            switch dice.roll(0...8) {
+            case 0, 1: toggled = [.board(board, .powerCut)]
+            case 2: toggled = [.separated(from: board, to: other), .separated(from: other, to: board)]
+            case 3: toggled = [dice.pick([.board(board, .frozen), .noUplink, .deviceOff(.pump)])]
+            case 4: add(dice.override(boards: boards))
+            case 5: add(.set(Plant.tank.sensor, dice.pick([20, 80])), .set(Plant.room.sensor, dice.pick([14, 20])))
+            default: add(.set(dice.pick(Array(Plant.beds.prefix(2))), dice.pick([-3, 10])))
+            }
+            for fault in toggled where fault != faults[0] && faults.allSatisfy({ $0 == fault || $0.mayOverlap(fault) })
+            {
+                if let place = faults.firstIndex(of: fault) {
+                    add(.end(faults.remove(at: place)))
+                } else {
+                    faults.append(fault)
+                    add(.begin(fault))
+                }
+            }
+        }
+        for fault in faults.reversed() { add(.end(fault)) }
+        wait(130)
     }
 
     /// Waits for a random number of seconds. A bed or the load changes in that time.
@@ -44,9 +84,13 @@ private struct Dice {
 
     mutating func pick<Choice>(_ choices: [Choice]) -> Choice { choices[roll(0...choices.count - 1)] }
 
+    mutating func override(boards: Int) -> PlantEvent {
+        .override(pick([.pump, .heater]), isOn: pick([true, false]), board: roll(0...boards - 1))
+    }
+
     mutating func fault(boards: Int) -> PlantFault {
         switch roll(0...9) {
-        case 0, 1: .deviceOff(pick(PlantDevice.allCases))
+        case 0, 1: .deviceOff(pick(PlantDevice.onNetwork))
         case 2: .deadProbe(pick(Plant.sensors).name)
         case 3: .blackout
         default: .board(roll(0...boards - 1), pick(BoardFault.allCases))

@@ -5,8 +5,10 @@ extension PlantScenario {
     /// Each is the smallest case of one kind of fault.
     package static let scripted = [
         calm, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, filteredBoard, frozenBoard,
-        shortFrost, returningProbe, noTime,
+        shortFrost, returningProbe, noTime, longBlackout, deadBoard,
     ]
+    /// With those that need what only the simulator has.
+    package static let all = scripted + [deadUplink, unsentAlarm, lostState, shortDrain]
 
     /// Nothing fails, so every property must hold with any gateway.
     package static var calm: PlantScenario {
@@ -170,6 +172,89 @@ extension PlantScenario {
             scenario.add(.set(Plant.room.sensor, 0))
             scenario.wait(100)
         }
+        return scenario
+    }
+
+    /// The site loses its power for longer than `max_on` while the pump runs, and a frost ends meanwhile.
+    package static var longBlackout: PlantScenario {
+        var scenario = PlantScenario("long-blackout", boards: 2)
+        scenario.add(.set(Plant.beds[0], -3))
+        scenario.wait(25)
+        scenario.add(.set(Plant.tank.sensor, 20))
+        scenario.wait(15)
+        scenario.during(.blackout) { scenario in
+            scenario.add(.set(Plant.beds[0], 10))
+            scenario.wait(150)
+        }
+        scenario.wait(110)
+        return scenario
+    }
+
+    /// A board is dead for minutes.
+    package static var deadBoard: PlantScenario {
+        var scenario = PlantScenario("dead-board", boards: 2)
+        scenario.wait(10)
+        scenario.during(.board(1, .powerCut)) { $0.wait(130) }
+        scenario.wait(70)
+        return scenario
+    }
+
+    /// A frost begins and ends while the phone is out of reach, and a board loses its power.
+    package static var deadUplink: PlantScenario {
+        var scenario = PlantScenario("dead-uplink", boards: 3)
+        for board in 0..<scenario.boards {
+            scenario.during(.noUplink) { scenario in
+                scenario.add(.set(Plant.beds[board], -3))
+                scenario.wait(90)
+                scenario.add(.set(Plant.beds[board], 10))
+                scenario.wait(5)
+                scenario.add(.begin(.board(board, .powerCut)))
+                scenario.wait(10)
+            }
+            scenario.wait(100)
+            scenario.add(.end(.board(board, .powerCut)))
+            scenario.wait(20)
+        }
+        return scenario
+    }
+
+    /// A frost begins and ends while the phone is out of reach, and then the whole site loses its power.
+    package static var unsentAlarm: PlantScenario {
+        var scenario = PlantScenario("unsent-alarm", boards: 2)
+        scenario.during(.noUplink) { scenario in
+            scenario.add(.set(Plant.beds[0], -3))
+            scenario.wait(90)
+            scenario.add(.set(Plant.beds[0], 10))
+            scenario.wait(20)
+            scenario.during(.blackout) { $0.wait(10) }
+        }
+        scenario.wait(100)
+        return scenario
+    }
+
+    /// Each board in turn returns without its state, while the frost that it knew of ends.
+    package static var lostState: PlantScenario {
+        var scenario = PlantScenario("lost-state", boards: 2)
+        for board in 0..<scenario.boards {
+            scenario.add(.set(Plant.beds[0], -3), .load(isOn: true))
+            scenario.wait(45)
+            scenario.during(.board(board, .powerCut)) { scenario in
+                scenario.add(.stateLost(board: board))
+                scenario.wait(1)
+            }
+            scenario.add(.set(Plant.beds[0], 10))
+            scenario.wait(80)
+        }
+        return scenario
+    }
+
+    /// The sump is empty before the minimum time of its pump is over.
+    package static var shortDrain: PlantScenario {
+        var scenario = PlantScenario("short-drain", boards: 1)
+        scenario.add(.set(Plant.sump.sensor, 20))
+        scenario.wait(5)
+        scenario.add(.set(Plant.sump.sensor, 70))
+        scenario.wait(60)
         return scenario
     }
 }

@@ -1,5 +1,4 @@
 import Duties
-import Rules
 import SiteVersions
 
 /// One board of a simulated site: its card, its links, and the process that may run on it.
@@ -8,20 +7,16 @@ final class SimulatedBoard {
     final class Process {
         var duties: DutyMachine
         var versions: VersionMachine
-        var rules: RuleEngine
         /// The duties whose work it does.
         var working: Set<DutyID> = []
         var applied: SiteVersion.Key?
         /// The peers that its membership has as alive, and since when each has been out of reach.
         var alive: [String] = []
         var unreachableSince: [String: Duration] = [:]
-        /// The notification that it is delivering.
-        var delivery: (id: RuleLedger.EntryID, content: SiteNotification)?
 
-        init(duties: DutyMachine, versions: VersionMachine, rules: RuleEngine) {
+        init(duties: DutyMachine, versions: VersionMachine) {
             self.duties = duties
             self.versions = versions
-            self.rules = rules
         }
     }
 
@@ -37,22 +32,12 @@ final class SimulatedBoard {
     /// When its last message to each board arrives. A stream keeps the order.
     var lastArrival: [Int: Duration] = [:]
     var reachesDevices = true
-    var reachesPhone = true
 
-    // The card.
+    /// Those on its card.
     var versions: [SiteVersion] = []
-    var savedRules: [UInt8]?
-    /// The last total in its ring.
-    var storedTotal: Double?
 
     init(index: Int) {
         self.index = index
         name = "g\(index)"
-    }
-
-    func wipeCard() {
-        versions = []
-        savedRules = nil
-        storedTotal = nil
     }
 }

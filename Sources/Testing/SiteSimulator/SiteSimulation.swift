@@ -1,10 +1,9 @@
 import Duties
 import Model
-import Rules
 import SiteVersions
 import StateSimulator
 
-/// Two to five gateways of a site with a meter, a sensor, two alarms, two relays, an energy total and a phone. One seed gives one history.
+/// The duties and site files of two to five gateways. One seed gives one history. The rules run in the main simulator, with its plant.
 ///
 /// The machines are those of the daemon. This file connects them with the network and the card; `SiteSimulation+Episodes.swift` has the
 /// faults and the properties.
@@ -15,20 +14,12 @@ package final class SiteSimulation {
         case failuresNotReported
         case reportsOfDeadReplayed
         case dutiesForgottenOnReturn
-        case readingsNotForwarded
-        case ruleStateNotSent
-        case ledgerNotSaved
-        case finishedWithoutDelivery
         case versionNotTransferred
         case ownVersionPreferred
-        case minimumTimeEndsDemand
-        case relayStatesIgnored
-        case deathsNotReported
     }
 
     /// The membership's time to a death.
     private static let deathTime = Duration.seconds(9)
-    private static let deliveryTicket: UInt64 = 1
 
     let scheduler: Scheduler
     let bug: PlantedBug?
@@ -37,24 +28,17 @@ package final class SiteSimulation {
     var violations: [String] = []
     private let trace: ((String) -> Void)?
 
-    /// The sensor's value; `nil` while it is silent.
-    var temperature: Double? = 10
-    /// The board at whose broker the sensor is.
-    var broker = 0
-    /// The notifications that have reached the phone.
-    var messages: [(alarm: String, subjects: String, isActive: Bool, at: Duration)] = []
-    var relays = [SiteFile.heater: SimulatedRelay(), SiteFile.fan: SimulatedRelay()]
-    var totals: [(value: Double, at: Duration)] = []
+    private(set) var takeovers = 0
     var lastPoll = Duration.zero
 
     /// - Returns: The first violated property, with its details.
     package static func run(
         seed: UInt64, bug: PlantedBug? = nil, trace: ((String) -> Void)? = nil
-    ) -> (notifications: Int, violation: String?) {
+    ) -> (takeovers: Int, violation: String?) {
         let simulation = SiteSimulation(seed: seed, bug: bug, trace: trace)
         simulation.runEpisodes(seed: seed)
         simulation.scheduler.finish()
-        return (simulation.messages.count, simulation.violations.first.map { "seed \(seed): \($0)" })
+        return (simulation.takeovers, simulation.violations.first.map { "seed \(seed): \($0)" })
     }
 
     private init(seed: UInt64, bug: PlantedBug?, trace: ((String) -> Void)?) {
@@ -68,16 +52,6 @@ package final class SiteSimulation {
 
     private func now(_ board: SimulatedBoard) -> Duration { scheduler.now + board.clockOffset }
 
-    private func stamp(_ board: SimulatedBoard) -> Stamp {
-        Stamp(
-            boot: BootID(high: 0, low: 0), uptime: Microseconds(now(board).nanoseconds / 1000),
-            wallOffset: Microseconds(-board.clockOffset.nanoseconds / 1000), isTrusted: true)
-    }
-
-    private func store(_ value: Double, of series: Series, at board: SimulatedBoard) {
-        step(board, rules: .inputs([.stored(Reading(series: series, stamp: stamp(board), value: .number(value)))]))
-    }
-
     private var wall: Milliseconds { Milliseconds(scheduler.now.nanoseconds / 1_000_000) }
 
     // MARK: Processes
@@ -89,22 +63,17 @@ package final class SiteSimulation {
         let process = SimulatedBoard.Process(
             duties: DutyMachine(
                 name: board.name, run: scheduler.random(), isAlone: bug == .dutiesForgottenOnReturn, now: now(board)),
-            versions: VersionMachine(stored: board.versions.map(\.header)),
-            rules: RuleEngine(name: board.name, run: scheduler.random(), saved: board.savedRules))
+            versions: VersionMachine(stored: board.versions.map(\.header)))
         board.process = process
         configure(board)
         repeating(on: board, every: .milliseconds(250)) { [self] in
             step(board, duties: .tick)
             step(board, versions: .tick)
-            step(board, rules: .tick)
-            notify(from: board)
         }
         repeating(on: board, every: .seconds(1)) { [self] in
             updateMembers(of: board, process)
             poll(from: board, process)
-            lookAtRelays(from: board)
         }
-        repeating(on: board, every: .seconds(10)) { [self] in reportConditions(of: board, process) }
     }
 
     func cutPower(_ board: SimulatedBoard) {
@@ -114,7 +83,7 @@ package final class SiteSimulation {
     }
 
     /// Runs `action` unless the process has ended by then.
-    func on(_ board: SimulatedBoard, after delay: Duration, _ action: @escaping () -> Void) {
+    private func on(_ board: SimulatedBoard, after delay: Duration, _ action: @escaping () -> Void) {
         guard let process = board.process else { return }
         scheduler.after(delay) { [self] in
             guard board.process === process else { return }
@@ -179,6 +148,7 @@ package final class SiteSimulation {
                 }
             case .begin(let duty):
                 note("\(board.name) takes \(duty.name)")
+                takeovers += 1
                 process.working.insert(duty.id)
             case .end(let duty):
                 note("\(board.name) gives up \(duty.name)")
@@ -197,7 +167,7 @@ package final class SiteSimulation {
         }
     }
 
-    func record(_ hasReached: Bool, for duty: DutyID, at board: SimulatedBoard) {
+    private func record(_ hasReached: Bool, for duty: DutyID, at board: SimulatedBoard) {
         if bug != .failuresNotReported { step(board, duties: .attempt(duty, hasReached: hasReached)) }
     }
 
@@ -206,75 +176,6 @@ package final class SiteSimulation {
         record(board.reachesDevices, for: SiteFile.meter.id, at: board)
         guard board.reachesDevices else { return }
         lastPoll = scheduler.now
-        // One kWh in each second.
-        store(3_600_000, of: SiteFile.power, at: board)
-    }
-
-    /// The sensor sends to the board with the address, which moves when that board is off.
-    func publishTemperature() {
-        scheduler.after(.seconds(1)) { [self] in publishTemperature() }
-        if boards[broker].process == nil { broker = scheduler.pick(boards).index }
-        guard let temperature else { return }
-        let board = boards[broker]
-        on(board, after: .zero) { [self] in store(temperature, of: SiteFile.temperature, at: board) }
-    }
-
-    // MARK: Rules
-
-    func step(_ board: SimulatedBoard, rules event: RuleEngine.Event) {
-        guard let process = board.process else { return }
-        let directives = process.rules.step(event, duties: process.duties, at: stamp(board))
-        if let machine = process.rules.brokenInvariant { violations.append("invariant: \(machine) of \(board.name)") }
-        for directive in directives {
-            switch directive {
-            case .send(let bytes, let peer):
-                // The first byte is 1 for a state.
-                guard bug != (bytes[0] == 1 ? .ruleStateNotSent : .readingsNotForwarded) else { break }
-                transmit(from: board, to: peer) { self.step($0, rules: .message(bytes, from: board.name)) }
-            case .save(let bytes, let revision):
-                on(board, after: .milliseconds(5)) { [self] in
-                    if bug != .ledgerNotSaved { board.savedRules = bytes }
-                    step(board, rules: .saved(revision: revision))
-                }
-            case .store(let readings, _):
-                guard let total = readings.last(where: { $0.series.device == .derived })?.value.asNumber else { break }
-                board.storedTotal = total
-                totals.append((total, scheduler.now))
-            case .alarm(let change): note("\(board.name): \(change.text)")
-            case .switchRelay(let device, let isOn): switchRelay(device, isOn: isOn, from: board)
-            case .audit(let line): note("\(board.name): \(line.device) \(line.text), for \(line.source)")
-            case .duties(.attempt(let duty, let hasReached)): record(hasReached, for: duty, at: board)
-            case .duties(let event): step(board, duties: event)
-            case .answer(Self.deliveryTicket, _): deliver(from: board, process)
-            case .answer, .command: break
-            }
-        }
-    }
-
-    private func notify(from board: SimulatedBoard) {
-        guard let process = board.process, process.working.contains(SiteFile.phone.id), process.delivery == nil,
-            let next = process.rules.nextNotification(for: SiteFile.phone.id)
-        else { return }
-        process.delivery = next
-        step(board, rules: .sending(next.id, ticket: Self.deliveryTicket))
-    }
-
-    private func deliver(from board: SimulatedBoard, _ process: SimulatedBoard.Process) {
-        guard let (id, notification) = process.delivery else { return }
-        let isDelivered = board.reachesPhone
-        if isDelivered {
-            note("\(board.name) delivers \(notification.members["text"] ?? "")")
-            let members = notification.members
-            messages.append(
-                (members["alarm"] ?? "", members["series"] ?? "", members["state"] == "active", scheduler.now))
-        }
-        on(board, after: isDelivered ? scheduler.time(upTo: .milliseconds(hasFaults ? 3000 : 50)) : .seconds(1)) {
-            [self] in
-            process.delivery = nil
-            record(isDelivered, for: SiteFile.phone.id, at: board)
-            if isDelivered { step(board, rules: .answered) }
-            if isDelivered || bug == .finishedWithoutDelivery { step(board, rules: .finished(id)) }
-        }
     }
 
     // MARK: Site files
@@ -308,14 +209,6 @@ package final class SiteSimulation {
         process.applied = version.header.key
         step(board, versions: .applied(process.applied, fault: nil))
         step(board, duties: .offer(SiteFile(version).duties))
-        var ring = RingSnapshot()
-        let stored = [(SiteFile.temperature, 0), (SiteFile.total, board.storedTotal)]
-        for case (let series, let value?) in stored {
-            ring.latest.append(
-                RingSnapshot.Entry(
-                    SiteSeries(series), .number(value), quality: .good, time: Milliseconds(0), storer: .thisGateway))
-        }
-        step(board, rules: .rules(SiteFile(version).rules, ring))
     }
 
     private func step(_ board: SimulatedBoard, versions event: VersionMachine.Event) {

@@ -78,10 +78,10 @@ import Testing
                 return !schedule.step(presentPeers: peers, hasKnownPeers: true, connections: connections, now: now)
             }
         }
-        #expect(unsettledSeconds(peers: ["south"]) == 5)
+        #expect(unsettledSeconds(peers: ["south"]) == 15)
         #expect(unsettledSeconds(peers: ["south"], connections: 2) == 0)
         now += .seconds(10)
-        #expect(unsettledSeconds(peers: ["south"], connections: 2) == 5)
+        #expect(unsettledSeconds(peers: ["south"], connections: 2) == 15)
         #expect(unsettledSeconds(peers: [], connections: 2) == 15)
         #expect(unsettledSeconds(peers: [], connections: 3) == 15, "its peers may be about to appear")
     }

@@ -1,4 +1,3 @@
-import SiteSimulator
 import Testing
 
 @testable import Simulator
@@ -32,24 +31,5 @@ import Testing
         options.without = .sharing
         let command = "covey-sim replay \(seed) " + options.arguments.joined(separator: " ")
         #expect(History.run(seed: seed, options: options).failures.isEmpty, "\(command)")
-    }
-}
-
-@Suite struct SiteSeedTests {
-    @Test(
-        arguments: [
-            // All boards lose their power within a second after the heater went on.
-            950_000_059, 950_000_127,
-            // One part of a partition tells of a fault that the other has just ended.
-            982_000_183,
-            // A gateway starts without its peers, and repeats an alarm that has ended meanwhile.
-            982_000_432,
-            // The parts of a partition switch the heater in opposite ways, and the wrong one is the last.
-            983_000_212, 983_000_265,
-            // A gateway that starts without its peers switches the fan off, and the holder takes that for a person's wish.
-            983_003_769,
-        ] as [UInt64])
-    func `seeds that once failed keep all properties`(seed: UInt64) {
-        #expect(SiteSimulation.run(seed: seed).violation == nil)
     }
 }

@@ -12,6 +12,7 @@ struct IdealGateway {
         case frostAfterSilenceNotNotified
         case silenceOfAbsentBoardNotified
         case alwaysOK
+        case powerCutCountsAsRun
     }
 
     private(set) var judge: Judge
@@ -20,6 +21,8 @@ struct IdealGateway {
     private var wanted: [PlantDevice: Bool] = [:]
     private var phone: [String: BedState] = [:]
     private var servedSince = Duration.zero
+    private var runSeconds = 0
+    private var restsUntil = Duration.zero
     private var power = 0.0
     private var energy = 0.0
 
@@ -46,6 +49,7 @@ struct IdealGateway {
 
     private mutating func passSecond() {
         let sent = judge.advance(by: .seconds(1))
+        if plant.isOn(.pump) || mistake == .powerCutCountsAsRun && wanted[.pump] == true { runSeconds += 1 }
         guard !plant.capableBoards.isEmpty else {
             servedSince = plant.now
             return
@@ -57,6 +61,7 @@ struct IdealGateway {
         for loop in Plant.loops { control(loop) }
         for bed in Plant.beds { watch(bed) }
         countEnergy()
+        for board in 0..<plant.boards { judge.see(.missing(boards: [board], isTrue: !plant.hasPower(board: board))) }
         let isWell = Plant.loops.allSatisfy { !isSilent($0.sensor) && plant.hasPower($0.relay) }
         judge.see(.heartbeat(isOK: isWell || mistake == .alwaysOK))
     }
@@ -72,6 +77,11 @@ struct IdealGateway {
         let offAbove = mistake == .noHysteresis ? limits.lowerBound : limits.upperBound
         var isOn = value < limits.lowerBound || earlier && value <= offAbove
         if isSilent(loop.sensor), mistake != .relayOnWithoutSensor { isOn = false }
+        if loop.relay == .pump {
+            if .seconds(runSeconds) >= PlantRules.longestRun { restsUntil = plant.now + PlantRules.rest }
+            if plant.now < restsUntil { isOn = false }
+            if !isOn { runSeconds = 0 }
+        }
         wanted[loop.relay] = isOn
         if isOn != earlier || mistake != .relayNotRestored { judge.see(.switched(loop.relay, isOn: isOn)) }
     }

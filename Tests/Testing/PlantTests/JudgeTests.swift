@@ -30,6 +30,7 @@ import Testing
             case .energyOfAbsentBoardLost: (Self.lasting(.board(0, .powerCut), seconds: 60), .trueTotals)
             case .frostAfterSilenceNotNotified: (.returningProbe, .phoneIsRight)
             case .silenceOfAbsentBoardNotified: (.idleLoad, .phoneIsRight)
+            case .powerCutCountsAsRun: (.longBlackout, .noHarm)
             case .alwaysOK: (Self.lasting(deadProbe), .noFalseOK)
             }
         #expect(IdealGateway(scenario).judge.violations.isEmpty)
@@ -53,7 +54,7 @@ import Testing
             seen.formUnion(plant.faults)
         }
         #expect(plant.faults.isEmpty)
-        #expect(seen.isSuperset(of: PlantDevice.allCases.map(PlantFault.deviceOff) + [.blackout]))
+        #expect(seen.isSuperset(of: PlantDevice.onNetwork.map(PlantFault.deviceOff) + [.blackout]))
         #expect(BoardFault.allCases.allSatisfy { !seen.isDisjoint(with: [.board(0, $0), .board(1, $0)]) })
     }
 

@@ -3,15 +3,15 @@ import Simulator
 import Testing
 
 @Suite struct PlantHistoryTests {
-    @Test(arguments: PlantScenario.scripted.map(\.name))
+    @Test(arguments: PlantScenario.all.map(\.name))
     func `a scripted scenario keeps all properties`(name: String) throws {
-        let scenario = try #require(PlantScenario.scripted.first { $0.name == name })
+        let scenario = try #require(PlantScenario.all.first { $0.name == name })
         for seed in 1...UInt64(3) { #expect(PlantHistory.run(scenario, seed: seed).faults == [], "seed \(seed)") }
     }
 
     @Test(arguments: 1...6 as ClosedRange<UInt64>)
     func `random faults keep all properties`(seed: UInt64) {
-        let scenario = PlantScenario.random(seed: seed, boards: Int(seed % 3) + 1, length: .seconds(600))
+        let scenario = PlantHistory.scenario(seed: seed)
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])
     }
 

@@ -7,10 +7,8 @@ package import Model
 package struct RetainedSchedule: Sendable {
     /// Shorter than the time after which peers take over.
     package static let lifetime = Duration.milliseconds(2500)
-    /// The first copies of a peer's log arrive within this time.
-    private static let copyTime = Duration.seconds(5)
-    /// Gateways find each other within this time after the return of the network.
-    private static let searchTime = Duration.seconds(15)
+    /// After the return of a network, gateways find each other and get the first copies within this time.
+    private static let settlingTime = Duration.seconds(15)
 
     private var present: [String] = []
     private var connections: UInt64 = 0
@@ -34,11 +32,9 @@ package struct RetainedSchedule: Sendable {
         let hasConnected = exchange(&self.connections, with: connections) != connections
         let earlier = exchange(&present, with: presentPeers)
         guard hasKnownPeers else { return true }
-        if presentPeers.isEmpty {
-            if wasSuspended || hasConnected || !earlier.isEmpty { settledAt = now + Self.searchTime }
-        } else if wasSuspended || presentPeers.contains(where: { !earlier.contains($0) }) {
-            settledAt = now + Self.copyTime
-        }
+        let mayHaveReturned =
+            presentPeers.isEmpty ? hasConnected || !earlier.isEmpty : presentPeers.contains { !earlier.contains($0) }
+        if wasSuspended || mayHaveReturned { settledAt = now + Self.settlingTime }
         return now >= settledAt
     }
 }

@@ -4,12 +4,20 @@
 package struct Exemptions: Sendable, CustomStringConvertible {
     /// Raw values are the words of reports. A moment counts for the first that applies.
     private enum Kind: String, CaseIterable {
+        /// Nothing is checked until they hear each other again.
+        case split = "gateways are separated"
         /// No limit, total or notification is checked.
         case noGateway = "no gateway is capable"
         /// The limits of its tank or room are not checked.
         case relayOff = "a relay has no power"
         /// Its relay must be off instead.
         case deadProbe = "the probe of a control is dead"
+        /// Its limits are not checked.
+        case overridden = "a person holds a relay"
+        /// The tank may become too empty.
+        case resting = "the tank is low while the pump rests"
+        /// Notifications are due later.
+        case noUplink = "the phone is out of reach"
         /// The room needs only the temperature of its alarm.
         case noTime = "no gateway has the time"
         /// A power cut may cost the energy of that time, and the end of an alarm that has begun in it.
@@ -17,6 +25,10 @@ package struct Exemptions: Sendable, CustomStringConvertible {
 
         func applies(to plant: Plant) -> Bool {
             switch self {
+            case .split: plant.isSplit
+            case .overridden: Plant.loops.contains { plant.isOverridden($0.relay) }
+            case .resting: plant.pumpRun.mayRest && plant.value(of: Plant.tank.sensor) < Plant.tank.limits.lowerBound
+            case .noUplink: !plant.reachesPhone
             case .noGateway: plant.capableBoards.isEmpty
             case .relayOff: Plant.loops.contains { !plant.hasPower($0.relay) }
             case .deadProbe: Plant.loops.contains { plant.isDead($0.sensor) }

@@ -3,13 +3,13 @@ import Model
 
 /// What the gateways promise for a plant. Raw values are the names in reports.
 package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
-    /// Level and temperature stay within their limits, widened by what the reaction time allows.
+    /// Level and temperature stay within their limits, widened by what the reaction time allows. No run is longer than `max_on`.
     case noHarm = "no harm"
     /// No relay starts against the newest delivered reading, or much more often than without faults.
     case noNeedlessSwitching = "no needless switching"
     /// The energy total differs from the plant's only by the time in which nobody could read the meter.
     case trueTotals = "true totals"
-    /// Every lasting frost or silence is notified and cleared, and no other one.
+    /// Every lasting frost or silence is notified and cleared, and no other one. So is the death of a board.
     case phoneIsRight = "the phone is right"
     /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
     case noFalseOK = "no false ok"
@@ -33,12 +33,18 @@ package struct Judge: Sendable {
     package private(set) var violations: [Violation] = []
     package private(set) var exemptions = Exemptions()
     private var violated: Set<[String]> = []
-    private var loops = Plant.loops.map(LoopCheck.init)
+    private var loops: [LoopCheck]
+    private var boards: [MissingBoardCheck]
     private var beds = Plant.beds.map(PhoneCheck.init)
-    private var switching = SwitchingCheck()
+    private var switching: SwitchingCheck
     private var total = TotalCheck()
 
-    package init(boards: Int) { plant = Plant(boards: boards) }
+    package init(boards: Int, hasSump: Bool = false) {
+        plant = Plant(boards: boards, hasSump: hasSump)
+        loops = plant.allLoops.map(LoopCheck.init)
+        self.boards = (0..<boards).map(MissingBoardCheck.init)
+        switching = SwitchingCheck(hasSump: hasSump)
+    }
 
     package mutating func apply(_ event: PlantEvent) {
         plant.apply(event)
@@ -57,7 +63,10 @@ package struct Judge: Sendable {
         for index in beds.indices {
             record(.phoneIsRight, beds[index].bed.name, beds[index].advance(by: elapsed, in: plant))
         }
-        switching.advance(by: elapsed)
+        for index in boards.indices {
+            record(.phoneIsRight, "board \(index)", boards[index].advance(by: elapsed, in: plant))
+        }
+        switching.advance(by: elapsed, in: plant)
         return readings
     }
 
@@ -70,12 +79,14 @@ package struct Judge: Sendable {
             let wasOn = plant.isOn(relay)
             plant.switchRelay(relay, isOn: isOn)
             guard !wasOn, plant.isOn(relay) else { return }
-            record(.noNeedlessSwitching, relay.rawValue, switching.started(relay, at: plant.now))
+            record(.noNeedlessSwitching, relay.rawValue, switching.started(relay, in: plant))
         case .notified(let bed, let state):
             guard let index = beds.firstIndex(where: { $0.bed.name == bed }) else {
                 return record(.phoneIsRight, bed, "the phone has got an alarm of \"\(bed)\", which is no bed")
             }
             record(.phoneIsRight, bed, beds[index].notified(state, in: plant))
+        case .missing(let missing, let isTrue):
+            for board in missing where board < boards.count { boards[board].notified(isMissing: isTrue) }
         case .heartbeat(let isOK):
             // The relay may have followed since the last step.
             for index in loops.indices { _ = loops[index].advance(by: .zero, in: plant) }

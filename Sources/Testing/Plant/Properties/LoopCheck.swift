@@ -27,15 +27,20 @@ struct LoopCheck: Sendable {
 
     /// Returns the harm; `nil` if there is none.
     mutating func advance(by elapsed: Duration, in plant: Plant) -> String? {
-        let isServed = !plant.capableBoards.isEmpty
+        let hasGateway = loop.relay == .drain ? plant.hasPower(.drain) : !plant.capableBoards.isEmpty
+        let isServed = hasGateway && !plant.isOverridden(loop.relay)
         let isOn = plant.isOn(loop.relay)
+        if loop.relay == .pump, plant.pumpRun.certainTime > PlantRules.longestRun + Judge.reactionTime {
+            return "the pump runs for longer than its limit"
+        }
         blindTime = isServed && plant.isDead(loop.sensor) ? blindTime + elapsed : .zero
         if isBlind, isOn { return "the \(loop.relay.rawValue) runs without its sensor" }
 
         let value = plant.value(of: loop.sensor)
         let lowerLimit = loop.relay == .heater && !plant.hasTime ? PlantRules.coldRoom : loop.limits.lowerBound
         let isHigh = value > loop.limits.upperBound
-        guard isServed, !plant.isDead(loop.sensor), isHigh || value < lowerLimit else {
+        let mayRest = loop.relay == .pump && plant.pumpRun.mayRest
+        guard isServed, !mayRest, !plant.isDead(loop.sensor), isHigh || value < lowerLimit else {
             wrongTime = .zero
             avoidableTime = .zero
             return nil

@@ -21,6 +21,10 @@ struct PhoneCheck: Sendable {
     /// `nil` if the gateways have had no card to remember it.
     private var lastNotified: BedState? = .normal
     private var isSaved = true
+    /// The boards with a card that were capable when a frost became due that the phone has not got. It may be over by now.
+    private var witnesses: Set<Int> = []
+    /// For how long one of them has been capable, and the phone within reach.
+    private var owedTime = Duration.zero
 
     init(_ bed: Sensor) { self.bed = bed }
 
@@ -37,12 +41,15 @@ struct PhoneCheck: Sendable {
         if plant.capableBoards.isEmpty, !isSaved { lastNotified = nil }
         // No connected gateway knows that silence to be false.
         if unheardTime >= PlantRules.silence - Self.timeTolerance { falseTimes[.silent] = .zero }
+        if plant.isSplit { falseTimes = Dictionary(uniqueKeysWithValues: BedState.allCases.map { ($0, .zero) }) }
+        owedTime = witnesses.isDisjoint(with: plant.capableBoards) || !plant.reachesPhone ? .zero : owedTime + elapsed
+        if owedTime > Judge.reactionTime { return "the phone has never got the frost of \(bed.name)" }
         guard !plant.capableBoards.isEmpty, truth == earlier else {
             truthTime = .zero
             return nil
         }
         truthTime += elapsed
-        for state in BedState.allCases where state != truth { falseTimes[state]? += elapsed }
+        for state in BedState.allCases where state != truth && plant.reachesPhone { falseTimes[state]? += elapsed }
         let allowance =
             switch truth {
             case .normal: newsTime
@@ -50,6 +57,12 @@ struct PhoneCheck: Sendable {
             case .silent: PlantRules.silence + Judge.reactionTime
             }
         guard truthTime > allowance, let lastNotified, lastNotified != truth else { return nil }
+        guard plant.reachesPhone else {
+            if truth == .frozen, witnesses.isEmpty {
+                witnesses = Set(plant.capableBoards.filter { !plant.has(.readOnlyCard, on: $0) })
+            }
+            return nil
+        }
         return "\(bed.name) is \(truth.rawValue), but the phone has it as \(lastNotified.rawValue)"
     }
 
@@ -61,6 +74,7 @@ struct PhoneCheck: Sendable {
     mutating func notified(_ state: BedState, in plant: Plant) -> String? {
         isSaved = plant.hasCard
         lastNotified = state
+        if state == .frozen { witnesses = [] }
         if let falseTime = falseTimes[state], falseTime <= newsTime + PlantRules.frostHold { return nil }
         return "the phone has got \(bed.name) as \(state.rawValue), but it is \(truth.rawValue)"
     }

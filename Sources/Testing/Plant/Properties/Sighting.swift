@@ -7,14 +7,24 @@ package enum Sighting: Sendable {
     case switched(PlantDevice, isOn: Bool)
     /// The phone has got a notification of the frost alarm.
     case notified(bed: String, BedState)
+    /// The phone has got the death of these boards, or their return.
+    case missing(boards: [Int], isTrue: Bool)
     case heartbeat(isOK: Bool)
     /// A subscriber has got the energy total, in kWh.
     case total(Double)
 
     /// Reads the members of a notification or a heartbeat as a person would; `nil` if no property looks at it.
-    package init?(notification members: [String: String]) {
+    ///
+    /// - Parameter boards: The names of their gateways.
+    package init?(notification members: [String: String], boards: [String]) {
         if let health = members["health"] {
             self = .heartbeat(isOK: health == "ok")
+            return
+        }
+        if members["alarm"] == "(faults)" {
+            let faults = (members["series"] ?? "").split(separator: ", ")
+            let missing = boards.indices.filter { faults.contains("peer-missing \(boards[$0])") }
+            self = .missing(boards: missing, isTrue: members["state"] == "active")
             return
         }
         guard members["alarm"] == "frost", let series = members["series"] else { return nil }

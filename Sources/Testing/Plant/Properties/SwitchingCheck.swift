@@ -6,25 +6,29 @@ struct SwitchingCheck: Sendable {
     private static let crossingTime = Duration.seconds(3)
 
     /// The same plant without faults, with controls that act at once.
-    private var twin = Plant(boards: 1)
+    private var twin: Plant
     private var twinStarts: [PlantDevice: Int] = [:]
     private var starts: [PlantDevice: Int] = [:]
     /// Each may cost one start, as a relay that has lost its power or its sensor begins again.
     private var faults = 0
     /// For each sensor whose newest delivered reading is above its limits: that value, and since when they have been.
     private var highReadings: [String: (value: Double, since: Duration)] = [:]
+    private var splitAt: Duration?
+
+    init(hasSump: Bool) { twin = Plant(boards: 1, hasSump: hasSump) }
 
     mutating func apply(_ event: PlantEvent) {
         switch event {
-        case .begin: faults += 1
-        case .end: break
+        case .begin, .override: faults += 1
+        case .end, .stateLost: break
         case .set, .load: twin.apply(event)
         }
     }
 
-    mutating func advance(by elapsed: Duration) {
+    mutating func advance(by elapsed: Duration, in plant: Plant) {
+        if plant.isSplit { splitAt = plant.now }
         for (sensor, value) in twin.advance(by: elapsed) {
-            guard let loop = Plant.loops.first(where: { $0.sensor == sensor }), !loop.limits.contains(value) else {
+            guard let loop = twin.allLoops.first(where: { $0.sensor == sensor }), !loop.limits.contains(value) else {
                 continue
             }
             let isLow = value < loop.limits.lowerBound
@@ -34,15 +38,18 @@ struct SwitchingCheck: Sendable {
     }
 
     mutating func delivered(_ value: Double, of sensor: String, at time: Duration) {
-        guard let loop = Plant.loops.first(where: { $0.sensor.name == sensor }) else { return }
+        guard let loop = twin.allLoops.first(where: { $0.sensor.name == sensor }) else { return }
         highReadings[sensor] = value > loop.limits.upperBound ? (value, highReadings[sensor]?.since ?? time) : nil
     }
 
     /// Returns why the start was needless; `nil` if it was not.
-    mutating func started(_ relay: PlantDevice, at time: Duration) -> String? {
+    mutating func started(_ relay: PlantDevice, in plant: Plant) -> String? {
+        let time = plant.now
+        // Separated gateways need some seconds to find each other.
+        guard splitAt.map({ time - $0 > Judge.reactionTime }) != false, !plant.isOverridden(relay) else { return nil }
         let count = starts[relay, default: 0] + 1
         starts[relay] = count
-        if let sensor = Plant.loops.first(where: { $0.relay == relay })?.sensor.name, let high = highReadings[sensor],
+        if let sensor = twin.allLoops.first(where: { $0.relay == relay })?.sensor.name, let high = highReadings[sensor],
             time - high.since > Self.crossingTime
         {
             return "the \(relay.rawValue) starts, although \(sensor) has reported \(high.value.text)"

@@ -32,13 +32,13 @@ struct TotalCheck: Sendable {
         switch event {
         case .begin, .end: tolerance += Self.energy(of: Self.takeoverTime)
         case .load: tolerance += Self.energy(of: Self.delay)
-        case .set: return
+        case .set, .override, .stateLost: return
         }
         calmTime = .zero
     }
 
     mutating func advance(by elapsed: Duration, in plant: Plant) {
-        calmTime += elapsed
+        calmTime = plant.isSplit ? .zero : calmTime + elapsed
         let energy = Self.energy(of: elapsed, at: plant.power)
         if plant.capableBoards.isEmpty {
             tolerance += energy

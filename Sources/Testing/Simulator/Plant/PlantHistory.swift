@@ -7,13 +7,30 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case failedPollsIgnored
     case siteReadingsLost
     case faultsOfPeersIgnored
+    case steadyLinesIgnored
+    case minimumTimeEndsDemand
+    case ruleStateLost
+    case ledgerNotSaved
+    case finishedWithoutDelivery
+    case deathsNotReported
+
+    /// - Parameter kind: The first byte of a message of the rules: 1 for a state, and 2 for the current values.
+    func losesMessage(ofKind kind: UInt8) -> Bool {
+        switch self {
+        case .ruleStateLost: kind == 1
+        case .currentValuesLost: kind == 2
+        case .siteReadingsLost: kind != 1
+        default: false
+        }
+    }
 
     package var property: PlantProperty {
         switch self {
-        case .coilStatesIgnored: .noHarm
+        case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand: .noHarm
         case .currentValuesLost: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
-        case .siteReadingsLost: .phoneIsRight
+        case .siteReadingsLost, .ruleStateLost, .ledgerNotSaved, .finishedWithoutDelivery, .deathsNotReported:
+            .phoneIsRight
         case .faultsOfPeersIgnored: .noFalseOK
         }
     }
@@ -26,6 +43,11 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .failedPollsIgnored: .deadMeter
         case .siteReadingsLost: .grownSite
         case .faultsOfPeersIgnored: .deadRelay
+        case .steadyLinesIgnored: .calm
+        case .minimumTimeEndsDemand: .shortDrain
+        case .ruleStateLost, .finishedWithoutDelivery: .deadUplink
+        case .ledgerNotSaved: .unsentAlarm
+        case .deathsNotReported: .deadBoard
         }
     }
 
@@ -48,6 +70,12 @@ package struct PlantHistory: Sendable {
 
     /// One line for each broken property.
     package var faults: [String] { judge.violations.map(\.description) + failures.map(\.description) }
+
+    /// The random scenario of a seed, with one to four boards.
+    package static func scenario(seed: UInt64, minutes: Int = 10) -> PlantScenario {
+        .random(
+            seed: seed, boards: [1, 2, 3, 2, 3, 4][Int(seed % 6)], length: .seconds(minutes * 60), isSimulated: true)
+    }
 
     /// - Parameter seed: For delays, losses and identities.
     package static func run(

@@ -32,6 +32,8 @@ final class PlantSite {
     var display = BrokerClient()
     /// Readings with QoS 1 that wait for the connection.
     var unsent: [(sensor: Sensor, value: Double)] = []
+    var isFloatUp = false
+    var drainStartedAt = Duration.zero
     private let tracer: ((String) -> Void)?
     private var configurations: [Int: GatewayConfiguration] = [:]
 
@@ -41,7 +43,7 @@ final class PlantSite {
         self.scenario = scenario
         self.bug = bug
         self.tracer = tracer
-        judge = Judge(boards: scenario.boards)
+        judge = Judge(boards: scenario.boards, hasSump: true)
         events = scenario.events[...]
         boards = Array(repeating: Board(), count: scenario.boards)
         address = SimulatedAddress(boards: scenario.boards)
@@ -59,6 +61,8 @@ final class PlantSite {
         plant.hasPower(board: board) && plant.canSend(board: board) && plant.canReceive(board: board)
     }
 
+    func hasUplink(_ board: Int) -> Bool { isOnNetwork(board) && !plant.faults.contains(.noUplink) }
+
     /// The board whose broker answers a client of the address, which is a device or the gateway of `board`.
     func broker(for board: Int? = nil) -> Int? {
         if let board, address.isMaster(board) { return board }
@@ -75,6 +79,7 @@ final class PlantSite {
         text += PlantRules.equipment(
             address: "10.0.0.50", heater: "10.0.0.21:502", meter: "10.0.0.22:502", monitor: "http://monitor/",
             receiver: "http://cloud/")
+        if board == 0 { text += PlantRules.sump }
         if scenario.alarmFile == .site || board == 0 { text += PlantRules.frostAlarm(phone: "http://phone/") }
         switch GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none) {
         case .failure(let faults): preconditionFailure("the rules of the plant have faults: \(faults)")

@@ -19,6 +19,7 @@ extension World {
                 site.note("\(event)")
                 site.judge.apply(event)
                 for gateway in gateways { followFaults(of: gateway, site) }
+                passToGateway(event, site)
             }
             readings = site.judge.advance(by: .nanoseconds(Self.plantStep))
         }
@@ -28,8 +29,23 @@ extension World {
             site.note("the address answers at \(site.broker().map { "g\($0)" } ?? "no board")")
         }
         connectDevices(site)
-        publish(readings, site)
+        for (sensor, value) in readings where sensor == Plant.sump.sensor && !Plant.sump.limits.contains(value) {
+            site.isFloatUp = value < Plant.sump.limits.lowerBound
+        }
+        publish(readings.filter { $0.sensor != Plant.sump.sensor }, site)
         for violation in site.judge.violations.dropFirst(known) { site.note("VIOLATED \(violation)") }
+    }
+
+    private func passToGateway(_ event: PlantEvent, _ site: PlantSite) {
+        switch event {
+        case .override(let relay, let isOn, let board):
+            let order = RuleOrder.override(device: relay.rawValue, isOn: isOn, length: PlantRules.overrideTime)
+            // A frozen gateway would refuse it after a time.
+            guard gateways[board].parked == nil else { return }
+            schedule(0, gateways[board], .rules(.engine(.order(order, ticket: 0))))
+        case .stateLost(let board): site.boards[board].savedRules = nil
+        case .begin, .end, .set, .load: break
+        }
     }
 
     private func followFaults(of gateway: SimulatedGateway, _ site: PlantSite) {
@@ -39,9 +55,11 @@ extension World {
         let earlier = exchange(&site.boards[board].faults, with: faults)
         let (begun, ended) = (faults.subtracting(earlier), earlier.subtracting(faults))
         for other in gateways.indices {
-            network[board, other].isCut = !plant.canSend(board: board) || !plant.canReceive(board: other)
+            network[board, other].isCut =
+                !plant.canSend(board: board) || !plant.canReceive(board: other)
+                || plant.faults.contains(.separated(from: board, to: other))
         }
-        gateway.reaches = [site.isOnNetwork(board)]
+        gateway.reaches = [site.hasUplink(board)]
         if begun.contains(.powerCut) {
             crash(gateway, powerCut: true)
             gateway.isGone = true

@@ -7,7 +7,7 @@ import Plant
 import Rules
 import TOMLConfiguration
 
-// What the publishing link, the Modbus driver and the notifiers of a simulated gateway do.
+// What the publishing link, the drivers and the notifiers of a simulated gateway do.
 extension World {
     /// The limit of a Modbus response.
     private static let modbusTimeout = SimulatedTime.second
@@ -15,6 +15,7 @@ extension World {
     /// Call it four times a second. It does the work whose duties the gateway holds.
     func useDevices(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
         if process.ticks.isMultiple(of: 4) { poll(.meter, from: gateway, process, site) }
+        if process.ticks.isMultiple(of: 4), gateway.index == 0 { readLines(of: gateway, process, site) }
         if process.ticks.isMultiple(of: 8) { poll(.heater, from: gateway, process, site) }
         for notifier in process.configuration.monitoring.notifiers {
             beginDelivery(for: process.configuration.duty(of: notifier).id, from: gateway, process)
@@ -51,6 +52,34 @@ extension World {
         for value in values where value.reading.series.device == .derived && value.entry.owner == nil {
             _ = publish(value.reading, from: gateway, site)
         }
+    }
+
+    // MARK: GPIO
+
+    private func readLines(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        let series = Series(device: DeviceID(Plant.sump.sensor.name), metric: "level")
+        let reading = Reading(series: series, stamp: stamp(gateway), value: .flag(site.isFloatUp))
+        if exchange(&process.float, with: site.isFloatUp) != site.isFloatUp {
+            submit([reading], at: gateway)
+        } else if site.bug != .steadyLinesIgnored {
+            step(gateway, rules: .inputs([.lineRead(reading)]))
+        }
+        let isOn = site.plant.isOn(.drain)
+        if exchange(&process.drain, with: isOn) != isOn {
+            step(gateway, rules: .relay(PlantDevice.drain.rawValue, .state(isOn: isOn)))
+        }
+    }
+
+    func switchDrain(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
+        let wasOn = site.plant.isOn(.drain)
+        var report = RelayReport.state(isOn: isOn)
+        if !isOn, wasOn, site.plant.now - site.drainStartedAt < PlantRules.shortestDrain {
+            if site.bug != .minimumTimeEndsDemand { report = .postponed("it waits for min_on") }
+        } else {
+            if isOn, !wasOn { site.drainStartedAt = site.plant.now }
+            site.see(.switched(.drain, isOn: isOn))
+        }
+        schedule(SimulatedTime.millisecond, gateway, .rules(.engine(.relay(PlantDevice.drain.rawValue, report))))
     }
 
     // MARK: Modbus
@@ -105,18 +134,21 @@ extension World {
     func deliver(_ ticket: UInt64, from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
         guard let (notifier, id, members) = process.deliveries.removeValue(forKey: ticket) else { return }
         guard reachesReceiver(for: notifier, from: gateway, site) else {
+            if site.bug == .finishedWithoutDelivery { step(gateway, rules: .finished(id)) }
             let failures = process.retries[notifier]?.failures ?? 0
             process.retries[notifier] = (failures + 1, time + min(1 << min(failures, 8), 60) * SimulatedTime.second)
             return
         }
         process.retries[notifier] = nil
         site.note("g\(gateway.index) delivers \(members["text"] ?? "")")
-        if let sighting = Sighting(notification: members) { site.see(sighting) }
+        if let sighting = Sighting(notification: members, boards: gateways.map { "g\($0.index)" }) {
+            site.see(sighting)
+        }
         step(gateway, rules: .finished(id))
     }
 
     private func reachesReceiver(for duty: DutyID, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
-        let hasReached = site.isOnNetwork(gateway.index)
+        let hasReached = site.hasUplink(gateway.index)
         step(gateway, duties: .attempt(duty, hasReached: hasReached))
         if hasReached { step(gateway, rules: .answered) }
         return hasReached

@@ -34,6 +34,9 @@ final class RuleProcess {
     var alive: [String] = []
     var known: [String] = []
     var receivedPackets: UInt64 = 0
+    /// The levels of the GPIO lines, as last reported.
+    var float: Bool?
+    var drain: Bool?
     var failedPolls: [PlantDevice: Int] = [:]
     /// The notifications that wait for the engine's answer, by ticket.
     var deliveries: [UInt64: (notifier: DutyID, id: RuleLedger.EntryID, members: [String: String])] = [:]
@@ -58,6 +61,11 @@ extension World {
 
     func uptime(_ gateway: SimulatedGateway) -> Duration { .nanoseconds(now(gateway).nanoseconds) }
 
+    /// The gateway whose hardware the device is; `nil` for a device of the site.
+    private static func board(of device: DeviceID) -> String? {
+        [Plant.sump.sensor.name, PlantDevice.drain.rawValue].contains(device.rawValue) ? "g0" : nil
+    }
+
     func startRules(on gateway: SimulatedGateway, _ site: PlantSite) {
         guard let process = gateway.process else { return }
         site.note("g\(gateway.index) starts")
@@ -70,7 +78,8 @@ extension World {
             configuration, saved: site.boards[gateway.index].savedRules, now: uptime(gateway), random: &streams.cores)
         step(gateway, duties: .offer(configuration.duties))
         var rules = configuration.ruleSet
-        rules.exists = { $0.board == nil }
+        rules.isOfSite = { Self.board(of: $0) == nil }
+        rules.exists = { $0.board == Self.board(of: $0.series.device) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
         schedule(0, gateway, .rules(.tick))
     }
@@ -92,7 +101,9 @@ extension World {
             let lifetime = RetainedSchedule.lifetime(of: total, commitWindow: .seconds(1), at: stamp(gateway))
             process.isTotalOverdue = lifetime <= .zero || !publish(total, from: gateway, site)
         case .saved(let bytes, let revision):
-            if !site.plant.has(.readOnlyCard, on: gateway.index) { site.boards[gateway.index].savedRules = bytes }
+            if !site.plant.has(.readOnlyCard, on: gateway.index), site.bug != .ledgerNotSaved {
+                site.boards[gateway.index].savedRules = bytes
+            }
             step(gateway, rules: .saved(revision: revision))
         }
     }
@@ -123,7 +134,9 @@ extension World {
     }
 
     func conditions(of gateway: SimulatedGateway, _ process: RuleProcess) -> [Condition] {
-        let missing = process.known.filter { !process.alive.contains($0) }.map { Condition(.peerMissing, $0, "") }
+        let missing = process.known.filter { !process.alive.contains($0) && plant?.bug != .deathsNotReported }.map {
+            Condition(.peerMissing, $0, "")
+        }
         let hasDisk = gateway.withCore { !$0.isMemoryOnly } == true
         return missing + process.engine.conditions + (hasDisk ? [] : [Condition(.diskNotWritable, "", "")])
     }
@@ -167,7 +180,8 @@ extension World {
         for (table, storer) in [(core.latest, RingSnapshot.Entry.Storer.thisGateway), (core.copiedLatest, .member)] {
             snapshot.latest += table.all.map(\.reading).map { reading in
                 RingSnapshot.Entry(
-                    SiteSeries(reading.series), reading.value, quality: reading.quality,
+                    SiteSeries(reading.series, board: Self.board(of: reading.series.device)), reading.value,
+                    quality: reading.quality,
                     time: core.ring.clock.time(of: reading.stamp).time, storer: storer)
             }
         }
@@ -195,10 +209,7 @@ extension World {
         for directive in directives {
             switch directive {
             case .send(let bytes, let peer):
-                // The first byte is the kind of the message.
-                if site.bug == .siteReadingsLost && bytes[0] != 1 || site.bug == .currentValuesLost && bytes[0] == 2 {
-                    break
-                }
+                guard site.bug?.losesMessage(ofKind: bytes[0]) != true else { break }
                 send(bytes, on: Self.ruleChannel, from: gateway, to: peer)
             case .store(let readings, let isUrgent):
                 submit(readings, at: gateway, window: isUrgent ? .zero : .seconds(1))
@@ -210,6 +221,7 @@ extension World {
                 let series = Series(device: DeviceID(line.device), metric: "command")
                 submit([Reading(series: series, stamp: stamp(gateway), value: .text(line.text))], at: gateway)
             case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
+            case .switchRelay(PlantDevice.drain.rawValue, let isOn): switchDrain(isOn: isOn, from: gateway, site)
             case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)

@@ -138,7 +138,7 @@ extension Sighting {
         case ("phone", _):
             guard let members = try? JSONDecoder().decode([String: String].self, from: Data(line.dropFirst(6).utf8))
             else { return nil }
-            self.init(notification: members)
+            self.init(notification: members, boards: LabBoard.names)
         default: return nil
         }
     }

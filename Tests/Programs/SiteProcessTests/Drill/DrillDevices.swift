@@ -9,7 +9,7 @@ final class DrillDevices {
         let waiting = Mutex<[String]>([])
     }
 
-    static let places = PlantDevice.allCases.count
+    static let places = PlantDevice.onNetwork.count
     private static let modbusPort = 502
     private static let phonePort = 8080
 
@@ -28,7 +28,7 @@ final class DrillDevices {
     /// - Parameter address: That of the site.
     init(_ network: LabNetwork, places: [LabNetwork.Place], address: String, in directory: String) {
         self.network = network
-        self.places = Dictionary(uniqueKeysWithValues: zip(PlantDevice.allCases, places))
+        self.places = Dictionary(uniqueKeysWithValues: zip(PlantDevice.onNetwork, places))
         self.address = address
         self.directory = directory
     }
@@ -64,7 +64,7 @@ final class DrillDevices {
     /// Gives the devices the power and the load that the plant has.
     func follow(_ plant: Plant) async throws {
         try setMeter(to: plant.power)
-        for device in PlantDevice.allCases where plant.hasPower(device) != (running[device] != nil) {
+        for device in PlantDevice.onNetwork where plant.hasPower(device) != (running[device] != nil) {
             // The cable is dead before the program is, so that no connection is closed.
             let hasPower = plant.hasPower(device)
             try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
@@ -94,11 +94,12 @@ final class DrillDevices {
 
     private func powerOn(_ device: PlantDevice) throws {
         let server = [network.address(place(of: device)), "\(Self.modbusPort)"]
-        let arguments =
+        let arguments: [String] =
             switch device {
             case .pump: [address, sensorPassword]
             case .heater: server
             case .meter: server + [meterFile]
+            case .drain: preconditionFailure("the boards of a drill have no GPIO lines")
             }
         running[device] = try start([device.rawValue] + arguments, in: place(of: device))
     }

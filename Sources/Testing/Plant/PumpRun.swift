@@ -1,0 +1,42 @@
+// Pure.
+
+/// How long the pump has run, for its `max_on`. It knows only the relay, so it has a bound on each side of what gateways may count.
+struct PumpRun: Sendable {
+    /// Since the pump went on, while a gateway was capable. Gateways must count at least that.
+    private(set) var certainTime = Duration.zero
+    /// All that it has run since the tank was last full, or the pump has rested.
+    private var possibleTime = Duration.zero
+    /// Since the pump went off, while a gateway was capable.
+    private var offTime = Duration.zero
+    private var wasOn = false
+
+    init() {}
+
+    private init(possibleTime: Duration, wasOn: Bool) {
+        self.possibleTime = possibleTime
+        self.wasOn = wasOn
+    }
+
+    /// `true` while gateways may keep it off for having run too long.
+    var mayRest: Bool {
+        !wasOn && possibleTime >= PlantRules.longestRun - Judge.reactionTime && offTime < PlantRules.rest
+    }
+
+    /// - Parameter isDisturbed: `true` while a person or a separated gateway may switch it against the gateway that counts.
+    mutating func advance(by elapsed: Duration, isOn: Bool, isFull: Bool, isServed: Bool, isDisturbed: Bool) {
+        let served = isServed ? elapsed : .zero
+        let wasOn = exchange(&self.wasOn, with: isOn)
+        if isDisturbed {
+            self = PumpRun(possibleTime: PlantRules.longestRun, wasOn: isOn)
+        } else if isOn {
+            if offTime >= PlantRules.rest { possibleTime = .zero }
+            certainTime += served
+            possibleTime += elapsed
+            offTime = .zero
+        } else {
+            if wasOn, isFull, isServed, possibleTime < PlantRules.longestRun { possibleTime = .zero }
+            certainTime = .zero
+            offTime += served
+        }
+    }
+}
