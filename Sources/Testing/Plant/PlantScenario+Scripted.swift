@@ -4,7 +4,8 @@
 extension PlantScenario {
     /// Each is the smallest case of one kind of fault.
     package static let scripted = [
-        calm, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, filteredBoard, frozenBoard,
+        calm, powerCut, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, filteredBoard,
+        frozenBoard,
         shortFrost, returningProbe, noTime, longBlackout, deadBoard,
     ]
     /// With those that need what only the simulator has.
@@ -17,6 +18,21 @@ extension PlantScenario {
         scenario.wait(100)
         scenario.add(.load(isOn: false), .set(Plant.beds[0], 10))
         scenario.wait(140)
+        return scenario
+    }
+
+    /// A board loses its power at the moment at which the tank becomes full.
+    package static var powerCut: PlantScenario {
+        var scenario = PlantScenario("power-cut", boards: 3)
+        for board in 0..<scenario.boards {
+            scenario.add(.set(Plant.tank.sensor, 5))
+            scenario.wait(25)
+            scenario.during(.board(board, .powerCut)) { scenario in
+                scenario.add(.set(Plant.tank.sensor, 80))
+                scenario.wait(25)
+            }
+            scenario.wait(25)
+        }
         return scenario
     }
 

@@ -58,6 +58,21 @@ struct PartsTests {
         }
     }
 
+    @Test("The quiet series of another gateway are saved under its node id, and its busy ones are not")
+    func quietSeriesOfPeer() async throws {
+        let folder = try GatewayFolder()
+        try await folder.open { gateway in
+            let (parts, peer) = (gateway.parts, NodeID(high: 7, low: 8))
+            let copies = [("door", 0), ("busy", 52_000)].map { device, offset in
+                StoredReading(
+                    log: LogID(9), offset: Offset(UInt64(offset)), reading: reading(device, 1, parts.clock.stamp))
+            }
+            await parts.gateway.recall(copies, of: peer)
+            try await parts.store.apply(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
+            #expect(try await QuietSeries(store: parts.store).load() == [peer: [copies[0]]])
+        }
+    }
+
     @Test("Of the readings of one millisecond, the last is the newest after a start too")
     func newestOfOneMoment() async throws {
         let folder = try GatewayFolder()

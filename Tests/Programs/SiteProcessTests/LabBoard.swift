@@ -147,7 +147,7 @@ final class LabBoard: Sendable {
         }
         try await ip("-4 address flush dev eth0")
         // It is in memory on a board.
-        unlink(socket + ".lease")
+        for file in [".lease", ".lease.senior"] { unlink(socket + file) }
     }
 
     func powerOn() async throws {
@@ -156,6 +156,10 @@ final class LabBoard: Sendable {
         try startBroker()
         try startKeepalived()
         try await startGateway()
+    }
+
+    func renameInterface(_ old: String, to new: String) async throws {
+        for command in ["\(old) down", "\(old) name \(new)", "\(new) up"] { try await ip("link set " + command) }
     }
 
     private func ip(_ command: String) async throws {

@@ -54,7 +54,19 @@ struct PowerCutTests {
             print(table.text)
             try await expectOneName(in: site, influx)
             await hub.stop()
+            try await moveNetworkOfStandby(in: site)
         }
+    }
+
+    /// As with a USB adapter. Its keepalived goes on running, but can no longer take the address.
+    private func moveNetworkOfStandby(in site: LabSite) async throws {
+        let holder = try await site.holder()
+        let standby = try #require(site.boards.first { $0 !== holder })
+        try await standby.renameInterface("eth0", to: "eth1")
+        try await until("the holder knows of the fault") {
+            try await holder.conditions().contains { $0.hasPrefix("site-address-unguarded@") }
+        }
+        try await standby.renameInterface("eth1", to: "eth0")
     }
 
     /// Frost begins and a sensor stops, just before the cut.

@@ -107,6 +107,7 @@ def changes_a_setpoint(gateway, value):
     browser.type("Heating: on below", str(value))
     use("Save heating")
     see(f"Saved: on below {value} °C")
+    see("Control heating: ", "[data-key^=heater]")
     until("the site has it", lambda: gateway.get("/v1/state/setpoints/heat-on")["value"] == str(value))
 
 
