@@ -10,4 +10,10 @@ package struct ValueEnd: Hashable, Sendable {
         self.metric = metric
         self.stamp = stamp
     }
+
+    /// An object without a value ends its members: `a` concerns `a.t`.
+    package func concerns(_ name: String) -> Bool {
+        guard let metric else { return true }
+        return name == metric || name.hasPrefix(metric + ".")
+    }
 }

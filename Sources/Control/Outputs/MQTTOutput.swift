@@ -99,6 +99,7 @@ package struct MQTTOutput: Hashable, Sendable {
             return [
                 Report("\(base)/events/rpc", "params.switch:\(channel).output"),
                 Report("\(base)/status/switch:\(channel)", "output"),
+                Report("\(shellySource)/rpc", "result.output"),
             ]
         case .template: return []
         }
@@ -138,7 +139,27 @@ package struct MQTTOutput: Hashable, Sendable {
     private var answerTopic: String? { dialect == .shelly ? "\(shellySource)/rpc" : nil }
 
     /// All topics that tell of the device's state.
-    package var topics: [String] { reports.map(\.topic) + [willTopic, answerTopic].compactMap(\.self) }
+    package var topics: [String] {
+        let reported = reports.map(\.topic)
+        return reported + [willTopic, answerTopic].compactMap(\.self).filter { !reported.contains($0) }
+    }
+
+    /// The message that makes the relay report its state, and changes nothing; `nil` if the dialect has none.
+    package var question: (topic: String, payload: String)? {
+        switch dialect {
+        case .tasmota: topic.dropFirst(base.count + 1).uppercased().hasPrefix("POWER") ? (topic, "") : nil
+        case .zigbee2mqtt: topic.hasSuffix("/set") ? (base + "/get", #"{"\#(stateKey)":""}"#) : nil
+        case .shelly: (topic, shellyRequest("Switch.GetStatus", id: 0, parameters: #"{"id":\#(channel)}"#))
+        case .template: nil
+        }
+    }
+
+    private func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
+        var source = JSONWriter()
+        source.string(shellySource)
+        let name = String(decoding: source.bytes, as: UTF8.self)
+        return #"{"id":\#(id),"src":\#(name),"method":"\#(method)","params":\#(parameters)}"#
+    }
 
     /// `true` if it has the verbs on and off.
     package var isRelay: Bool { switchStates != nil }
@@ -153,11 +174,8 @@ package struct MQTTOutput: Hashable, Sendable {
         case .tasmota: return Verb(payload: word, state: word)
         case .zigbee2mqtt: return Verb(payload: #"{"\#(stateKey)":"\#(word)"}"#, state: word)
         case .shelly:
-            var source = JSONWriter()
-            source.string(shellySource)
-            let head =
-                #"{"id":\#(request),"src":\#(String(decoding: source.bytes, as: UTF8.self)),"method":"Switch.Set","#
-            return Verb(payload: head + #""params":{"id":\#(channel),"on":\#(on)}}"#, state: "\(on)")
+            let parameters = #"{"id":\#(channel),"on":\#(on)}"#
+            return Verb(payload: shellyRequest("Switch.Set", id: request, parameters: parameters), state: "\(on)")
         case .template: return nil
         }
     }

@@ -231,6 +231,8 @@ package final class IngestLinks: Sendable {
         let link = IngestLink(
             settings: settings, filters: routes.subscriptions,
             held: held, seed: shared.seed, away: shared.away,
+            // They show the rules whether a change was missed.
+            repeatsRetained: configuration.monitoring.hasRules,
             events: { event in
                 tell(event)
                 switch event {

@@ -190,6 +190,8 @@ package final class ControlService: Sendable {
         Dictionary(uniqueKeysWithValues: commands.notReadyReasons.map { ($0, $1) })
     }
 
+    package func askRelay(_ device: String) { commands.askRelay(device) }
+
     package func switchRelay(_ device: String, isOn: Bool) { commands.switchRelay(device, isOn: isOn) }
 
     /// A driver has read the state of its relay.

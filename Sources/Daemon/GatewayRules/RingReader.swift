@@ -1,21 +1,25 @@
 import BrokerIngest
 import Drivers
+import Environment
 import GatewayCore
 import GatewayRuntime
 import GatewaySetup
 import GatewaySite
 import GatewayStatus
+import MQTTLink
 import Model
 import Rules
 import SharedFeeds
 import TOMLConfiguration
 
-/// Reads the newest readings of the ring for the rules, and says of each whose series it is.
+/// Reads the newest readings of the ring for the rules, says of each whose series it is, and finds the gaps in them.
 actor RingReader {
     private let site: SiteService
     private let links: IngestLinks
     /// Brokers that a peer has read too since the start.
     private var sharedBrokers: Set<String> = []
+    /// The number of connections to each broker, at the last look.
+    private var connections: [String: UInt64] = [:]
 
     private nonisolated var context: GatewayContext { site.surroundings.context }
 
@@ -52,6 +56,22 @@ actor RingReader {
         snapshot.ownAlarms = Set(own.map(\.reading.series.metric))
         snapshot.peerAlarms = Set(ofPeers.map(\.reading.series.metric))
         return snapshot
+    }
+
+    /// The devices of the brokers that this gateway has connected to anew, each with the time just before that.
+    func reconnectedDevices() -> [(device: DeviceID, at: Stamp)] {
+        var found: [(device: DeviceID, at: Stamp)] = []
+        for (name, link) in links.all {
+            let status = link.status
+            let earlier = connections.updateValue(status.connects, forKey: name) ?? 1
+            guard status.connects > earlier, earlier > 0, let since = status.since else { continue }
+            let stamp = context.clock.stamp.earlier(
+                by: Microseconds(since.duration(to: context.clock.now).nanoseconds / 1000))
+            found += context.directory.all.filter { _, entry in
+                context.configuration.device(configuredAs: entry.pattern)?.mqtt?.broker == name
+            }.map { ($0.id, stamp) }
+        }
+        return found
     }
 
     /// `false` for the hardware of one board. This gateway may have a `door` of its own, which is not a peer's `door`.

@@ -29,6 +29,8 @@ extension RuleInput {
             case .unchanged(let reading): .unchanged(reading)
             case .stillHolds(let reading): .lineRead(reading)
             case .heard(let device, let stamp, let declarations): .heard(device, stamp, holds: declarations.includes)
+            case .missedChange(let device, let metric, let stamp): .missedChange(device, metric: metric, stamp)
+            case .retained(let reading): .retained(reading)
             case .ended(let end): .ended(end)
             case .unreachable(let device, let stamp): .unreachable(device, stamp)
             }

@@ -161,6 +161,11 @@ actor RuleRunner {
     private func tick() async {
         await define()
         readSetpoints()
+        // In a site, peers have heard what this gateway has missed.
+        let reconnected = await ring.reconnectedDevices()
+        if !reconnected.isEmpty, !isSite || site.duties.machine.presentPeers.isEmpty {
+            step(.inputs(reconnected.map { .missedChange($0.device, metric: nil, $0.at) }))
+        }
         step(.tick)
         publishAlarms()
         guard context.clock.uptime - lastLook >= .seconds(1) else { return }
@@ -224,6 +229,7 @@ actor RuleRunner {
                 if isDone, let id { Task { await self.handle(.commanded(id)) } }
             }
         case .switchRelay(let device, let isOn): control.switchRelay(device, isOn: isOn)
+        case .askRelay(let device): control.askRelay(device)
         case .audit(let line):
             control.record(line)
             let source = "relay \(line.device)"

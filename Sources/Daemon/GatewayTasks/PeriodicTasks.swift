@@ -40,6 +40,7 @@ package struct PeriodicTasks: Sendable {
         var lastExpiry: MonotonicInstant?
         var node = parts.node
         var turn = 0
+        var endsOfPeers: Set<ValueEnd> = []
         while true {
             context.heartbeat()
             try await clock.sleep(for: .seconds(1))
@@ -49,9 +50,7 @@ package struct PeriodicTasks: Sendable {
             wasTrusted = isTrusted
             await storeIdentity(&node)
             await reportSilentDevices()
-            if parts.valueEnds.counts.waiting > 0, let ends = try await parts.valueEnds.next(upTo: .max) {
-                await parts.gateway.handle(.valuesEnded(ends))
-            }
+            try await exchangeEnds(&endsOfPeers)
             await updateSenders(mayLearn: turn < 30 || turn % 10 == 0 && parts.roster.senders.isInUse)
             turn += 1
             if turn % Self.turnsPerTrim == 0 { ProcessMemory.trimHeap() }
@@ -96,6 +95,19 @@ package struct PeriodicTasks: Sendable {
             )
         }
         if let saved { parts.deferred.write([.put(.identity, key: "senders", value: saved)]) }
+    }
+
+    /// Passes the ends that devices have got to the core, and those of peers to the devices.
+    ///
+    /// - Parameter known: Those of peers at the last call.
+    private func exchangeEnds(_ known: inout Set<ValueEnd>) async throws {
+        if parts.valueEnds.counts.waiting > 0, let ends = try await parts.valueEnds.next(upTo: .max) {
+            await parts.gateway.handle(.valuesEnded(ends))
+        }
+        let present = Set(await parts.gateway.read { $0.endsOfPeers.map(\.end) })
+        for end in present.subtracting(exchange(&known, with: present)) {
+            await parts.directory[end.device]?.device.endedOnPeer(end)
+        }
     }
 
     private func reportSilentDevices() async {

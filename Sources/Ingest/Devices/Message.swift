@@ -110,6 +110,10 @@ package struct Decoded: Hashable, Sendable {
     package var missing: [PathSetting]
     /// The metrics of which the sender says that they have no value now.
     package var absent: [String] = []
+    /// The stored names of the metrics whose values the `rules` have rejected.
+    var refused: [String] = []
+    /// `true` if the sender has announced that it sleeps between its readings.
+    package var isOfSleeper = false
     /// The values that senders of this format send only when they change.
     package var sentOnChange: SentOnChange?
     /// `true` if the values were measured at the device's time, even when the message arrives much later.

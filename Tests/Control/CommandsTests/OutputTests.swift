@@ -23,6 +23,20 @@ import Testing
         return nil
     }
 
+    @Test func `each dialect has its way to ask for the state`() throws {
+        let outputs = [
+            MQTTOutput(.tasmota, topic: "cmnd/a/POWER2"), MQTTOutput(.tasmota, topic: "cmnd/a/Backlog"),
+            MQTTOutput(.zigbee2mqtt, topic: "z/a/set"), MQTTOutput(.shelly, topic: "a/rpc"),
+        ]
+        #expect(
+            outputs.map { $0.question.map { "\($0.topic) \($0.payload)" } } == [
+                "cmnd/a/POWER2 ", nil, #"z/a/get {"state":""}"#,
+                #"a/rpc {"id":0,"src":"a/covey-0","method":"Switch.GetStatus","params":{"id":0}}"#,
+            ])
+        let answer = Message(topic: "a/covey-0/rpc", payload: Array(#"{"id":0,"result":{"id":0,"output":false}}"#.utf8))
+        #expect(outputs[3].state(in: answer).flatMap(outputs[3].level) == false)
+    }
+
     @Test mutating func minimumTimesAndInterlocksRefuseCommands() {
         let steps: [(OutputAction, String, Int64, String?)] = [
             (.on, "up", 5, "it must stay off for another 15 s (min_off)"),

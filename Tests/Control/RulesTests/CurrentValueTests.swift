@@ -51,7 +51,10 @@ import Testing
         #expect(site.isOn)
     }
 
-    @Test func `after a start, a sign of life makes the stored value current, until a reading that it has overtaken`() {
+    @Test(arguments: [10, 25, nil] as [Double?])
+    func `after a start, a sign of life makes the stored value current only if the broker retains the same`(
+        retained: Double?
+    ) {
         var site = LoneRules(controls: [LoneRules.thermostat])
         site.run(600)
         let old = site.reading(10, age: .seconds(500))
@@ -60,11 +63,26 @@ import Testing
                 SiteSeries(old.series), old.value, quality: .good, time: old.stamp.wall, storer: .thisGateway)
         ]
         site.restart()
+        if let retained { site.step(.inputs([.retained(site.reading(retained))])) }
         site.run(1)
         site.step(.inputs([.heard(DeviceID("air"), site.stamp) { _, _ in true }]))
-        #expect(site.isOn)
+        #expect(site.isOn == (retained == 10))
         site.store(site.reading(25, age: .milliseconds(500)))
-        #expect(!site.isOn)
+        #expect(!site.isOn, "the sign of life has overtaken this reading")
+    }
+
+    @Test func `after a lost change, signs of life keep no value current until the next reading`() {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        for isLost in [true, false] {
+            site.run(1, at: 10)
+            site.run(1)
+            if isLost { site.step(.inputs([.missedChange(DeviceID("air"), metric: "t", site.stamp)])) }
+            for _ in 0..<5 {
+                site.run(30)
+                site.step(.inputs([.heard(DeviceID("air"), site.stamp) { _, _ in true }]))
+            }
+            #expect(site.isOn == !isLost)
+        }
     }
 
     @Test(arguments: [false, true]) func `a gateway without peers counts no silence while it is frozen`(isSite: Bool) {

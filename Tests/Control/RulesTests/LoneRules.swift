@@ -12,6 +12,8 @@ struct LoneRules {
     private(set) var now = Duration.zero
     /// The states that were sent to the relay.
     private(set) var sent: [Bool] = []
+    /// How often the relay was asked for its state.
+    private(set) var questions = 0
     private(set) var refusals: [String] = []
     /// The changes of alarms, each after its second.
     private(set) var log: [String] = []
@@ -98,6 +100,7 @@ struct LoneRules {
             switch directive {
             case .answer(_, let refusal?): refusals.append(refusal)
             case .alarm(let change): log.append("\(now.components.seconds) \(change.text)")
+            case .askRelay: questions += 1
             case .store(let readings, _): stored += readings
             case .save(let bytes, let revision) where diskAnswers:
                 saved = bytes

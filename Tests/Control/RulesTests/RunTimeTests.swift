@@ -43,6 +43,20 @@ import Testing
         #expect((50...60).contains(remaining))
     }
 
+    @Test func `a relay is asked for its state after the start, and when it connects`() {
+        var site = heating()
+        site.relayAnswers = false
+        site.cutPower(for: 300)
+        site.run(3, at: 10)
+        let sent = site.sent
+        site.step(.relay("heater", .presenceChanged))
+        #expect(site.questions == 2 && site.sent == sent)
+        site.relayAnswers = true
+        site.step(.relay("heater", .state(isOn: false)))
+        let remaining = remainingRun(&site)
+        #expect((50...60).contains(remaining))
+    }
+
     @Test func `a relay that only answers the first off may have run through the gap`() {
         var site = heating()
         site.cutPower(for: 300)

@@ -32,6 +32,20 @@ import Testing
         )
     }
 
+    @Test(arguments: ["{{ value_json.t }}", "{{ value_json.t | round(1) }}"])
+    func `a member that is null ends its value, and one that is missing does not`(template: String) throws {
+        let announcement = sensor("a", #""ids":"1","name":"Box""#, more: #","val_tpl":"\#(template)""#)
+        let decoder = try #require(catalog([announcement]).feeds.first).decoder()
+        let absent = [#"{"t":null}"#, #"{"h":null}"#].map { decoder.decode(message($0, topic: "a")).absent }
+        #expect(absent == [["T"], []])
+    }
+
+    @Test(arguments: [0, 1]) func `a Tasmota announces that it sleeps`(flag: Int) throws {
+        let json = #"{"t":"bed","ft":"%prefix%/%topic%/","tp":["cmnd","stat","tele"],"dslp":\#(flag)}"#
+        let feed = try #require(catalog([("A1", json)], .tasmota).feeds.first { $0.topic == "tele/bed/LWT" })
+        #expect(feed.decoder().decode(message("Offline", topic: feed.topic)).isOfSleeper == (flag == 1))
+    }
+
     @Test func `equal names are told apart, and others stay`() {
         let values = ["a": "1", "b": "2", "c": "3"]
         let box = #""ids":"1","name":"Box""#

@@ -40,6 +40,7 @@ private struct WatchedDevice {
         (DecoderKind.json, "a", #"{"p":3600,"t":1}"#, #"{"p":null,"t":1}"#, "p"),
         (.json, "a", #"{"p":3600}"#, #"{"p":"unavailable"}"#, "p"),
         (.json, "a", #"{"temp":20}"#, #"{"temp":-127}"#, "temp"),
+        (.json, "a", #"{"p":3600}"#, #"{"p":"error"}"#, "p"),
         (.number, "a", "20", "nan", "value"),
         (.tasmota, "tele/d/SENSOR", #"{"A":{"Humidity":5}}"#, #"{"A":{"Humidity":nan}}"#, "A.Humidity"),
         (.shelly, "d/status/temperature:100", #"{"tC":20}"#, #"{"tC":null}"#, "temperature:100.tC"),
@@ -64,12 +65,12 @@ private struct WatchedDevice {
     ])
     func `a will ends all values, unless it is old`(kind: DecoderKind, topic: String, will: String) {
         var device = WatchedDevice(kind)
-        #expect(device.reports(topic, will, retained: true).isEmpty)
+        #expect(device.reports(topic, will, retained: true).compactMap(\.end).isEmpty)
         #expect(device.reports(topic, will, isQueued: true).isEmpty)
         #expect(device.ends(topic, will) == ["*"])
     }
 
-    @Test(arguments: [(600, 20, false), (5, 20, true), (600, 600, true)] as [(Int64, Int64, Bool)])
+    @Test(arguments: [(600, 20, false), (5, 20, true), (600, 90, true)] as [(Int64, Int64, Bool)])
     func `the will of a sensor that sleeps ends nothing`(offline: Int64, online: Int64, ends: Bool) {
         var device = WatchedDevice(.tasmota)
         _ = device.ends("tele/d/LWT", "Offline")
@@ -77,6 +78,31 @@ private struct WatchedDevice {
         _ = device.ends("tele/d/LWT", "Online")
         device.second += online
         #expect(device.ends("tele/d/LWT", "Offline") == (ends ? ["*"] : []))
+    }
+
+    @Test(arguments: ["0", "7", "???"]) func `a change that is dropped or rejected is reported as missed`(
+        payload: String
+    ) {
+        var rule = ValueRule("value")
+        rule.isSentOnChange = true
+        rule.minimumInterval = .seconds(10)
+        rule.maximum = 5
+        var device = WatchedDevice(.number)
+        device.rules = [rule]
+        let missed = ["1", "1", payload].map { payload in
+            device.reports("a", payload).contains { if case .missedChange = $0 { true } else { false } }
+        }
+        #expect(missed == [false, false, true])
+    }
+
+    @Test func `the first value after an end is stored, also within the deadband`() {
+        var rule = ValueRule("t")
+        rule.deadband = 0.5
+        var state = DeviceState(id: DeviceID("d"), createdAt: start)
+        let inputs = [#"{"t":10}"#, #"{"t":null}"#, #"{"t":10}"#, #"{"t":10}"#].enumerated().map {
+            RoutedMessage(message: message($1), decoder: DocumentDecoder(), stamp: stamp(Int64($0)), rules: [rule])
+        }
+        #expect(state.process(inputs, now: start).readings.count == 2)
     }
 
     @Test func `a Shelly keeps its power current, but not the temperature of a probe`() {

@@ -9,12 +9,13 @@ import Settings
 package struct DeviceConfiguration: Hashable, Sendable {
     /// The settings of a whole device, which are in its first element.
     package struct Policy: Hashable, Sendable {
-        fileprivate static let keys = ["commit_window", "max_rate", "expected_interval", "priority"]
+        fileprivate static let keys = ["commit_window", "max_rate", "expected_interval", "sleeps", "priority"]
 
         /// The device's own setting, or that of `[storage]`.
         var commitWindow: Duration
         var maximumRate: Rate?
         var expectedInterval: Duration?
+        var sleeps: Bool
         var priority: Int
 
         fileprivate init(_ table: TableReader, _ storage: StorageConfiguration) {
@@ -27,6 +28,9 @@ package struct DeviceConfiguration: Hashable, Sendable {
             expectedInterval = table.optional(
                 "expected_interval", .duration(.milliseconds(10) ... .seconds(365 * 86_400)), unset: "never stale",
                 "The device is `stale` after a longer silence.")
+            sleeps = table.value(
+                "sleeps", .flag, default: false,
+                "The device disconnects between its readings, so its will ends no value.")
             priority = table.value(
                 "priority", .integer(0...9), default: 5,
                 "Readings of priority 0 to 4 are dropped when pending readings fill 50, 60, 70, 80 and 90 % of the ring."
@@ -46,7 +50,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
         DevicePolicy(
             expectedInterval: limits.expectedInterval,
             quota: limits.maximumRate.map { Quota(readingsPerSecond: $0.perSecond) },
-            priority: Priority(limits.priority), rules: rules)
+            priority: Priority(limits.priority), sleeps: limits.sleeps, rules: rules)
     }
 
     /// `nil` for other drivers.

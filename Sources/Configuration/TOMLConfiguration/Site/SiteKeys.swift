@@ -24,7 +24,8 @@ package enum SiteKeys {
             "receive_maximum", "silent_alarm", "publish", "shared", "control",
         ],
         "device": [
-            "id", "driver", "rules", "commit_window", "max_rate", "expected_interval", "priority", "broker", "topic",
+            "id", "driver", "rules", "commit_window", "max_rate", "expected_interval", "sleeps", "priority", "broker",
+            "topic",
             "decoder", "device_path", "metric", "unit", "paths", "units", "time_zone", "time_path", "base_topic",
             "discover", "commands", "command_topic", "state_topic", "state_path", "verbs", "channel", "command_timeout",
             "endpoint", "safe",

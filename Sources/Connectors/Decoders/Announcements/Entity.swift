@@ -29,6 +29,8 @@ struct Entity: Hashable, Sendable {
         var kind = Kind.guessed
         /// The numbers that mean 0 and 100 %; empty if there is no conversion.
         var range: [Double] = []
+        /// `true` for the will of a device that sleeps between its readings.
+        var isOfSleeper = false
     }
 
     var device: String
@@ -43,15 +45,19 @@ struct Entity: Hashable, Sendable {
     /// `true` for what the first releases read: simple components whose template only selects. Their names must stay.
     var isBasic = true
 
+    private static let sleeperMark = "sleeps"
+
     var topic: String { source.topic }
 
     /// The form in which it is saved. The first releases saved only the first three lists.
     var texts: [[String]] {
         let flags = [hasDeviceName, isBasic, source.needsMember].map { $0 ? "1" : "" }
+        // Earlier versions ignore a word without its partner.
+        let words = source.words + (source.isOfSleeper ? [Self.sleeperMark] : [])
         return [
             [device, topic, metric, source.unit ?? ""], source.path, source.states,
             [identity, deviceIdentity, source.template ?? "", source.member ?? "", source.kind.rawValue] + flags,
-            source.range.map { "\($0)" }, source.words,
+            source.range.map { "\($0)" }, words,
         ]
     }
 
@@ -75,6 +81,7 @@ extension Entity {
         isBasic = !more[6].isEmpty
         source.needsMember = !more[7].isEmpty
         source.range = texts[4].compactMap(Double.init)
-        source.words = texts[5]
+        source.isOfSleeper = !texts[5].count.isMultiple(of: 2) && texts[5].last == Self.sleeperMark
+        source.words = texts[5].dropLast(source.isOfSleeper ? 1 : 0)
     }
 }

@@ -43,8 +43,24 @@ struct EntityDecoder: Decoder {
             }
             decoded.dropped.add(absent.count, .noValue)
             for metric in absent { decoded.addAbsent(metric) }
+            if message.payload.firstRange(of: "null".utf8) != nil { addNulls(in: message, json: json, to: &decoded) }
             decoded.sentOnChange = .flags
+            decoded.isOfSleeper = entities.contains(where: \.source.isOfSleeper)
             return decoded
+        }
+    }
+
+    /// Tells a member that is `null` from one that the message lacks.
+    private func addNulls(in message: Message, json: JSONValue?, to decoded: inout Decoded) {
+        for (metric, source, template) in entities where !decoded.measurements.contains(where: { $0.metric == metric })
+        {
+            let isNull =
+                if let template {
+                    (try? template.result(for: message.payload, json: json, readsNull: true)) != nil
+                } else {
+                    json?.value(at: source.path) == .null
+                }
+            if isNull { decoded.addAbsent(metric) }
         }
     }
 }

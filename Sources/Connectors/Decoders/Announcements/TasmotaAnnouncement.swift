@@ -28,7 +28,8 @@ extension [Entity] {
                 "LWT",
                 Entity.Source(
                     topic: topic(2, "LWT"),
-                    states: [json["onln"]?.string ?? "Online", json["ofln"]?.string ?? "Offline"])
+                    states: [json["onln"]?.string ?? "Online", json["ofln"]?.string ?? "Offline"],
+                    isOfSleeper: json["dslp"]?.integer == 1)
             ),
         ]
         let relays = (json["rl"]?.elements ?? []).prefix(32).enumerated().filter { $0.element.integer ?? 0 > 0 }.map {

@@ -43,6 +43,8 @@ extension RuleEngine {
         case command([String], for: RuleLedger.EntryID?)
         /// Send the state to a relay of this gateway, without a claim.
         case switchRelay(String, isOn: Bool)
+        /// Make the relay report its state.
+        case askRelay(String)
         case audit(RelayAudit)
         /// Pass it to the ``DutyMachine``.
         case duties(DutyMachine.Event)

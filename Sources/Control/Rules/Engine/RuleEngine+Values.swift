@@ -32,9 +32,19 @@ extension RuleEngine {
             case .heard(let device, let stamp, let holds):
                 // Earlier inputs of this batch must be in the table first.
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                observations = lastingValues(of: device, step).filter { holds($0.series.metric, $0.value) }.map {
+                observations = entries(of: device, step).compactMap(\.undoubted).filter {
+                    holds($0.series.metric, $0.value)
+                }.map {
                     Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .repeated)
                 }
+            case .missedChange(let device, let metric, let stamp):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                for known in entries(of: device, step).compactMap(\.newest)
+                where [nil, known.series.metric].contains(metric) {
+                    values.doubt(known.source, until: stamp.sinceBoot)
+                }
+            case .retained(let reading):
+                values.noteRetained(reading.value, of: source(of: reading.series, step), at: reading.stamp.sinceBoot)
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 observations = ends(by: end, step)
@@ -47,13 +57,14 @@ extension RuleEngine {
         observeAndForward(observations, &step)
     }
 
-    /// The values of a device of this gateway that have not ended, however old they are.
-    private func lastingValues(of device: DeviceID, _ step: Step) -> [Observation] {
-        values.newest(of: device, on: board(of: device, step)).filter { $0.kind != .ended }
+    private func entries(of device: DeviceID, _ step: Step) -> [CurrentValues.Entry] {
+        values.entries(of: device, on: board(of: device, step))
     }
 
     private func ends(by end: ValueEnd, _ step: Step) -> [Observation] {
-        lastingValues(of: end.device, step).filter { [nil, $0.series.metric].contains(end.metric) }.map {
+        entries(of: end.device, step).compactMap(\.newest).filter {
+            $0.kind != .ended && end.concerns($0.series.metric)
+        }.map {
             Observation(source: $0.source, value: $0.value, time: end.stamp.sinceBoot, kind: .ended)
         }
     }

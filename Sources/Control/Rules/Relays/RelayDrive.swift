@@ -5,7 +5,8 @@ import Model
 /// | situation | action |
 /// |---|---|
 /// | a new demand | send it, whatever the relay has reported before |
-/// | a run from before the start, of a relay that has not reported yet | wait one timeout for its report |
+/// | a run from before the start, of a relay that has not reported yet | ask it, and wait one timeout for its report |
+/// | a state that was reached before a gap, and is not maintained | ask the relay |
 /// | no report of that state | send it again after the timeout, which doubles up to 30 s |
 /// | a minimum time | ask again twice a second |
 /// | a maintained state is lost | send it again; after 5 s the second time, and then with doubling pauses |
@@ -29,6 +30,7 @@ struct RelayDrive: Sendable {
 
     enum Action {
         case send(isOn: Bool)
+        case ask
         case audit(RelayAudit)
         case confirm([RuleLedger.EntryID])
     }
@@ -63,8 +65,9 @@ struct RelayDrive: Sendable {
     private(set) var reported: Bool?
     var position: RelayPosition
     private var notReadyReason: String? = "not connected yet"
-    /// When something could be sent for the first time.
-    private var firstReadyAt: Duration?
+    /// When the relay was asked for its state; `nil` if it has connected since.
+    private var askedAt: Duration?
+    /// Since the relay has last connected.
     private var sendings = 0
     /// `true` if ``reported`` is later than the last attempt, and than the connection.
     private var isFresh = false
@@ -98,7 +101,10 @@ struct RelayDrive: Sendable {
                 pursuit?.isLastAttemptVoid = true
             }
         case .notReadyReason(let reason):
-            if reason == nil { firstReadyAt = firstReadyAt ?? now } else { isFresh = false }
+            if reason != nil {
+                isFresh = false
+                askedAt = nil
+            }
             if reason == nil, notReadyReason != nil { pursuit?.nextAttempt = now }
             notReadyReason = reason
         case .refused(let reason): pursuit?.answer = .refused(reason)
@@ -110,7 +116,10 @@ struct RelayDrive: Sendable {
             pursuit?.nextAttempt = now + .milliseconds(500)
         case .presenceChanged:
             position.beginGap(lastReport: reported, now: now)
-            (isFresh, reported) = (false, nil)
+            isFresh = false
+            reported = nil
+            askedAt = nil
+            sendings = 0
             pursuit?.nextAttempt = now
             pursuit?.answer = nil
         case .commanded: break
@@ -151,7 +160,7 @@ struct RelayDrive: Sendable {
         let failedSince = failure.take().flatMap { $0.isOn == goal?.isOn ? $0.since : nil }
         guard let goal, isNeeded else {
             reached = nil
-            return actions
+            return goal != nil && reported == nil ? actions + ask(now: now) : actions
         }
         let isNew = reached != goal.isOn || goal.unconfirmed.contains { !served.contains($0) }
         served = goal.unconfirmed
@@ -169,7 +178,7 @@ struct RelayDrive: Sendable {
             current.nextAttempt = min(current.nextAttempt, restoredAt + .seconds(5))
         }
         guard notReadyReason == nil, current.nextAttempt <= now else { return actions }
-        if goal.awaitsReport, let firstReadyAt, now < firstReadyAt + relay.timeout { return actions }
+        if goal.awaitsReport, now < (askedAt ?? now) + relay.timeout { return actions + ask(now: now) }
         if current.attempts == 0 { actions.append(audit(current, .attempt)) }
         if !exchange(&current.isLastAttemptVoid, with: false), goal.isOn { position.mayBeOn(now: now) }
         sendings += 1
@@ -179,6 +188,12 @@ struct RelayDrive: Sendable {
         pursuit = current
         isFresh = false
         return actions + [.send(isOn: goal.isOn)]
+    }
+
+    private mutating func ask(now: Duration) -> [Action] {
+        guard notReadyReason == nil, askedAt == nil else { return [] }
+        askedAt = now
+        return [.ask]
     }
 
     private mutating func begin(_ goal: Goal, isRestoration: Bool, run: UInt64, now: Duration) {

@@ -129,6 +129,7 @@ struct RelayMachine: Sendable {
                 if let goal, drives[place].position.offSince == nil { resumeRuns(of: goal.controls, on: relay, &step) }
                 switchings.record(relay, to: goal, isConfirmed: false, &step)
                 step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn))
+            case .ask: step.directives.append(.askRelay(relay.device))
             case .audit(let line): step.directives.append(.audit(line))
             case .confirm(let ids):
                 switchings.record(relay, to: goal, isConfirmed: true, &step)

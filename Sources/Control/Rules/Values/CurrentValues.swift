@@ -11,6 +11,22 @@ struct CurrentValues: Sendable {
         /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
         fileprivate var confirmation: Observation?
         fileprivate var undated: Observation?
+        /// Until then a change may have been lost.
+        fileprivate var doubtedAt: Duration?
+        /// When a broker has had this value as its retained one.
+        fileprivate var retained: (value: Value, at: Duration)?
+
+        /// The newest value, unless it has ended or a change may have been lost since. That includes the time before the start.
+        var undoubted: Observation? {
+            guard let newest, newest.kind != .ended else { return nil }
+            // A meter that is no longer idle soon says so, and a total must not wait for one that is.
+            if newest.value == .number(0), ["W", "kW"].contains(newest.series.unit) { return newest }
+            let retainedAt = retained.flatMap { $0.value == newest.value ? $0.at : nil }
+            guard let time = [newest.origin == .ring ? nil : newest.time, retainedAt].compactMap(\.self).max() else {
+                return nil
+            }
+            return doubtedAt.map { $0 < time } != false ? newest : nil
+        }
 
         /// The dated value, with the last time at which it was known to hold.
         var current: Observation? { confirmation ?? dated }
@@ -54,11 +70,11 @@ struct CurrentValues: Sendable {
         self[source.series.description].first { $0.newest?.source.board == source.board }
     }
 
-    /// The newest observation of each series of a device.
+    /// The series of a device.
     ///
     /// - Parameter board: `nil` for a device of the site.
-    func newest(of device: DeviceID, on board: String?) -> [Observation] {
-        (names[device] ?? []).flatMap { self[$0] }.compactMap(\.newest).filter { $0.source.board == board }
+    func entries(of device: DeviceID, on board: String?) -> [Entry] {
+        (names[device] ?? []).flatMap { self[$0] }.filter { $0.newest?.source.board == board }
     }
 
     /// Ascending by name.
@@ -83,6 +99,20 @@ struct CurrentValues: Sendable {
             names[observation.series.device, default: []].append(name)
         }
         Self.update(&entries[name, default: []], with: observation)
+    }
+
+    mutating func doubt(_ source: SiteSeries, until time: Duration) {
+        change(source) { $0.doubtedAt = max($0.doubtedAt ?? time, time) }
+    }
+
+    mutating func noteRetained(_ value: Value, of source: SiteSeries, at time: Duration) {
+        change(source) { $0.retained = (value, time) }
+    }
+
+    private mutating func change(_ source: SiteSeries, _ body: (inout Entry) -> Void) {
+        let name = source.series.description
+        guard let place = self[name].firstIndex(where: { $0.newest?.source.board == source.board }) else { return }
+        body(&entries[name, default: []][place])
     }
 
     /// Forgets the series of boards that no longer have them.

@@ -9,6 +9,10 @@ package enum RuleInput: Sendable {
     case lineRead(Reading)
     /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on change.
     case heard(DeviceID, Stamp, holds: @Sendable (String, Value) -> Bool)
+    /// A change of this metric may have been lost until then, or of any if it is `nil`.
+    case missedChange(DeviceID, metric: String?, Stamp)
+    /// A broker retains the value of this reading.
+    case retained(Reading)
     case ended(ValueEnd)
     /// Several polls of the device in a row have failed.
     case unreachable(DeviceID, Stamp)

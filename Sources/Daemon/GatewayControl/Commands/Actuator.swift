@@ -69,6 +69,10 @@ final class MQTTActuator: Actuator {
         return link.sendOnce(topic: output.topic, payload: Array(message.payload.utf8), before: before)
     }
 
+    func askState() {
+        if let (topic, payload) = output.question { link.sendOnce(topic: topic, payload: Array(payload.utf8)) }
+    }
+
     func receive(_ message: Message) -> [DeviceNews] {
         state.withLock { state in
             if let isOffline = output.isOffline(by: message) {

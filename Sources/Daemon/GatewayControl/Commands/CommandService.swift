@@ -89,6 +89,9 @@ final class CommandService: Sendable {
         if line.stage != .attempt { state.withLock { $0.outcomes[line.stage.rawValue, default: 0] += 1 } }
     }
 
+    /// Other relays report their state by themselves.
+    func askRelay(_ device: String) { (state.withLock { $0.targets[device]?.actuator } as? MQTTActuator)?.askState() }
+
     /// Sends a wanted state. It needs no claim, as it may be sent any number of times.
     func switchRelay(_ device: String, isOn: Bool) {
         let ticket = UInt64.random(in: .min ... .max)

@@ -139,13 +139,14 @@ package struct LatestTable: Sendable {
         rows.map { Entry(stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: nil) }
     }
 
-    /// Those of the ends that concern a series of the table.
+    /// The ends of series of the table. That of an object becomes one for each of its members.
     func known(of ends: [ValueEnd]) -> [ValueEnd] {
         var metrics = Dictionary(ends.map { ($0.device, Set<String>()) }) { first, _ in first }
         for row in rows { metrics[row.stored.reading.series.device]?.insert(row.stored.reading.series.metric) }
-        return ends.filter { end in
+        return ends.flatMap { end -> [ValueEnd] in
             let known = metrics[end.device] ?? []
-            return end.metric.map(known.contains) ?? !known.isEmpty
+            guard end.metric != nil else { return known.isEmpty ? [] : [end] }
+            return known.filter(end.concerns).sorted().map { ValueEnd(of: end.device, metric: $0, at: end.stamp) }
         }
     }
 

@@ -25,7 +25,10 @@ extension GatewayCore {
     package func newestValues(
         among entries: [LatestTable.Entry], owners: LogOwners, isOfSite: (DeviceID, String) -> Bool
     ) -> [NewestValue] {
-        let (clock, endsOfPeers) = (ring.clock, endsOfPeers)
+        let clock = ring.clock
+        let endsOfPeers = endsOfPeers.reduce(into: [NodeID: ValueEnds]()) {
+            $0[$1.node, default: ValueEnds()].insert($1.end)
+        }
         func value(_ entry: LatestTable.Entry, isOfSite: Bool) -> NewestValue {
             let relevant =
                 isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]

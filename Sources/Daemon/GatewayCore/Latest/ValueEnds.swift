@@ -1,6 +1,6 @@
 import Environment
 import GossipState
-import Model
+package import Model
 import RingLog
 
 /// When each value, or all values of a device, have last ended at one gateway.
@@ -38,12 +38,12 @@ extension GatewayCore {
         }
     }
 
-    var endsOfPeers: [NodeID: ValueEnds] {
-        var all: [NodeID: ValueEnds] = [:]
-        for entry in cluster?.gossip.ownEntries(ClusterSpace.ends) ?? [] where entry.node != cluster?.node {
-            if let end = try? ValueEnd(encoded: entry.value) { all[entry.node, default: ValueEnds()].insert(end) }
+    /// The last ends that other gateways have got.
+    package var endsOfPeers: [(node: NodeID, end: ValueEnd)] {
+        (cluster?.gossip.ownEntries(ClusterSpace.ends) ?? []).compactMap { entry in
+            guard entry.node != cluster?.node, let end = try? ValueEnd(encoded: entry.value) else { return nil }
+            return (entry.node, end)
         }
-        return all
     }
 }
 

@@ -117,6 +117,11 @@ package struct LeafCollector: JSONVisitor {
                 isSeen[index] = true
                 add(leaf, at: path, as: named.setting)
             }
+            if case .null = leaf {
+                for named in rules.paths where named.bytes.starts(with: path + [UInt8(ascii: ".")]) {
+                    addAbsent(named.setting.metric ?? named.setting.path)
+                }
+            }
         }
         if found.count + rejections.count > Limits.valuesPerMessage {
             throw Rejection(.tooManyReadings, "more than \(Limits.valuesPerMessage) values in one message")

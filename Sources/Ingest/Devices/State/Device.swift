@@ -57,6 +57,9 @@ package actor Device {
     @discardableResult
     package func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? { state.activeOnPeer(now: now) }
 
+    /// See ``DeviceState/endedOnPeer(_:)``.
+    package func endedOnPeer(_ end: ValueEnd) { state.endedOnPeer(end) }
+
     /// See ``DeviceState/overdueReport(now:)``.
     package func overdueReport(now: MonotonicInstant) -> RejectionReport? { state.overdueReport(now: now) }
 

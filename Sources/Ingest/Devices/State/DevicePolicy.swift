@@ -22,12 +22,16 @@ package struct DevicePolicy: Hashable, Sendable {
     /// `nil` if only the gateway's own limits apply.
     package let quota: Quota?
     package let priority: Priority
+    /// `true` if it disconnects between its readings, so that its will ends no value.
+    package let sleeps: Bool
     /// For samples. Messages bring their own, as a device may have several elements.
     package let rules: [ValueRule]
 
     package init(
-        expectedInterval: Duration? = nil, quota: Quota? = nil, priority: Priority = .ordinary, rules: [ValueRule] = []
+        expectedInterval: Duration? = nil, quota: Quota? = nil, priority: Priority = .ordinary, sleeps: Bool = false,
+        rules: [ValueRule] = []
     ) {
+        self.sleeps = sleeps
         self.rules = rules
         self.expectedInterval = expectedInterval
         self.quota = quota

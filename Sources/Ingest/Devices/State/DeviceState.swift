@@ -46,7 +46,7 @@ package struct DeviceState: Sendable {
         self.policy = policy
         self.pressure = pressure
         createdAt = now
-        source = SourceWatch(id, rules: policy.rules)
+        source = SourceWatch(id, policy)
         series = SeriesTable(device: id, budget: budget)
         bucket = policy.quota.map { TokenBucket($0) }
     }
@@ -55,7 +55,7 @@ package struct DeviceState: Sendable {
     package mutating func adopt(_ policy: DevicePolicy, now: MonotonicInstant) {
         if policy.quota != self.policy.quota { bucket = policy.quota.map { TokenBucket($0) } }
         self.policy = policy
-        source.adopt(policy.rules)
+        source.adopt(policy)
         mixing = nil
         series.forgetSenders()
     }
@@ -74,6 +74,7 @@ package struct DeviceState: Sendable {
             ErrorMarkers.remove(from: &decoded)
             let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))
             outcome.rejections = []
+            let earlierReports = outcome.sourceReports.count
             let rules = input.rules.apply(to: &decoded)
             if input.message.isRetained {
                 remember(decoded, input.stamp)
@@ -82,6 +83,9 @@ package struct DeviceState: Sendable {
             }
             let isOld = outcome.readings.count > start && outcome.readings[start...].allSatisfy { $0.quality == .stale }
             source.observe(decoded, input, series, isOld: isOld, into: &outcome.sourceReports)
+            for report in outcome.sourceReports[earlierReports...] {
+                if let end = report.end { series.markEnded(by: end) }
+            }
             recent.add(
                 input.message, at: input.stamp.wall, following: messages.count - 1 - index,
                 readings: outcome.readings[start...],
@@ -148,6 +152,9 @@ package struct DeviceState: Sendable {
     private mutating func drop(_ reading: Reading, in slot: Int, for reason: DropReason, _ outcome: inout DeviceOutcome)
     {
         outcome.counts.dropped.add(1, reason)
+        if reason != .deadband, reading.value != series[slot].latest?.value {
+            source.missChange(of: reading.series.metric, at: reading.stamp, &outcome.sourceReports)
+        }
         guard reason == .deadband, reading.quality != .stale, reading.quality != .bad, let last = series[slot].latest
         else { return }
         let uptime = reading.stamp.uptime
@@ -208,7 +215,9 @@ package struct DeviceState: Sendable {
                     &outcome, now)
                 continue
             }
-            if !rules.isEmpty, let reason = rules[index]?.reasonToDrop(reading, after: sibling ?? series[slot].latest) {
+            if !rules.isEmpty, !series[slot].hasEnded,
+                let reason = rules[index]?.reasonToDrop(reading, after: sibling ?? series[slot].latest)
+            {
                 drop(reading, in: slot, for: reason, &outcome)
                 markActive(age: moment.age, &outcome, now)
                 continue
@@ -222,6 +231,7 @@ package struct DeviceState: Sendable {
             for (index, slot) in slots.enumerated() { append(outcome.readings[start + index], in: slot, &outcome) }
         } else {
             outcome.readings.removeLast(slots.count)
+            source.missChange(of: nil, at: input.stamp, &outcome.sourceReports)
         }
     }
 
@@ -263,13 +273,15 @@ package struct DeviceState: Sendable {
         _ now: MonotonicInstant
     ) -> Int? {
         let isNumber = if case .number = measurement.value { true } else { false }
-        switch isNumber ? nil : series.type(of: measurement.metric).refusal(of: measurement.value) {
+        let refusal = isNumber ? nil : series.type(of: measurement.metric).refusal(of: measurement.value)
+        // The series has no value while the device sends a word in its place.
+        if refusal != nil, case .text = measurement.value, !input.isQueued, measurement.timing == .current {
+            source.end(measurement.metric, at: input.stamp, series, &outcome.sourceReports)
+        }
+        switch refusal {
         case nil: break
         case .noValue:
             outcome.counts.dropped.add(1, .noValue)
-            if !input.isQueued, measurement.timing == .current {
-                source.end(measurement.metric, at: input.stamp, series, &outcome.sourceReports)
-            }
             return nil
         case .sibling(let suffix):
             if !series.contains(metric: measurement.metric + suffix) {
@@ -359,6 +371,7 @@ package struct DeviceState: Sendable {
     private mutating func setLatest(_ reading: Reading, in slot: Int) {
         if reading.deviceTime != nil, let latest = series[slot].latest, reading.predates(latest) { return }
         series[slot].latest = reading
+        series[slot].hasEnded = false
         if !retained.isEmpty { retained[slot] = nil }
     }
 
@@ -403,6 +416,9 @@ package struct DeviceState: Sendable {
     private var lastActiveAt: MonotonicInstant {
         max(lastReadingAt ?? createdAt, activeOnPeerAt ?? createdAt)
     }
+
+    /// Another gateway has got the end.
+    package mutating func endedOnPeer(_ end: ValueEnd) { series.markEnded(by: end) }
 
     /// Records that another gateway of the cluster received a reading of this device.
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {

@@ -31,6 +31,8 @@ struct SeriesTable: Sendable {
     struct Slot: Sendable {
         let series: Series
         var latest: Reading?
+        /// `true` if the value of ``latest`` has ended. The next one is then stored, however little it differs.
+        var hasEnded = false
         /// The uptime of the last ``SourceReport/unchanged(_:)``.
         var reportedUnchangedAt: Microseconds?
         var type = SeriesType.unknown
@@ -76,6 +78,14 @@ struct SeriesTable: Sendable {
 
     /// The last reading of the newest series of this name.
     func latest(metric: String) -> Reading? { latestOfMetric[metric].flatMap { slots[$0].latest } }
+
+    mutating func markEnded(by end: ValueEnd) {
+        // The words that a device sends in place of the value have not ended.
+        let words = end.metric.map { $0 + ".text" }
+        for slot in slots.indices where end.concerns(slots[slot].series.metric) && slots[slot].series.metric != words {
+            slots[slot].hasEnded = true
+        }
+    }
 
     /// The configuration has changed, so the series may have other senders and types from now on.
     mutating func forgetSenders() {

@@ -8,6 +8,10 @@ package enum SourceReport: Hashable, Sendable {
     case stillHolds(Reading)
     /// The device has sent a message, so the values that it sends only on change still hold.
     case heard(DeviceID, Stamp, ChangeDeclarations)
+    /// A change of this metric was lost, or of any if it is `nil`. A sign of life no longer keeps its value current.
+    case missedChange(DeviceID, metric: String?, Stamp)
+    /// The broker retains this value.
+    case retained(Reading)
     case ended(ValueEnd)
     /// Several attempts in a row to read the device have failed. That ends its values.
     case unreachable(DeviceID, Stamp)
@@ -16,7 +20,7 @@ package enum SourceReport: Hashable, Sendable {
         switch self {
         case .ended(let end): end
         case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
-        case .unchanged, .stillHolds, .heard: nil
+        case .unchanged, .stillHolds, .heard, .missedChange, .retained: nil
         }
     }
 }
@@ -29,7 +33,9 @@ package enum SourceReport: Hashable, Sendable {
 /// | a will, unless the device sleeps between its readings | all values have ended |
 /// | the third failed poll in a row | all values have ended |
 /// | any other with a value | the values that are sent on change still hold |
-/// | retained, queued or repeated | none, as it says nothing of the present |
+/// | a value that is rejected or dropped, or an unreadable one | a change was missed |
+/// | retained | its values, if they are sent on change |
+/// | queued or repeated | none, as it says nothing of the present |
 struct SourceWatch: Sendable {
     /// As the device has last reported it.
     private enum Presence: Sendable {
@@ -46,8 +52,8 @@ struct SourceWatch: Sendable {
     private static let absenceInterval: Int64 = 60_000_000
     /// Microseconds. A device that sleeps is offline for at least this time.
     private static let shortestSleep: Int64 = 30_000_000
-    /// Microseconds. It includes one and a half keep-alives, after which the broker sends the will.
-    private static let longestWake: Int64 = 120_000_000
+    /// Microseconds. A broker notices a failed device later than this, after one and a half keep-alives.
+    private static let longestWake: Int64 = 30_000_000
     private static let failureLimit = 3
     /// The last levels of the topics that have wills.
     private static let presenceLevels = ["/LWT", "/online", "/availability", "/status"]
@@ -55,6 +61,7 @@ struct SourceWatch: Sendable {
     private static let batteryMetrics = ["devicepower:0.battery.percent", "sensor.battery"]
 
     private let device: DeviceID
+    private var sleeps = false
     private var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
     private var failedReads = 0
@@ -62,15 +69,16 @@ struct SourceWatch: Sendable {
     /// When the absence of each metric was last reported.
     private var absences: [String: Microseconds] = [:]
 
-    init(_ device: DeviceID, rules: [ValueRule]) {
+    init(_ device: DeviceID, _ policy: DevicePolicy) {
         self.device = device
-        declarations.add(nil, rules: rules)
+        adopt(policy)
     }
 
     /// The configuration has changed.
-    mutating func adopt(_ rules: [ValueRule]) {
+    mutating func adopt(_ policy: DevicePolicy) {
+        sleeps = policy.sleeps
         declarations = ChangeDeclarations()
-        declarations.add(nil, rules: rules)
+        declarations.add(nil, rules: policy.rules)
     }
 
     /// Another gateway has read the device.
@@ -87,6 +95,15 @@ struct SourceWatch: Sendable {
         declarations.add(decoded.sentOnChange, rules: input.rules)
         let stamp = input.stamp
         let isOnline = Self.isOnline(by: decoded, input.message)
+        if input.message.isRetained {
+            reportRetained(decoded, stamp, &reports)
+        } else if decoded.measurements.isEmpty, !decoded.rejections.isEmpty, decoded.refused.isEmpty,
+            decoded.absent.isEmpty
+        {
+            missChange(of: nil, at: stamp, &reports)
+        } else {
+            for metric in decoded.refused { missChange(of: metric, at: stamp, &reports) }
+        }
         guard !input.message.isRetained, !input.isQueued, !isOld else {
             if let isOnline { presence = isOnline ? .unknown : .offline(since: nil) }
             return
@@ -95,7 +112,7 @@ struct SourceWatch: Sendable {
         for metric in decoded.absent + decoded.rejections.compactMap(\.failedMetric) {
             end(input.rules.storedName(of: metric), at: stamp, series, &reports)
         }
-        if isOnline == false { return receiveWill(at: stamp, series, &reports) }
+        if isOnline == false { return receiveWill(decoded, at: stamp, series, &reports) }
         if isOnline == true { receiveBirth(at: stamp.uptime) }
         guard !decoded.measurements.isEmpty, !declarations.isEmpty else { return }
         if let heardAt, stamp.uptime.rawValue - heardAt.rawValue < Self.confirmationInterval { return }
@@ -113,6 +130,17 @@ struct SourceWatch: Sendable {
         }
         absences[metric] = stamp.uptime
         reports.append(.ended(ValueEnd(of: device, metric: metric, at: stamp)))
+    }
+
+    func missChange(of metric: String?, at stamp: Stamp, _ reports: inout [SourceReport]) {
+        if !declarations.isEmpty { reports.append(.missedChange(device, metric: metric, stamp)) }
+    }
+
+    private func reportRetained(_ decoded: Decoded, _ stamp: Stamp, _ reports: inout [SourceReport]) {
+        for found in decoded.measurements where declarations.includes(found.metric, found.value) {
+            let series = Series(device: device, metric: found.metric, unit: found.unit)
+            reports.append(.retained(Reading(series: series, stamp: stamp, value: found.value)))
+        }
     }
 
     /// Only a driver's message, which has no topic, speaks for the whole device.
@@ -146,8 +174,10 @@ struct SourceWatch: Sendable {
     }
 
     /// A sensor on a battery disconnects after each reading, and its values must hold until the next.
-    private mutating func receiveWill(at stamp: Stamp, _ series: SeriesTable, _ reports: inout [SourceReport]) {
-        var sleeps = Self.batteryMetrics.contains(where: series.contains)
+    private mutating func receiveWill(
+        _ decoded: Decoded, at stamp: Stamp, _ series: SeriesTable, _ reports: inout [SourceReport]
+    ) {
+        var sleeps = sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains)
         if case .online(let since, mayBeWaking: true) = presence {
             sleeps = sleeps || stamp.uptime.rawValue - since.rawValue < Self.longestWake
         }

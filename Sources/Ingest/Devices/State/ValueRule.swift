@@ -96,6 +96,7 @@ extension [ValueRule] {
                 applied.append(rule)
             } catch {
                 decoded.rejections.append(error)
+                decoded.refused.append(rule?.rename ?? measurement.metric)
             }
         }
         decoded.missing = decoded.missing.map { path in

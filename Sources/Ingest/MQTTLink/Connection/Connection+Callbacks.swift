@@ -67,18 +67,21 @@ extension Connection {
     }
 
     /// Subscribes to filters with QoS 1 and returns the packet's id. With MQTT 5, retained messages are sent only for
-    /// new subscriptions and not on every reconnect, which MQTT 3.1.1 cannot avoid. `identifier`: subscription
+    /// new subscriptions and not on every reconnect, which MQTT 3.1.1 cannot avoid, unless `wantsRetained` is set. `identifier`: subscription
     /// identifier that the broker adds to matching messages.
-    func subscribe(_ filters: [String], identifier: UInt32? = nil) -> Result<Int32, LinkFailure> {
+    func subscribe(_ filters: [String], identifier: UInt32? = nil, wantsRetained: Bool = false) -> Result<
+        Int32, LinkFailure
+    > {
         var properties: OpaquePointer?
         defer { mosquitto_property_free_all(&properties) }
         if let identifier {
             mosquitto_property_add_varint(
                 &properties, Int32(MQTT_PROP_SUBSCRIPTION_IDENTIFIER.rawValue), identifier)
         }
+        let option = wantsRetained ? MQTT_SUB_OPT_SEND_RETAIN_ALWAYS : MQTT_SUB_OPT_SEND_RETAIN_NEW
         return request(filters) { messageID, count, pointers in
             mosquitto_subscribe_multiple(
-                client, messageID, count, pointers, 1, Int32(MQTT_SUB_OPT_SEND_RETAIN_NEW.rawValue), properties)
+                client, messageID, count, pointers, 1, Int32(option.rawValue), properties)
         }
     }
 

@@ -28,6 +28,7 @@ package final class IngestLink: Sendable {
     let seed: UInt64
     let previousFilters: [String]
     let offlineDuration: Duration?
+    let repeatsRetained: Bool
     let events: @Sendable (LinkEvent) -> Void
     let deliver: Delivery
     let shared: Mutex<Shared>
@@ -36,14 +37,17 @@ package final class IngestLink: Sendable {
     /// with this client id subscribed to. The broker's session may still contain them, so those not in `filters` are
     /// unsubscribed. `seed`: for the random reconnect delays, different on every gateway. `away`: time since this
     /// gateway last read messages; `nil` if unknown. `events` is called on the link's thread and must not block.
+    /// `repeatsRetained`: asks for retained messages also if the session has the subscriptions already.
     package init(
         settings: BrokerSettings, filters: [String], held: [String] = [], seed: UInt64, away: Duration? = nil,
+        repeatsRetained: Bool = false,
         events: @escaping @Sendable (LinkEvent) -> Void, deliver: @escaping Delivery
     ) {
         self.settings = settings
         self.seed = seed
         self.previousFilters = held
         self.offlineDuration = away
+        self.repeatsRetained = repeatsRetained
         self.events = events
         self.deliver = deliver
         shared = Mutex(Shared(filters: filters))

@@ -136,7 +136,10 @@ extension IngestSession {
     /// does not affect the others.
     private func subscribe(_ filters: [String], _ connection: Connection) {
         let identifier = filters.count == 1 ? classifier.identifier(of: filters[0]) : nil
-        switch connection.subscribe(filters, identifier: identifier) {
+        // A poor link must not carry them after each of its failures.
+        let isCheap = link.status.connects <= 1 || ["localhost", "127.0.0.1", "::1"].contains(link.settings.host)
+        let wantsRetained = link.repeatsRetained && isCheap
+        switch connection.subscribe(filters, identifier: identifier, wantsRetained: wantsRetained) {
         case .success(let messageID): subscriptions.sent(filters, messageID: messageID)
         case .failure(let failure):
             guard filters.count > 1 else { return refuse(filters[0], failure.message) }

@@ -101,11 +101,12 @@ extension World {
         }
     }
 
-    func switchPump(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
+    /// - Parameter isOn: `nil` only asks for the state.
+    func switchPump(isOn: Bool?, from gateway: SimulatedGateway, _ site: PlantSite) {
         guard let broker = site.broker(for: gateway.index), broker == site.pump.broker, site.plant.hasPower(.pump)
         else { return }
-        site.see(.switched(.pump, isOn: isOn))
-        report(.state(isOn: isOn), through: broker, site)
+        if let isOn { site.see(.switched(.pump, isOn: isOn)) }
+        report(.state(isOn: site.plant.isOn(.pump)), through: broker, site)
     }
 
     private func report(

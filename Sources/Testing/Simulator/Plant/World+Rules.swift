@@ -223,6 +223,8 @@ extension World {
             case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
             case .switchRelay(PlantDevice.drain.rawValue, let isOn): switchDrain(isOn: isOn, from: gateway, site)
             case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
+            case .askRelay(let device):
+                if device == PlantDevice.pump.rawValue { switchPump(isOn: nil, from: gateway, site) }
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
             case .command: break
