@@ -14,7 +14,7 @@
 /// |---|---|---|
 /// | none | it is the only holder that it knows of, and has a peer or a connected sensor | on trial |
 /// | on trial | that has lasted for 5 s | senior |
-/// | senior | it has neither a peer nor a connected sensor | stands down: it may hold the address again after 10 s |
+/// | senior | it has neither a peer nor a connected sensor, and nothing else answers it | stands down: it may hold the address again after 10 s |
 package struct AddressMachine: Sendable {
     /// What the gateway sees of its board.
     package struct Look: Sendable {
@@ -103,7 +103,7 @@ package struct AddressMachine: Sendable {
         case .standsDown(let end): if hasPeers || end <= now { seniority = .none }
         case _ where !look.isHolder: seniority = .none
         case .senior:
-            if !hasPeers, !look.hasClients, !duties.knownPeers.isEmpty {
+            if !hasPeers, !look.hasClients, duties.isCutOff {
                 seniority = .standsDown(until: now + Self.standDownTime)
             }
         case _ where !isSoleHolder || !hasPeers && !look.hasClients: seniority = .none

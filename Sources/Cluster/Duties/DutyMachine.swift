@@ -22,6 +22,8 @@ package struct DutyMachine: Sendable {
     package enum Event: Sendable {
         /// The duties that this gateway is configured for. They replace the earlier ones. A gateway that stops offers none.
         case offer([Duty])
+        /// `true` while the gateway runs in a site. It then reports even without a duty, as its readings concern the rules of others.
+        case inSite(Bool)
         case peers(alive: [String], known: [String])
         case message([UInt8], from: String)
         /// An attempt of the holder has reached the device, broker or receiver, or has not.
@@ -103,10 +105,11 @@ package struct DutyMachine: Sendable {
     private var handicap: Handicap = []
     /// Another one, and since when it has lasted.
     private var nextHandicap: (handicap: Handicap, since: Duration)?
-    private var isCutOff = false
+    private(set) var isCutOff = false
     private var learnsUntil: Duration?
     private var lastStep: Duration
     private var nextReport = Duration.zero
+    private var isInSite = false
     private var takesPart = false
     private var hasOffered = false
 
@@ -136,6 +139,7 @@ package struct DutyMachine: Sendable {
             if state != address { nextReport = now }
             address = state
         case .handicap(let new): setHandicap(new, now: now)
+        case .inSite(let isInSite): self.isInSite = isInSite
         case .cutOff(let isCutOff): self.isCutOff = isCutOff
         case .tick: break
         }
@@ -325,7 +329,7 @@ package struct DutyMachine: Sendable {
     /// A gateway outside a site sends nothing. Its last report says that it offers nothing.
     private mutating func report(now: Duration, _ directives: inout [Directive]) {
         let tookPart = takesPart
-        takesPart = !own.isEmpty || address != AddressState()
+        takesPart = isInSite || !own.isEmpty || address != AddressState()
         guard takesPart || tookPart, nextReport <= now else { return }
         nextReport = now + Self.reportInterval
         sequence += 1

@@ -39,7 +39,7 @@ package struct LocalTopics: Sendable {
             newest[reading.series] = reading
         }
         for (series, reading) in newest.sorted(by: { $0.key < $1.key }) {
-            let isOfSite = names.isOfSite(series.device)
+            let isOfSite = names.name != nil && names.isOfSite(series.device)
             let topic = topic(of: series, isOfSite: isOfSite)
             let lifetime =
                 isOfSite ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow, at: stamp) : nil
@@ -63,7 +63,7 @@ package struct LocalTopics: Sendable {
         }
     }
 
-    private func topic(of series: Series, isOfSite: Bool) -> String {
+    package func topic(of series: Series, isOfSite: Bool) -> String {
         // Slashes in a device's name separate topic levels.
         let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
             String($0).asTopicLevel

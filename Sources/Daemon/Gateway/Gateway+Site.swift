@@ -2,13 +2,11 @@ import BrokerIngest
 import ConnectorKit
 import Duties
 import Environment
-import GatewayCore
 import GatewayRuntime
 import GatewaySetup
 import GatewaySite
 import GatewayTasks
 import Logging
-import MQTTLink
 import Model
 import Supervision
 import Synchronization
@@ -32,6 +30,7 @@ extension Gateway {
             group.addTask { try await self.follow(parts.site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(parts.site.address.moves, self.reconnectToAddress) }
             group.addTask { await self.publishDueValues() }
+            group.addTask { try await self.clearBrokerOfStandby() }
             try await group.next()
             group.cancelAll()
         }
@@ -84,42 +83,6 @@ extension Gateway {
         await replace(links, with: links, under: "uploads", &report)
         log(ReloadReport(failures: report.failures), as: "site address")
         addressMoves.add(1, ordering: .relaxed)
-    }
-
-    /// Publishes the overdue values of which this gateway has the newest reading. Retained topics do not move with the address,
-    /// and a broker that had it earlier has old ones. So all are due after a move, and again when a dead holder counts as absent.
-    private func publishDueValues() async {
-        let topics = LocalTopics(names: parts.context.names, publishers: parts.context.publishers)
-        var schedule = RetainedSchedule()
-        var published: (moves: Int, peers: [String])?
-        var lastMove = (moves: 0, at: Duration.zero)
-        for await _ in parts.site.duties.updates() {
-            let (duties, links, now) = (parts.site.duties.machine, topics.links, parts.clock.uptime)
-            let moves = addressMoves.load(ordering: .relaxed)
-            if moves != lastMove.moves { lastMove = (moves, now) }
-            let isSettled = schedule.step(
-                presentPeers: duties.presentPeers, hasKnownPeers: !duties.knownPeers.isEmpty,
-                connections: links.reduce(0) { $0 + $1.status.connects }, now: now)
-            guard isSettled else { continue }
-            let hasLostPeer = published?.peers.contains { !duties.presentPeers.contains($0) } == true
-            let isAllDue =
-                moves != published?.moves ?? 0 || hasLostPeer && now - lastMove.at < DutyMachine.peerTimeout * 2
-            published = (moves, duties.presentPeers)
-            for link in links {
-                let overdue = link.takeOverdueTopics()
-                guard isAllDue || !overdue.isEmpty else { continue }
-                topics.publish(await valuesToPublish(), to: link, topics: isAllDue ? nil : overdue)
-            }
-        }
-    }
-
-    /// Those of which this gateway has the newest reading. The holder of the address also has those of absent gateways.
-    private func valuesToPublish() async -> [NewestValue] {
-        let present = parts.site.duties.machine.presentPeers
-        let isHolder = parts.site.address.holds(broker: SiteConfiguration.brokerName)
-        return parts.context.newestValues(of: await parts.gateway.read { $0 }).filter { value in
-            value.entry.owner == nil || isHolder && value.isOfSite && !present.contains(value.owner.name)
-        }
     }
 }
 

@@ -66,10 +66,12 @@ extension GatewayContext {
     package func newestValues(of core: GatewayCore, among entries: [LatestTable.Entry]? = nil, node: NodeID? = nil)
         -> [NewestValue]
     {
-        core.newestValues(
+        // Without a name, each gateway has its own series.
+        let isNamed = names.name != nil
+        return core.newestValues(
             among: entries ?? core.latest.allEntries + core.copiedLatest.allEntries,
             owners: core.owners(node: node ?? NodeID(high: 0, low: 0), name: names.gateway),
-            isOfSite: names.isOfSite)
+            isOfSite: { isNamed && names.isOfSite($0, storedBy: $1) })
     }
 
     /// The newest reading of each of the site's series.

@@ -106,6 +106,7 @@ package final class SiteService: Sendable {
             surroundings.link.receiver = nil
             state.withLock { $0.isRunning = false }
             duties.handle(.offer([]))
+            duties.handle(.inSite(false))
             Task { await invitations.expire(always: true) }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -151,7 +152,9 @@ package final class SiteService: Sendable {
         let configuration = surroundings.context.configuration
         surroundings.context.names.update(configuration)
         state.withLock { $0.needsRules = configuration.needsRules }
-        if state.withLock({ $0.isRunning }) { duties.handle(.offer(configuration.duties)) }
+        guard state.withLock({ $0.isRunning }) else { return }
+        duties.handle(.offer(configuration.duties))
+        duties.handle(.inSite(configuration.site != nil))
     }
 
     // MARK: Peers

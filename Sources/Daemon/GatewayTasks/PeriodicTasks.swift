@@ -99,15 +99,20 @@ package struct PeriodicTasks: Sendable {
 
     /// Passes the ends that devices have got to the core, and those of peers to the devices.
     ///
-    /// - Parameter known: Those of peers at the last call.
+    /// - Parameter known: Those of peers that were passed on already.
     private func exchangeEnds(_ known: inout Set<ValueEnd>) async throws {
         if parts.valueEnds.counts.waiting > 0, let ends = try await parts.valueEnds.next(upTo: .max) {
             await parts.gateway.handle(.valuesEnded(ends))
         }
         let present = Set(await parts.gateway.read { $0.endsOfPeers.map(\.end) })
-        for end in present.subtracting(exchange(&known, with: present)) {
-            await parts.directory[end.device]?.device.endedOnPeer(end)
-        }
+        let new = present.subtracting(known)
+        known.formUnion(new)
+        // Ends that are no longer published need no memory. Any that returns is only passed on again.
+        if known.count > 2 * present.count + Limits.devices { known = present }
+        for end in new { await parts.directory[end.device]?.device.endedOnPeer(end) }
+        // The gateway that has got one of the site's ends forgets it when it restarts.
+        let ofSite = new.filter { parts.context.names.isOfSite($0.device) }
+        if !ofSite.isEmpty { await parts.gateway.handle(.valuesEnded(Array(ofSite))) }
     }
 
     private func reportSilentDevices() async {

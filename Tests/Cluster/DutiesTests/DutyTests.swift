@@ -137,9 +137,18 @@ private struct Gateways {
         #expect(!address.isSenior)
         _ = try leases(4, hasClients: true)
         site.separated = "east"
+        site.step("east", .cutOff(true))
         #expect(try !leases(20, hasClients: true).contains(.revoked) && address.isSenior)
         let later = try leases(60, hasClients: keepsSensors)
         #expect(later.count { $0 == .revoked } == (keepsSensors ? 0 : 10) && address.isSenior == keepsSensors)
+    }
+
+    @Test(arguments: [false, true]) func `a gateway without duties is present only in a site`(isInSite: Bool) {
+        var site = Gateways()
+        site.step("east", .inSite(isInSite))
+        site.step("east", .offer([]))
+        site.run(for: .seconds(10))
+        #expect(site.machines["north"]?.presentPeers == (isInSite ? ["east", "south"] : ["south"]))
     }
 
     @Test func `a duty moves for a lasting handicap, to the board that lacks least, and not back`() {

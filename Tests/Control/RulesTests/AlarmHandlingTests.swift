@@ -95,6 +95,20 @@ import Testing
         #expect(Set(ids).count == 2 && restarted.messages().map { $0["id"] } == ids)
     }
 
+    @Test func `the fault of a shared relay does not end while the relay is without a holder`() {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        site.reload { $0.relays = [Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))] }
+        site.losePeer()
+        let fault = Condition(.controlUnable, "heating", "it has no sensor")
+        site.run(70, conditions: [fault])
+        site.offer(["phone"])
+        site.run(30)
+        site.run(70, conditions: [fault])
+        #expect(site.states() == ["active"])
+        site.run(20)
+        #expect(site.states() == ["cleared"])
+    }
+
     @Test func `faults that last become one message, and so do their ends`() {
         var site = LoneRules()
         let faults = [Condition(.peerMissing, "south", ""), Condition(.peerMissing, "west", "")]

@@ -83,6 +83,8 @@ struct LoneRules {
     /// The gateway has a peer from now on, which never answers.
     mutating func losePeer() { _ = duties.step(.peers(alive: [], known: ["south"]), now: now) }
 
+    mutating func offer(_ names: [String]) { _ = duties.step(.offer(names.map { Duty($0) }), now: now) }
+
     mutating func giveUpDuties() { _ = duties.step(.offer([]), now: now) }
 
     var stamp: Stamp { stamp(at: now) }

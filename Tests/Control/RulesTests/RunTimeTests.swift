@@ -57,6 +57,14 @@ import Testing
         #expect((50...60).contains(remaining))
     }
 
+    @Test func `the relay of an alarm is asked once after a start, if it does not report`() {
+        var site = LoneRules(alarms: [LoneRules.frost])
+        site.run(5, at: 0)
+        site.cutPower(for: 300)
+        site.run(60, at: 0)
+        #expect(site.questions == 1 && site.sent == [true])
+    }
+
     @Test func `a relay that only answers the first off may have run through the gap`() {
         var site = heating()
         site.cutPower(for: 300)

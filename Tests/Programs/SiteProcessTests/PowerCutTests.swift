@@ -54,7 +54,23 @@ struct PowerCutTests {
             print(table.text)
             try await expectOneName(in: site, influx)
             await hub.stop()
+            try await expectNoValuesAtStandbys(of: site)
             try await moveNetworkOfStandby(in: site)
+        }
+    }
+
+    /// They have had the address, and subscribers would get their old values after its next move.
+    private func expectNoValuesAtStandbys(of site: LabSite) async throws {
+        let holder = try await site.holder()
+        let password = try await holder.password(of: "operator")
+        for board in site.boards {
+            let subscriber = [
+                "mosquitto_sub", "-h", site.network.address(board.place), "-u", "operator", "-P", password, "-t",
+                "covey/plant/derived/energy", "--retained-only", "-W", "1",
+            ]
+            // It fails when its time is over.
+            let retained = try await output(of: ["sh", "-c", #""$@" 2>/dev/null; true"#, "sh"] + subscriber)
+            #expect(retained.isEmpty == (board !== holder), "\(board.name): \(retained)")
         }
     }
 

@@ -95,7 +95,8 @@ gateway.send("air", inside="9 °C")
 until("it has ended", lambda: len(posts["/hook"]) == 2 and "OFF" in published("cmnd/heater/POWER"))
 assert [post["state"] for post in posts["/hook"]] == ["active", "cleared"]
 # The crash may come before the confirmation is stored, and then the wanted state is sent again.
-assert published("cmnd/heater/POWER") in (["ON", "OFF"], ["ON", "ON", "OFF"])
+# An empty payload only asks for the state.
+assert [payload for payload in published("cmnd/heater/POWER") if payload] in (["ON", "OFF"], ["ON", "ON", "OFF"])
 assert len(posts["/beat"]) > 1 and all("health" in post for post in posts["/beat"])
 
 

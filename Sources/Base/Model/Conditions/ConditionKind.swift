@@ -126,7 +126,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let siteAddressUnguarded = ConditionKind(
         "site-address-unguarded", .degraded,
         "keepalived does not run on this board, or watches another network interface.",
-        remedy: "run sudo systemctl restart keepalived")
+        remedy: "run sudo systemctl restart keepalived; for another interface, sudo covey init --address")
     package static let siteVersionSetAside = ConditionKind(
         "site-version-set-aside", .warning,
         "Two site files were applied while gateways were separated, and only one of them is in use.",

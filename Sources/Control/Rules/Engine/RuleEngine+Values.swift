@@ -39,10 +39,7 @@ extension RuleEngine {
                 }
             case .missedChange(let device, let metric, let stamp):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                for known in entries(of: device, step).compactMap(\.newest)
-                where [nil, known.series.metric].contains(metric) {
-                    values.doubt(known.source, until: stamp.sinceBoot)
-                }
+                doubt(metric, of: device, until: stamp.sinceBoot, &step)
             case .retained(let reading):
                 values.noteRetained(reading.value, of: source(of: reading.series, step), at: reading.stamp.sinceBoot)
             case .ended(let end):
@@ -59,6 +56,19 @@ extension RuleEngine {
 
     private func entries(of device: DeviceID, _ step: Step) -> [CurrentValues.Entry] {
         values.entries(of: device, on: board(of: device, step))
+    }
+
+    /// Peers must know it too, as they may get the device's other topics.
+    private mutating func doubt(_ metric: String?, of device: DeviceID, until time: Duration, _ step: inout Step) {
+        let doubted = entries(of: device, step).compactMap(\.newest).filter {
+            [nil, $0.series.metric].contains(metric)
+        }
+        .map { Observation(source: $0.source, value: $0.value, time: time) }
+        for value in doubted { values.doubt(value.source, until: time) }
+        guard step.rules.isSite else { return }
+        for bytes in messages(.doubts, of: doubted.map { ($0, []) }, now: step.now) {
+            step.directives += step.duties.presentPeers.map { .send(bytes, to: $0) }
+        }
     }
 
     private func ends(by end: ValueEnd, _ step: Step) -> [Observation] {
@@ -181,6 +191,7 @@ extension RuleEngine {
         case .readingsOfEarlierVersion(let readings):
             for (reading, duties) in readings { observe(withKind(reading, duties: duties, step), &step) }
         case .currentValues(let readings): learn(readings, &step)
+        case .doubts(let readings): for reading in readings { values.doubt(reading.source, until: reading.time) }
         }
     }
 

@@ -11,16 +11,21 @@ struct FaultMachine: Sendable {
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
         .segmentRetired,
-        .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .relayNotFollowing, .relayConflict,
-        .controlUnable, .controlOverrun, .clocksDisagree,
+        .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree,
     ]
-    static let codes = (commonKinds + ownKinds).map(\.code)
+    /// These pass to the next holder, if their relay is shared.
+    private static let relayKinds: [ConditionKind] = [
+        .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun,
+    ]
+    static let codes = (commonKinds + ownKinds + relayKinds).map(\.code)
 
     /// For each gateway.
     private static let faultLimit = 32
     private static let listedFaults = 8
     /// A fault has ended when two looks at the conditions have not found it. That also covers a restart.
     private static let endTime = Duration.seconds(15)
+    /// The next holder of a relay has found its fault within this time.
+    private static let handOverTime = RelayDrive.patience + .seconds(20)
     /// Faults that will be due within this time go with one that is.
     private static let gatherTime = Duration.seconds(30)
     /// Uplinks often fail for some minutes, and nothing is lost by that.
@@ -28,6 +33,16 @@ struct FaultMachine: Sendable {
 
     /// When each of this gateway's faults was last among its conditions.
     private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
+    /// The holder of each shared relay, and since when it is that one.
+    private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]
+
+    /// The relay that a fault concerns, if that is shared.
+    private static func sharedRelay(code: String, subject: String, _ rules: RuleSet) -> Relay? {
+        guard relayKinds.contains(where: { $0.code == code }) else { return nil }
+        let isOfControl = [ConditionKind.controlUnable, .controlOverrun].contains { $0.code == code }
+        let device = isOfControl ? rules.controls.first { $0.name == subject }?.device : subject
+        return rules.relays.first { $0.device == device && $0.isShared }
+    }
 
     /// An unreadable device is one only if a total misses its energy. Controls and `silent` report their sensors themselves.
     private static func isFault(_ condition: Condition, _ rules: RuleSet) -> Bool {
@@ -41,7 +56,9 @@ struct FaultMachine: Sendable {
     mutating func record(_ conditions: [Condition], _ step: inout Step) {
         let faults = conditions.filter { Self.isFault($0, step.rules) }.prefix(Self.faultLimit)
             .map { condition in
-                let isCommon = Self.commonKinds.contains { $0.code == condition.code }
+                let isCommon =
+                    Self.commonKinds.contains { $0.code == condition.code }
+                    || Self.sharedRelay(code: condition.code, subject: condition.subject, step.rules) != nil
                 let names =
                     condition.code == ConditionKind.peerMissing.code
                     || step.rules.siteName == nil && step.duties.knownPeers.isEmpty
@@ -64,7 +81,13 @@ struct FaultMachine: Sendable {
         lastSeen = seen
     }
 
-    func tick(_ step: inout Step) {
+    mutating func tick(_ step: inout Step) {
+        holders = Dictionary(
+            step.rules.relays.filter(\.isShared).map { relay in
+                let (holder, known) = (step.duties.holders(of: relay.duty).first, holders[relay.device])
+                return (relay.device, (holder, holder == known?.gateway ? known?.changedAt ?? step.now : step.now))
+            }
+        ) { first, _ in first }
         guard !step.index.faults.isEmpty || !step.index.toldFaults.isEmpty else { return }
         let known = step.duties.knownPeers
         // Nobody knows if the card of a dead gateway is well again. What it saw of others is out of date.
@@ -85,13 +108,17 @@ struct FaultMachine: Sendable {
 
     private func notify(_ notifier: RuleSet.Notifier, of current: [LedgerIndex.Item<Fault>], _ step: inout Step) {
         let told = step.index.toldFaults.filter { $0.content.notifier == notifier.duty }
-        let ended = told.filter { item in !current.contains { $0.content.isSame(as: item.content.fault) } }
+        let ended = told.filter { _, told in
+            !current.contains { $0.content.isSame(as: told.fault) } && !isHandedOver(told.fault, step)
+        }
         step.remove(ended.map(\.entry))
         Self.send(ended.map(\.content.fault), isActive: false, to: notifier, &step)
         guard let delay = notifier.faultDelay else { return }
         let waits = current.filter { _, fault in
             let isAboutItself = fault.code == ConditionKind.notifierFailing.code && fault.subject == notifier.name
-            return !isAboutItself && !step.index.isSilenced(fault.code)
+            // The ledger may have kept it through a restart of the site.
+            let isOver = fault.code == ConditionKind.peerMissing.code && step.isPresent(fault.subject)
+            return !isAboutItself && !isOver && !step.index.isSilenced(fault.code)
                 && !told.contains { $0.content.fault.isSame(as: fault) }
         }.map { entry, fault in
             let isUplink = [ConditionKind.sinkUnavailable, .notifierFailing].contains { $0.code == fault.code }
@@ -101,6 +128,14 @@ struct FaultMachine: Sendable {
         let begun = Self.distinct(waits.filter { $0.rest <= min(Self.gatherTime, delay) }.map(\.fault))
         for fault in begun { step.add(.toldFault(fault, notifier: notifier.duty)) }
         Self.send(begun, isActive: true, to: notifier, &step)
+    }
+
+    /// `true` while a new holder of its relay may not have found the fault yet.
+    private func isHandedOver(_ fault: Fault, _ step: Step) -> Bool {
+        guard let relay = Self.sharedRelay(code: fault.code, subject: fault.subject, step.rules),
+            !step.duties.knownPeers.isEmpty, let changedAt = holders[relay.device]?.changedAt
+        else { return false }
+        return step.now - changedAt < Self.handOverTime
     }
 
     private static func distinct(_ faults: [Fault]) -> [Fault] {

@@ -41,6 +41,7 @@ extension SavedRules {
 /// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
 /// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s |
 /// | 2, current values | as 0, without duties | as 0 |
+/// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -74,7 +75,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues
+        case readings, state, currentValues, doubts
     }
 
     case readings([Observation])
@@ -83,6 +84,7 @@ enum RuleMessage {
     /// `sentAt` is on this gateway's clock.
     case state(State, wantsAnswer: Bool, sentAt: Duration)
     case currentValues([Observation])
+    case doubts([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -137,7 +139,12 @@ enum RuleMessage {
             reading.kind = Observation.Kind(rawValue: try reader.byte()) ?? .ended
             return reading
         }
-        self = kind == .readings ? .readings(readings) : .currentValues(readings)
+        self =
+            switch kind {
+            case .currentValues: .currentValues(readings)
+            case .doubts: .doubts(readings)
+            case .readings, .state: .readings(readings)
+            }
     }
 
     private static func state(from reader: inout ByteReader, offset: Duration) throws -> State {

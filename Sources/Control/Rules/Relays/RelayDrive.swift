@@ -6,7 +6,7 @@ import Model
 /// |---|---|
 /// | a new demand | send it, whatever the relay has reported before |
 /// | a run from before the start, of a relay that has not reported yet | ask it, and wait one timeout for its report |
-/// | a state that was reached before a gap, and is not maintained | ask the relay |
+/// | a state that was reached before a gap, and is not maintained | ask the relay, unless it reports by itself within 10 s |
 /// | no report of that state | send it again after the timeout, which doubles up to 30 s |
 /// | a minimum time | ask again twice a second |
 /// | a maintained state is lost | send it again; after 5 s the second time, and then with doubling pauses |
@@ -59,11 +59,14 @@ struct RelayDrive: Sendable {
     static let patience = Duration.seconds(30)
     /// A state that has lasted this long ends the counting of restorations.
     private static let calmTime = Duration.seconds(300)
+    /// Relays report when they connect, and that is often just after the start of the gateway.
+    private static let reportTime = Duration.seconds(10)
     private static let restorationLimit = 3
 
     var relay: Relay
     private(set) var reported: Bool?
     var position: RelayPosition
+    private let startedAt: Duration
     private var notReadyReason: String? = "not connected yet"
     /// When the relay was asked for its state; `nil` if it has connected since.
     private var askedAt: Duration?
@@ -85,6 +88,7 @@ struct RelayDrive: Sendable {
     /// - Parameter lastReport: What the ledger has of the relay.
     init(_ relay: Relay, lastReport: Bool?, now: Duration) {
         self.relay = relay
+        startedAt = now
         position = RelayPosition(lastReport: lastReport, now: now)
     }
 
@@ -160,7 +164,8 @@ struct RelayDrive: Sendable {
         let failedSince = failure.take().flatMap { $0.isOn == goal?.isOn ? $0.since : nil }
         guard let goal, isNeeded else {
             reached = nil
-            return goal != nil && reported == nil ? actions + ask(now: now) : actions
+            guard goal != nil, reported == nil, now - startedAt >= Self.reportTime else { return actions }
+            return actions + ask(now: now)
         }
         let isNew = reached != goal.isOn || goal.unconfirmed.contains { !served.contains($0) }
         served = goal.unconfirmed

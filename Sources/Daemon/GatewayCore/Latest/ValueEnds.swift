@@ -12,7 +12,14 @@ struct ValueEnds: Sendable {
 
     private var stamps: [Key: Stamp] = [:]
 
-    mutating func insert(_ end: ValueEnd) { stamps[Key(device: end.device, metric: end.metric)] = end.stamp }
+    /// Returns `false` if it has this end already, or a later one.
+    @discardableResult
+    mutating func insert(_ end: ValueEnd) -> Bool {
+        let key = Key(device: end.device, metric: end.metric)
+        if let known = stamps[key], known == end.stamp || end.stamp.isEarlier(than: known) { return false }
+        stamps[key] = end.stamp
+        return true
+    }
 
     /// The time of an end that is later than the reading; `nil` if there is none.
     func time(after reading: Reading, clock: ClockTable) -> Milliseconds? {
@@ -31,8 +38,7 @@ extension GatewayCore {
     /// Ends of series that have never had a value are ignored, so the tables bound their number.
     mutating func endValues(_ new: [ValueEnd], now: MonotonicInstant) {
         for end in latest.known(of: new) + copiedLatest.known(of: new) {
-            ends.insert(end)
-            guard cluster?.stage.hasStarted == true else { continue }
+            guard ends.insert(end), cluster?.stage.hasStarted == true else { continue }
             let key = Self.key(of: "\(end.device)\n\(end.metric ?? "")")
             publish(end.encoded, as: StateName(ClusterSpace.ends, key), now: now)
         }
