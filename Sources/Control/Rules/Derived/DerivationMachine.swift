@@ -36,6 +36,10 @@ struct DerivationMachine: Sendable {
         derivations.compactMap { derivation in totalsByDuty[derivation.duty].map { (derivation.duty, $0) } }
     }
 
+    var isConsistent: Bool {
+        totalsByDuty.values.allSatisfy { $0.imported >= 0 && $0.exported >= 0 && $0.value.isFinite }
+    }
+
     /// A series that keeps its name and function keeps its total.
     mutating func setRules(_ values: CurrentValues, _ step: Step) {
         if let saved = savedTotals.take(), step.rules.isSite { totalsByDuty = saved }

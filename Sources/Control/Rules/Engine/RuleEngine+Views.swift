@@ -40,6 +40,10 @@ extension RuleEngine {
     /// The machine whose invariant does not hold; `nil` if all do. Tests and simulators ask after each step.
     package var brokenInvariant: String? {
         if !ledger.isCommitted { return "LedgerReplica" }
+        if !values.isConsistent { return "CurrentValues" }
+        if !contact.isConsistent { return "Contact" }
+        if !derivation.isConsistent { return "DerivationMachine" }
+        if !RelayMachine.isConsistent(ledger.index, run: run) { return "RelayMachine" }
         if !alarms.isConsistent { return "AlarmMachine" }
         return saving.isConsistent ? nil : "SaveMachine"
     }

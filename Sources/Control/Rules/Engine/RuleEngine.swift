@@ -40,7 +40,7 @@ package struct RuleEngine: Sendable {
     /// `true` if a relay may need another state because of a value of this step.
     var hasNewValues = false
     private var lastWords = LastWords()
-    private var contact = Contact()
+    private(set) var contact = Contact()
     /// As last reported to the duties.
     private var isCutOff = false
     private(set) var saving: SaveMachine

@@ -75,6 +75,8 @@ struct Contact: Sendable {
         }
     }
 
+    var isConsistent: Bool { max(heard, lastAnswer) <= lastUpdate ?? .zero }
+
     /// The time until which silence of a sensor was real silence.
     func heardUntil(now: Duration) -> Duration { max(heard, now - Self.longestDoubt) }
 

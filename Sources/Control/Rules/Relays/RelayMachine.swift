@@ -24,6 +24,13 @@ struct RelayMachine: Sendable {
     private var switchings = Switchings()
     private var unserved = UnservedDemands()
 
+    /// `true` if this run has entered at most one state for each relay, and one run for each control.
+    static func isConsistent(_ index: LedgerIndex, run: UInt64) -> Bool {
+        let relays = index.relays.filter { $0.entry.id.origin == run }.map(\.content.device)
+        let runs = index.phases.filter { $0.entry.id.origin == run }.map { [$0.content.control, $0.content.device] }
+        return Set(relays).count == relays.count && Set(runs).count == runs.count
+    }
+
     // MARK: Events
 
     mutating func setRules(after old: RuleSet, _ step: inout Step) {

@@ -3,7 +3,7 @@ import Model
 /// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and derived series
 /// read it, and keep no inputs of their own.
 ///
-/// Invariant: a reading is replaced only by a later one, and a confirmation never changes a value.
+/// Invariant: a reading is replaced only by a later one, and a confirmation is later than the reading.
 struct CurrentValues: Sendable {
     struct Entry: Sendable {
         /// The newest reading whose time is known, or the end of the value.
@@ -75,6 +75,15 @@ struct CurrentValues: Sendable {
     /// - Parameter board: `nil` for a device of the site.
     func entries(of device: DeviceID, on board: String?) -> [Entry] {
         (names[device] ?? []).flatMap { self[$0] }.filter { $0.newest?.source.board == board }
+    }
+
+    var isConsistent: Bool {
+        let isIndexed = names.values.reduce(0) { $0 + $1.count } == entries.count
+        return isIndexed
+            && entries.values.joined().allSatisfy { entry in
+                guard let confirmation = entry.confirmation, let dated = entry.dated else { return true }
+                return dated.time < confirmation.time
+            }
     }
 
     /// Ascending by name.
