@@ -14,7 +14,9 @@
 /// |---|---|---|
 /// | none | it is the only holder that it knows of, and has a peer or a connected sensor | on trial |
 /// | on trial | that has lasted for 5 s | senior |
-/// | senior | it has neither a peer nor a connected sensor, and nothing else answers it | stands down: it may hold the address again after 10 s |
+///
+/// A deaf holder keeps its peers from taking over, as they still hear it. So a holder without peers and connected sensors gives the
+/// address up for 10 s: at once if it was senior, and then after 15 s, 30 s and so on. That ends when anything answers it.
 package struct AddressMachine: Sendable {
     /// What the gateway sees of its board.
     package struct Look: Sendable {
@@ -59,8 +61,15 @@ package struct AddressMachine: Sendable {
         case none
         case onTrial(since: Duration)
         case senior
-        /// A holder that has become deaf keeps its peers from taking over, as they still hear it.
-        case standsDown(until: Duration)
+    }
+
+    /// Whether a board without peers may be deaf.
+    private enum Suspicion {
+        case none
+        /// `since` is when it has lost its peers, and `idleSince` when it last had a client or lacked the address.
+        case open(since: Duration, idleSince: Duration, patience: Duration)
+        case standsDown(until: Duration, patience: Duration)
+        case refuted
     }
 
     package static let leaseTime = Duration.seconds(15)
@@ -72,11 +81,14 @@ package struct AddressMachine: Sendable {
     private static let trialTime = Duration.seconds(5)
     /// Longer than a peer needs to take the address, and to become senior.
     private static let standDownTime = Duration.seconds(10)
+    /// The rules have noticed the loss of the peers within this time.
+    private static let noticeTime = Duration.seconds(2)
 
     private let startedAt: Duration
     private var connectedAt: Duration?
     private var reception = Reception.withPeers
     private var seniority = Seniority.none
+    private var suspicion = Suspicion.none
 
     package var isSenior: Bool { if case .senior = seniority { true } else { false } }
 
@@ -87,25 +99,39 @@ package struct AddressMachine: Sendable {
     {
         if look.isServing { connectedAt = now }
         let hasBroker = connectedAt.map { now - $0 < Self.brokerPatience } == true
+        updateSuspicion(look, duties: duties, now: now)
         updateSeniority(look, duties: duties, now: now)
         var canReceive = canReceive(look.receivedPackets, duties: duties, now: now)
-        if case .standsDown = seniority { canReceive = false }
+        if case .standsDown = suspicion { canReceive = false }
         let state = AddressState(isHolder: look.isHolder, isReady: hasBroker && look.hasDisk && canReceive)
         guard connectedAt != nil || now - startedAt > Self.brokerPatience * 2 else { return (state, .unchanged) }
         let hasReadyPeer = duties.addressStates.dropFirst().contains(where: \.state.isReady)
         return (state, hasBroker && canReceive && (look.hasDisk || !hasReadyPeer) ? .renewed : .revoked)
     }
 
+    private mutating func updateSuspicion(_ look: Look, duties: DutyMachine, now: Duration) {
+        switch suspicion {
+        case _ where !duties.presentPeers.isEmpty || duties.knownPeers.isEmpty: suspicion = .none
+        case .none: suspicion = .open(since: now, idleSince: now, patience: Self.receptionPatience)
+        case .open(let since, _, _) where now - since < Self.noticeTime: break
+        case .open where !duties.isCutOff: suspicion = .refuted
+        case .open(let since, _, let patience) where look.hasClients || !look.isHolder:
+            suspicion = .open(since: since, idleSince: now, patience: patience)
+        case .open(_, let idleSince, let patience):
+            guard isSenior || now - idleSince >= patience else { break }
+            suspicion = .standsDown(until: now + Self.standDownTime, patience: isSenior ? patience : patience * 2)
+        case .standsDown(let end, let patience):
+            if end <= now { suspicion = .open(since: now, idleSince: now, patience: patience) }
+        case .refuted: break
+        }
+    }
+
     private mutating func updateSeniority(_ look: Look, duties: DutyMachine, now: Duration) {
         let hasPeers = !duties.presentPeers.isEmpty
         let isSoleHolder = !duties.addressStates.dropFirst().contains(where: \.state.isHolder)
         switch seniority {
-        case .standsDown(let end): if hasPeers || end <= now { seniority = .none }
         case _ where !look.isHolder: seniority = .none
-        case .senior:
-            if !hasPeers, !look.hasClients, duties.isCutOff {
-                seniority = .standsDown(until: now + Self.standDownTime)
-            }
+        case .senior: if case .standsDown = suspicion { seniority = .none }
         case _ where !isSoleHolder || !hasPeers && !look.hasClients: seniority = .none
         case .none: seniority = .onTrial(since: now)
         case .onTrial(let since): if now - since >= Self.trialTime { seniority = .senior }

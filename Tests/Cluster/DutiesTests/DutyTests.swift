@@ -140,7 +140,11 @@ private struct Gateways {
         site.step("east", .cutOff(true))
         #expect(try !leases(20, hasClients: true).contains(.revoked) && address.isSenior)
         let later = try leases(60, hasClients: keepsSensors)
-        #expect(later.count { $0 == .revoked } == (keepsSensors ? 0 : 10) && address.isSenior == keepsSensors)
+        #expect(later.count { $0 == .revoked } == (keepsSensors ? 0 : 20) && address.isSenior == keepsSensors)
+        site.step("east", .cutOff(false))
+        _ = try leases(5, hasClients: false)
+        site.step("east", .cutOff(true))
+        #expect(try !leases(600, hasClients: false).contains(.revoked), "something has answered it")
     }
 
     @Test(arguments: [false, true]) func `a gateway without duties is present only in a site`(isInSite: Bool) {

@@ -65,6 +65,20 @@ import Testing
         #expect(site.questions == 1 && site.sent == [true])
     }
 
+    @Test(arguments: [(true, 0...0), (false, 50...60)])
+    func `a relay that is offline when its time is over rests only if it returns on`(isOn: Bool, rest: ClosedRange<Int>)
+    {
+        var site = heating()
+        site.relayAnswers = false
+        site.step(.relay("heater", .presenceChanged))
+        site.run(200, at: 10)
+        site.step(.relay("heater", .presenceChanged))
+        site.relayAnswers = true
+        site.step(.relay("heater", .state(isOn: isOn)))
+        let remaining = remainingRun(&site)
+        #expect(rest.contains(remaining))
+    }
+
     @Test func `a relay that only answers the first off may have run through the gap`() {
         var site = heating()
         site.cutPower(for: 300)

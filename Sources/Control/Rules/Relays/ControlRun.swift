@@ -17,7 +17,7 @@ struct ControlRun {
         case certain
         /// The relay was off for a part of it.
         case corrected
-        /// No gateway ran for a part of it, and the relay has not reported yet.
+        /// No gateway ran for a part of it, or the relay was offline, and the relay has not reported yet.
         case awaitingReport
         /// The longest run has ended in a time in which this gateway has heard nothing. Peers may have stopped the relay long before.
         case unheard
@@ -81,12 +81,15 @@ struct ControlRun {
             phase = phase?.advanced(by: offTime, under: rule)
         } else {
             let isAwaited = position.past == .notKnownYet && gap > Self.tolerance && seen < Self.longestWait
-            elapsed = max(.zero, elapsed - max(unheard, isAwaited ? gap + seen : .zero))
+            let offline = position.lostAt.map { step.now - $0 }.flatMap {
+                isOverrun && $0 < Self.longestWait ? $0 : nil
+            }
+            elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, isAwaited ? gap + seen : .zero))
             phase = content.advanced(by: elapsed, under: rule)
             guard phase?.state == .running else { return }
             isOverrunUnproven = isOverrun
             if isOverrun { count = .unheard }
-            if isAwaited { count = .awaitingReport }
+            if isAwaited || offline != nil { count = .awaitingReport }
         }
     }
 

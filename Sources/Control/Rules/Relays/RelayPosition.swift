@@ -22,6 +22,8 @@ struct RelayPosition: Sendable {
     }
 
     private(set) var past = Past.notKnownYet
+    /// When the relay went offline while it was on; `nil` once it has reported.
+    private(set) var lostAt: Duration?
     private var state: State
     /// The last report before the relay went offline, or before this gateway started.
     private var levelBeforeGap: Bool?
@@ -38,6 +40,7 @@ struct RelayPosition: Sendable {
 
     /// - Parameter isFirstAnswer: `true` if the report may only be the effect of the first state that this gateway has sent.
     mutating func report(isOn: Bool, isFirstAnswer: Bool, now: Duration) {
+        lostAt = nil
         if past == .notKnownYet { past = isOn || isFirstAnswer ? .mayHaveBeenOn : .wasOff }
         if let level = levelBeforeGap.take(), level != isOn { lostLevel = level }
         switch state {
@@ -50,7 +53,9 @@ struct RelayPosition: Sendable {
 
     mutating func beginGap(lastReport: Bool?, now: Duration) {
         levelBeforeGap = lastReport ?? levelBeforeGap
-        if case .on = state { state = .unknown(since: now) }
+        guard case .on = state else { return }
+        state = .unknown(since: now)
+        lostAt = now
     }
 
     mutating func mayBeOn(now: Duration) {

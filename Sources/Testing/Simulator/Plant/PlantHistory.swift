@@ -87,7 +87,9 @@ package struct PlantHistory: Sendable {
         var cluster = Scenario(seed: seed, options: options)
         cluster.sinks = Array(cluster.sinks.prefix(1))
         cluster.requireFirstSink()
+        // The defaults of a gateway.
         cluster.acks = 1
+        cluster.replicas = scenario.boards
         let site = PlantSite(scenario, bug: bug, tracer: tracer)
         let world = World(cluster, options: options, plant: site)
         world.schedule(0, .plant)

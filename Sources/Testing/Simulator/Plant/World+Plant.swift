@@ -127,7 +127,7 @@ extension World {
             }
         }
         guard let broker = site.sensors.broker else { return site.unsent += readings.filter { $0.sensor.qos > 0 } }
-        let readers = readers(of: broker, site)
+        let readers = withoutOutsiders(readers(of: broker, site))
         for reader in readers { site.boards[reader.index].readAt = time }
         for (sensor, value) in exchange(&site.unsent, with: []) + readings {
             site.see(.delivered(sensor: sensor.name, value: value))
@@ -140,6 +140,14 @@ extension World {
             let takeover = ranked[..<rank].map { site.boards[$0.index].readAt + Self.standbyTime }.max() ?? time
             schedule(takeover - time, ranked[rank], .rules(.message(sensor, value, isQueued: false, arrival: time)))
         }
+    }
+
+    /// Gateways go on processing the topics of one that they have given up, until it is a member again.
+    private func withoutOutsiders(_ readers: [SimulatedGateway]) -> [SimulatedGateway] {
+        let members = readers.filter { reader in
+            readers.contains { $0.process?.rules?.alive.contains("g\(reader.index)") == true }
+        }
+        return members.isEmpty ? readers : members
     }
 
     private func readers(of broker: Int, _ site: PlantSite) -> [SimulatedGateway] {

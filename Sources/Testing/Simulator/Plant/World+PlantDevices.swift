@@ -78,6 +78,7 @@ extension World {
         } else {
             if isOn, !wasOn { site.drainStartedAt = site.plant.now }
             site.see(.switched(.drain, isOn: isOn))
+            gateway.process?.rules?.drain = isOn
         }
         schedule(SimulatedTime.millisecond, gateway, .rules(.engine(.relay(PlantDevice.drain.rawValue, report))))
     }

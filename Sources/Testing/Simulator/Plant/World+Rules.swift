@@ -82,6 +82,7 @@ extension World {
         rules.exists = { $0.board == Self.board(of: $0.series.device) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
         schedule(0, gateway, .rules(.tick))
+        if site.plant.has(.frozen, on: gateway.index) { gateway.parked = [] }
     }
 
     func perform(_ event: RuleProcess.Event, of gateway: SimulatedGateway) {
