@@ -30,7 +30,7 @@ package struct LocalTopics: Sendable {
         let links = links
         guard !links.isEmpty else { return }
         var newest: [Series: Reading] = [:]
-        for reading in readings.lazy.map(\.reading) {
+        for reading in readings.lazy.map(\.reading) where !reading.series.isDownsampled {
             if reading.deviceTime != nil, let current = latest.reading(of: reading.series),
                 reading.predates(current.reading)
             {

@@ -254,8 +254,7 @@ private struct Assembly {
         let ringUse = OnceFlag()
         var outlets = GatewayActor.DirectiveHandlers(
             send: { sinks.offer($1, to: $0) },
-            stored: { [system = clock, window = configuration.storage.commitWindow] readings, latest, clock in
-                topics.announce(readings, latest: latest, commitWindow: window, at: system.stamp)
+            stored: { readings, clock in
                 guard tails.isFollowed else { return }
                 for stored in readings {
                     tails.publish(stored.reading.series) { stored.line(owner: owner, clock: clock) }
@@ -268,7 +267,10 @@ private struct Assembly {
                 guard readings > 0, ringUse.set() else { return }
                 deferred.write([.put(.identity, key: Storage.usedKey, value: Array("1".utf8))])
             })
-        outlets.observed = { ruleInbox.offer($0) }
+        outlets.observed = { [clock, window = configuration.storage.commitWindow] readings, latest in
+            topics.announce(readings, latest: latest, commitWindow: window, at: clock.stamp)
+            ruleInbox.offer(readings)
+        }
         if let peerLink {
             outlets.datagram = { peerLink.send(datagram: $0, to: $1) }
             outlets.frame = { peerLink.send(frame: $0, to: $1) }

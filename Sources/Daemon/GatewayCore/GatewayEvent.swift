@@ -145,7 +145,7 @@ package enum GatewayDirective: Sendable {
     case acknowledge([Ticket])
     /// These readings have become durable, in order. Without a writable disk: the sinks have them.
     case stored([StoredReading])
-    /// Rules may act on these readings. Each comes once: when it is durable, or at once if there is no writable disk.
+    /// Rules and retained topics get these readings. Each comes once: when it is durable, or at once if there is no writable disk.
     case observed([StoredReading])
     /// Read the source, send, and answer `sent` or `unreadable`.
     case send(sink: Int, SendRequest, SendSource)

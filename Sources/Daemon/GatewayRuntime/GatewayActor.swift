@@ -42,7 +42,7 @@ package actor GatewayActor {
     /// Handlers for directives that other parts perform.
     package struct DirectiveHandlers: Sendable {
         package let send: @Sendable (_ sinkKey: Int, SendOrder) -> Bool
-        package let stored: @Sendable ([StoredReading], LatestTable, ClockTable) -> Void
+        package let stored: @Sendable ([StoredReading], ClockTable) -> Void
         package let report: @Sendable (Report) -> Void
         package let committed: @Sendable (_ readings: Int, Duration) -> Void
         package var datagram: @Sendable ([UInt8], PeerAddress) -> Void = { _, _ in }
@@ -53,7 +53,7 @@ package actor GatewayActor {
         /// Stores keys and uses them. Returns the error; `nil` for success. Blocks.
         package var storeKeys: @Sendable (KeyState) -> String? = { _ in "there is no link" }
         package var peersWithPrimaryKey: @Sendable ([PeerAddress]) -> Void = { _ in }
-        package var observed: @Sendable ([StoredReading]) -> Void = { _ in }
+        package var observed: @Sendable ([StoredReading], LatestTable) -> Void = { _, _ in }
         package var brokers: @Sendable (BrokerNews) -> Void = { _ in }
         package var query: @Sendable (QueryNews) -> Void = { _ in }
         /// The part of the ring with readings that some sink lacks, in percent.
@@ -61,7 +61,7 @@ package actor GatewayActor {
 
         package init(
             send: @escaping @Sendable (_ sinkKey: Int, SendOrder) -> Bool,
-            stored: @escaping @Sendable ([StoredReading], LatestTable, ClockTable) -> Void,
+            stored: @escaping @Sendable ([StoredReading], ClockTable) -> Void,
             report: @escaping @Sendable (Report) -> Void,
             committed: @escaping @Sendable (_ readings: Int, Duration) -> Void,
             datagram: @escaping @Sendable ([UInt8], PeerAddress) -> Void = { _, _ in },
@@ -263,8 +263,8 @@ package actor GatewayActor {
         case .query(let news): outlets.query(news)
         case .acknowledge(let tickets):
             for ticket in tickets { waiting.removeValue(forKey: ticket)?.resume() }
-        case .stored(let readings): outlets.stored(readings, core.latest, core.ring.clock)
-        case .observed(let readings): outlets.observed(readings)
+        case .stored(let readings): outlets.stored(readings, core.ring.clock)
+        case .observed(let readings): outlets.observed(readings, core.latest)
         case .send(let sink, let request, let source):
             guard !retiring.contains(sinkKeys[sink]) else { break }
             inFlight[sinkKeys[sink], default: []].insert(request.id)

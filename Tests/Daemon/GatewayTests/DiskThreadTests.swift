@@ -45,7 +45,7 @@ struct DiskThreadTests {
         let (isWriting, goesOn) = (Flag(), Flag())
         defer { goesOn.set() }
         var outlets = GatewayActor.DirectiveHandlers(
-            send: { _, _ in false }, stored: { _, _, _ in }, report: { _ in }, committed: { _, _ in })
+            send: { _, _ in false }, stored: { _, _ in }, report: { _ in }, committed: { _, _ in })
         outlets.storeKeys = { _ in
             isWriting.set()
             while !goesOn.isSet { usleep(1000) }

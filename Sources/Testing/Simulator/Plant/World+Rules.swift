@@ -14,7 +14,6 @@ import TOMLConfiguration
 final class RuleProcess {
     enum Event {
         case tick
-        case stored([Reading])
         case observed([Reading])
         case engine(RuleEngine.Event)
         /// An MQTT message of a sensor, and when it has reached the gateway.
@@ -96,8 +95,8 @@ extension World {
             submit(
                 [Reading(series: series, stamp: stamp, value: .number(value), quality: isQueued ? .stale : .good)],
                 at: gateway)
-        case .observed(let readings): step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
-        case .stored(let readings):
+        case .observed(let readings):
+            step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
             guard let total = readings.last(where: { $0.series.device == .derived }) else { break }
             let lifetime = RetainedSchedule.lifetime(of: total, commitWindow: .seconds(1), at: stamp(gateway))
             process.isTotalOverdue = lifetime <= .zero || !publish(total, from: gateway, site)

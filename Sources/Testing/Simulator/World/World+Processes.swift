@@ -214,9 +214,7 @@ extension World {
             case .brokers(let news): if site != nil { schedule(0, gateway, .site(.news(news))) }
             case .query: break
             case .acknowledge(let tickets): if !(has(.lostTicket) && isTurn(10)) { acknowledge(tickets, of: gateway) }
-            case .stored(let readings):
-                stored(readings, at: gateway)
-                if plant != nil { schedule(0, gateway, .rules(.stored(readings.map(\.reading)))) }
+            case .stored(let readings): stored(readings, at: gateway)
             case .observed(let readings):
                 if plant != nil { schedule(0, gateway, .rules(.observed(readings.map(\.reading)))) }
             case .send(let sink, let request, let source):
