@@ -67,7 +67,9 @@ struct FlashSite {
                 case .stored(let readings): stored += readings.count
                 case .wake(let moment): wake = moment
                 case .read(let work): events.append(.readCompleted(work.perform(on: disk, cache: &blocks)))
-                case .acknowledge, .datagram, .frame, .left, .storeKeys, .peersWithPrimaryKey, .brokers, .query: break
+                case .acknowledge, .observed, .datagram, .frame, .left, .storeKeys, .peersWithPrimaryKey, .brokers,
+                    .query:
+                    break
                 case .report(let report):
                     guard report.severity != .error else { throw ChildFailure(description: report.text) }
                 }
