@@ -58,7 +58,7 @@ actor RingReader {
         return snapshot
     }
 
-    /// The devices of the brokers that this gateway has connected to anew, each with the time just before that.
+    /// The devices of the brokers that this gateway has connected to anew, each with the time of that connection.
     func reconnectedDevices() -> [(device: DeviceID, at: Stamp)] {
         var found: [(device: DeviceID, at: Stamp)] = []
         for (name, link) in links.all {

@@ -37,7 +37,7 @@ struct Contact: Sendable {
     /// When ``heard`` has last advanced without peers.
     private var confirmedAt: Duration?
 
-    /// Returns when a suspension of the process has begun that ends now; `nil` if there was none.
+    /// Returns the time at which the process was suspended, if it has just resumed.
     ///
     /// - Parameter hasPeers: `true` if a peer is present and has sent its state, or if the gateway needs none.
     mutating func update(hasPeers: Bool, now: Duration) -> Duration? {

@@ -62,6 +62,7 @@ struct CurrentValues: Sendable {
 
     /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the series.
     private var entries: [String: [Entry]] = [:]
+    /// The keys of ``entries`` by device, so that a will or a sign of life needs no search.
     private var names: [DeviceID: [String]] = [:]
 
     subscript(name: String) -> [Entry] { entries[name] ?? [] }

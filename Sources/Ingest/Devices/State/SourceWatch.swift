@@ -57,7 +57,7 @@ struct SourceWatch: Sendable {
     private static let failureLimit = 3
     /// The last levels of the topics that have wills.
     private static let presenceLevels = ["/LWT", "/online", "/availability", "/status"]
-    /// Only those Shelly devices have them that sleep.
+    /// A Shelly with a battery sleeps between its readings.
     private static let batteryMetrics = ["devicepower:0.battery.percent", "sensor.battery"]
 
     private let device: DeviceID
