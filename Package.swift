@@ -286,7 +286,7 @@ addFolder(
             "TOMLConfigurationTests",
             [
                 "ConnectorKit", "Devices", "Drivers", "Environment", "GPIOLines", "Modbus", "ModbusTemplates", "Model",
-                "Posix", "Settings", "Sinks", "TOMLConfiguration",
+                "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks", "TOMLConfiguration",
             ]),
     ])
 

@@ -271,7 +271,7 @@ paths:
       summary: Hold a relay on or off, and wait up to 8 s for its confirmation
       parameters:
         - { name: device, in: query, required: true, schema: { type: string }, example: heater }
-        - { name: verb, in: query, required: true, schema: { type: string }, example: 'off', description: 'on, off or end' }
+        - { name: verb, in: query, required: true, schema: { type: string }, example: 'off', description: 'on, off, end, or reset for a failed proof. A protection refuses on with status 409' }
         - { name: for, in: query, schema: { type: string }, example: 2h }
       responses:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Relays' } } } }
@@ -562,7 +562,7 @@ components:
           type: array
           items:
             type: object
-            required: [device, gateway, reported, wanted, reason, obstacle, override_until_t]
+            required: [device, gateway, reported, wanted, reason, obstacle, protection, failed, override_until_t]
             properties:
               device: { type: string }
               gateway: { type: string, description: The one that switches it }
@@ -570,10 +570,12 @@ components:
               wanted: { enum: ['on', 'off', null] }
               reason: { type: [string, 'null'], description: Who wants that state }
               obstacle: { type: [string, 'null'], description: Why it is not confirmed }
+              protection: { type: [string, 'null'], description: Why a protection keeps it off }
+              failed: { type: boolean, description: It has a failure that a person can reset }
               override_until_t: { type: [integer, 'null'] }
               inputs:
                 type: array
-                description: The values of its controls and active alarms, as far as the asked gateway has them; at most 16
+                description: The values of its controls, protections and active alarms, as far as the asked gateway has them; at most 16
                 items:
                   type: object
                   required: [rule, series, value, unit, t]

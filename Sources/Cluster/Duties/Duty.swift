@@ -23,8 +23,13 @@ package struct Duty: Hashable, Sendable {
     ///
     /// - Parameter polling: The duty to read the device. Only its holder sees the state of the relay, so that one switches it.
     package static func relay(_ device: String, polling: Duty? = nil) -> Duty {
-        var duty = Duty("relay " + device)
-        duty.leader = polling?.id
+        Duty("relay " + device).following(polling)
+    }
+
+    /// The same duty, held by the gateway that holds `leader`. A leader must not follow another.
+    package func following(_ leader: Duty?) -> Duty {
+        var duty = self
+        duty.leader = leader?.id ?? self.leader
         return duty
     }
 

@@ -15,7 +15,7 @@ import Model
 /// | holds | a present peer is fitter | gives it up |
 /// | holds | an equally fit peer holds too, with a higher term or rank | gives it up |
 /// | holds | it is cut off from its network | has the term 0, so that it yields to those that did the work meanwhile |
-/// | either | the duty has a leader, whose holder offers it | holds it exactly while it holds the leader |
+/// | either | the duty has a leader, whose holder offers it | holds it while it holds the leader, and its attempts count for that |
 ///
 /// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
@@ -147,7 +147,8 @@ package struct DutyMachine: Sendable {
         if let end = learnsUntil, hasOffered && end <= now || !known.isEmpty && known.count == peers.count {
             learnsUntil = nil
         }
-        for place in own.indices { decide(place, now: now, &directives) }
+        let isTick = if case .tick = event { true } else { false }
+        for place in own.indices { decide(place, isTick: isTick, now: now, &directives) }
         report(now: now, &directives)
         return directives
     }
@@ -231,14 +232,15 @@ package struct DutyMachine: Sendable {
     }
 
     private mutating func recordAttempt(_ id: DutyID, hasReached: Bool, now: Duration) {
-        guard let place = places[id], own[place].offer.term != nil else { return }
+        guard let named = places[id], own[named].offer.term != nil else { return }
+        let place = placeOfLeader(of: own[named].duty) ?? named
         own[place].failures = hasReached ? 0 : own[place].failures + 1
         own[place].failedAt = now
     }
 
     // MARK: Decisions
 
-    private mutating func decide(_ place: Int, now: Duration, _ directives: inout [Directive]) {
+    private mutating func decide(_ place: Int, isTick: Bool, now: Duration, _ directives: inout [Directive]) {
         let before = own[place].offer
         let duty = own[place].duty
         let others = peers.compactMap { peer in
@@ -253,7 +255,7 @@ package struct DutyMachine: Sendable {
         }
         if before.term != nil, peers.isEmpty { own[place].offer.term = isCutOff ? 0 : own[place].highestTerm ?? 0 }
         if let leader = placeOfLeader(of: duty) {
-            follow(own[leader].offer, with: place, against: others.map(\.offer), &directives)
+            follow(own[leader].offer, with: place, against: others, isTick: isTick, &directives)
         } else if before.term != nil {
             if mustYield(own[place], to: others) {
                 own[place].offer.term = nil
@@ -277,19 +279,25 @@ package struct DutyMachine: Sendable {
         return isOrphaned ? nil : places[leader]
     }
 
-    /// A peer of an earlier version treats the duty like any other, and yields to a higher term.
+    /// A peer of an earlier version treats the duty like any other, and yields to a higher term. While site files differ,
+    /// a peer may have another leader for it. Then the newest file wins, and terms rise only with ticks, and not with each report.
     private mutating func follow(
-        _ leader: DutyReport.Offer, with place: Int, against others: [DutyReport.Offer], _ directives: inout [Directive]
+        _ leader: DutyReport.Offer, with place: Int, against others: [Contender], isTick: Bool,
+        _ directives: inout [Directive]
     ) {
         let term = own[place].offer.term
         own[place].offer.isAble = leader.isAble
-        guard leader.term != nil else {
+        let isOutdated =
+            handicap.contains(.oldSiteFile)
+            && others.contains { $0.offer.term != nil && !$0.handicap.contains(.oldSiteFile) }
+        guard leader.term != nil, !isOutdated else {
             own[place].offer.term = nil
             if term != nil { directives.append(.end(own[place].duty)) }
             return
         }
         if term == nil { directives.append(.begin(own[place].duty)) }
-        own[place].offer.term = max(term ?? 0, others.compactMap(\.term).max().map { $0 + 1 } ?? 0)
+        guard term == nil || isTick else { return }
+        own[place].offer.term = max(term ?? 0, others.compactMap(\.offer.term).max().map { $0 + 1 } ?? 0)
     }
 
     private func mustYield(_ entry: Own, to others: [Contender]) -> Bool {

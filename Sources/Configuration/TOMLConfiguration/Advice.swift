@@ -2,7 +2,6 @@ import Decoders
 import Devices
 import Drivers
 import GPIOLines
-import Outputs
 import Posix
 import Settings
 
@@ -11,8 +10,8 @@ extension GatewayConfiguration {
     package var installationAdvice: [String] {
         var sentences: [String] = []
         for device in devices {
-            guard let pin = device.gpio?.line, let rules = device.gpio?.output else { continue }
-            let resistor = rules.safeLevel != pin.activeLow ? "pull-up" : "pull-down"
+            guard let pin = device.gpio?.line, let safeLevel = device.gpio?.safeLevel else { continue }
+            let resistor = safeLevel != pin.activeLow ? "pull-up" : "pull-down"
             sentences.append(
                 "output \(device.id): fit a \(resistor) resistor, which holds the safe level during a boot and after a loss of power"
             )

@@ -2,9 +2,7 @@ import ConnectorKit
 package import Drivers
 import HTTPClient
 import Model
-package import OutputService
-import Outputs
-package import Rules
+import Rules
 package import Settings
 
 /// All settings of a configuration file, with defaults filled in. These are plain values, so two configurations can be
@@ -74,24 +72,6 @@ package struct GatewayConfiguration: Hashable, Sendable {
 }
 
 extension GatewayConfiguration {
-    package var outputs: [OutputSettings] {
-        devices.compactMap { device in
-            guard let gpio = device.gpio, let rules = gpio.output else { return nil }
-            return OutputSettings(name: device.id, line: gpio.line, rules: rules)
-        }
-    }
-
-    /// The devices with the verbs on and off.
-    package var relays: [Relay] {
-        devices.compactMap { device in
-            if let rules = device.gpio?.output {
-                return Relay(device.id, isShared: false, safeLevel: rules.safeLevel, timeout: .seconds(5))
-            }
-            guard let terms = device.commandTerms, let safeLevel = terms.safeLevel else { return nil }
-            return Relay(device.id, isShared: isShared(device), safeLevel: safeLevel, timeout: terms.timeout)
-        }
-    }
-
     /// The MQTT devices that are read from this broker.
     package func sources(at broker: String) -> [MQTTSource] {
         let feed = BrokerConfiguration.feed(of: broker)
@@ -100,7 +80,7 @@ extension GatewayConfiguration {
 
     /// `true` if other gateways may send commands to this device too.
     package func isShared(_ device: DeviceConfiguration) -> Bool {
-        cluster != nil && device.commandTerms?.isExclusive == false
+        cluster != nil && device.source.commandTerms?.isExclusive == false
     }
 
     /// `true` if the gateway uses the topics of shared state and commands at this broker.

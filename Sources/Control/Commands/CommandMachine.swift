@@ -14,6 +14,8 @@ package struct CommandMachine: Sendable {
         case targets(removed: [String], added: [CommandTarget])
         /// Why the device cannot be reached; `nil` if it can.
         case notReadyReason(device: String, String?)
+        /// The devices whose commands a peer must send, as that one applies their protections.
+        case delegated(Set<String>)
         case claims(device: String, StateResult)
         /// The audit record with this ticket is durable.
         case recorded(device: String, ticket: UInt64)
@@ -44,6 +46,7 @@ package struct CommandMachine: Sendable {
     private var context: CommandContext
     private var router = CommandRouter()
     private var executors: [String: CommandExecutor] = [:]
+    private var delegated: Set<String> = []
     private var served: [UInt64: (origin: String, outcome: CommandOutcome?)] = [:]
     /// Finished tickets, the oldest first.
     private var retention: [(ticket: UInt64, until: Duration)] = []
@@ -77,6 +80,7 @@ package struct CommandMachine: Sendable {
             for device in removed { executors.removeValue(forKey: device)?.abandon(in: &context) }
             for target in added { executors[target.device] = CommandExecutor(target) }
         case .notReadyReason(let device, let reason): executors[device]?.notReadyReason = reason
+        case .delegated(let devices): delegated = devices
         case .claims(let device, let result): executors[device]?.receive(result, in: &context)
         case .recorded(let device, let ticket): executors[device]?.recorded(ticket, in: &context)
         case .reported(let device, let ticket, let outcome): executors[device]?.reported(ticket, outcome, in: &context)
@@ -126,6 +130,9 @@ package struct CommandMachine: Sendable {
         if let fault = executor.target.fault(command) { return .outcome(CommandOutcome(.invalid, fault)) }
         let isShared = executor.target.isShared
         if let notReadyReason = executor.notReadyReason { return .notReady(notReadyReason, isShared: isShared) }
+        if delegated.contains(command.device) {
+            return .notReady("another gateway applies its protections", isShared: true)
+        }
         guard executor.queue.count < CommandLimits.queued, served.count < Self.servedLimit else {
             return .notReady("too many commands", isShared: isShared)
         }

@@ -21,6 +21,7 @@ package final class OutputDriver: Driver {
     private let probe: @Sendable () async -> Void
     private let events: @Sendable (Event) -> Void
     private let connection = Mutex<PacketSocket?>(nil)
+    private let lastLevel = Mutex<Bool?>(nil)
 
     /// `probe` precedes each heartbeat, and must return only if the gateway works.
     package init(
@@ -39,6 +40,12 @@ package final class OutputDriver: Driver {
             $0?.send(.perform(ticket: ticket, verb: verb, argument: argument, before: before)) ?? false
         }
     }
+
+    /// Switches off whatever `min_on` says. Returns `false` if that was not sent.
+    package func stop(ticket: UInt64) -> Bool { connection.withLock { $0?.send(.stop(ticket: ticket)) ?? false } }
+
+    /// `nil` without a connection to the service.
+    package var level: Bool? { lastLevel.withLock(\.self) }
 
     /// Reconnects by itself: a quarantine would keep the output unusable long after the service is back.
     package func run(_ port: DriverPort) async throws {
@@ -60,11 +67,15 @@ package final class OutputDriver: Driver {
     private func serve(_ socket: PacketSocket, _ port: DriverPort) async -> String {
         socket.send(.open(settings.name, fingerprint: settings.fingerprint))
         connection.withLock { $0 = socket }
-        defer { connection.withLock { if $0 === socket { $0 = nil } } }
+        defer {
+            connection.withLock { if $0 === socket { $0 = nil } }
+            lastLevel.withLock { $0 = nil }
+        }
         while !Task.isCancelled {
             PacketSocket.wait(for: [socket.descriptor], nanoseconds: OutputMachine.heartbeatInterval.nanoseconds)
             switch socket.receive() {
             case .level(let level):
+                lastLevel.withLock { $0 = level }
                 port.emit([Sample(metric: "level", value: .flag(level), stamp: port.clock.stamp)])
                 events(.notReadyReason(nil))
                 events(.level(level))

@@ -31,6 +31,8 @@ enum OutputPacket {
     case heartbeat
     /// Both processes have the same monotonic clock.
     case perform(ticket: UInt64, verb: String, argument: String?, before: MonotonicInstant)
+    /// Off, whatever `min_on` says. The service of an earlier version ends the connection instead, which has the same effect.
+    case stop(ticket: UInt64)
 
     case level(Bool)
     /// With a refusal, the line has not changed.
@@ -43,6 +45,7 @@ enum OutputPacket {
         case .heartbeat: "heartbeat"
         case .perform(let ticket, let verb, let argument, let before):
             "perform\t\(ticket)\t\(before.nanoseconds)\t\(verb)\t\(argument ?? "")"
+        case .stop(let ticket): "stop\t\(ticket)"
         case .level(let level): "level\t\(level ? 1 : 0)"
         case .result(let ticket, let refusal):
             "result\t\(ticket)\t\(refusal?.description ?? "")\t\(refusal?.awaitedTime?.rawValue ?? "")"
@@ -59,6 +62,7 @@ enum OutputPacket {
             self = .perform(
                 ticket: ticket, verb: fields[3], argument: fields.dropFirst(4).first,
                 before: MonotonicInstant(nanoseconds: Int64(fields[2]) ?? 0))
+        case ("stop", let ticket?, _): self = .stop(ticket: ticket)
         case ("level", let level?, _): self = .level(level == 1)
         case ("result", let ticket?, _):
             let time = fields.dropFirst(3).first.flatMap(Refusal.MinimumTime.init)

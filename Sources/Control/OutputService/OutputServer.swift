@@ -113,6 +113,10 @@ package final class OutputServer {
             } catch {
                 client.socket.send(.result(ticket: ticket, refusal: error))
             }
+        case (.stop(let ticket), let name?):
+            machine.stop(name, now: clock.now)
+            driveLines()
+            if client.output != nil { client.socket.send(.result(ticket: ticket, refusal: nil)) }
         case (_, let name?): abandon(name, because: "the gateway has disconnected")
         case (_, nil): disconnect(client, because: "unexpected message")
         }

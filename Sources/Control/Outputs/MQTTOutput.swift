@@ -9,7 +9,7 @@ package struct MQTTOutput: Hashable, Sendable {
         case tasmota, zigbee2mqtt, shelly, template
     }
 
-    /// `{arg}` in both texts stands for the command's argument.
+    /// `{arg}` in both texts stands for the command's argument, and `{timer}` in the payload for the seconds of the dead man's timer.
     package struct Verb: Hashable, Sendable {
         package let payload: String
         /// The state that the device reports afterwards.
@@ -45,6 +45,8 @@ package struct MQTTOutput: Hashable, Sendable {
     package var customVerbs: [String: Verb] = [:]
     /// Replaces the reports of the dialect.
     package var customReport: Report?
+    /// The device switches off by itself this long after the last `on`. It has whole seconds.
+    package var deadManTimer: Duration?
     package var timeout = Duration.seconds(5)
     /// `true` if no other gateway sends commands to the device.
     package var isExclusive = false
@@ -147,11 +149,26 @@ package struct MQTTOutput: Hashable, Sendable {
     /// The message that makes the relay report its state, and changes nothing; `nil` if the dialect has none.
     package var question: (topic: String, payload: String)? {
         switch dialect {
-        case .tasmota: topic.dropFirst(base.count + 1).uppercased().hasPrefix("POWER") ? (topic, "") : nil
+        // In older firmware, POWER without a payload cancels a running PulseTime (arendst/Tasmota#9325).
+        case .tasmota: tasmotaRelay == nil ? nil : (base + "/STATE", "")
         case .zigbee2mqtt: topic.hasSuffix("/set") ? (base + "/get", #"{"\#(stateKey)":""}"#) : nil
         case .shelly: (topic, shellyRequest("Switch.GetStatus", id: 0, parameters: #"{"id":\#(channel)}"#))
         case .template: nil
         }
+    }
+
+    /// The number of a Tasmota relay; `nil` unless the command topic ends in `POWER` or `POWERx`.
+    package var tasmotaRelay: Int? {
+        let command = topic.dropFirst(base.count + 1).uppercased()
+        guard dialect == .tasmota, command.hasPrefix("POWER") else { return nil }
+        return command == "POWER" ? 1 : Int(command.dropFirst("POWER".count))
+    }
+
+    /// The message that must precede each `on`; `nil` if there is none. Tasmota keeps the length of its timer as a setting.
+    package var timerSetting: (topic: String, payload: String)? {
+        guard let seconds = deadManTimer?.components.seconds, let relay = tasmotaRelay else { return nil }
+        // PulseTime counts tenths of a second up to 111, and above that seconds plus 100.
+        return ("\(base)/PulseTime\(relay)", "\(seconds <= 11 ? seconds * 10 : seconds + 100)")
     }
 
     private func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
@@ -174,7 +191,8 @@ package struct MQTTOutput: Hashable, Sendable {
         case .tasmota: return Verb(payload: word, state: word)
         case .zigbee2mqtt: return Verb(payload: #"{"\#(stateKey)":"\#(word)"}"#, state: word)
         case .shelly:
-            let parameters = #"{"id":\#(channel),"on":\#(on)}"#
+            let timer = on && deadManTimer != nil ? #","toggle_after":{timer}"# : ""
+            let parameters = #"{"id":\#(channel),"on":\#(on)\#(timer)}"#
             return Verb(payload: shellyRequest("Switch.Set", id: request, parameters: parameters), state: "\(on)")
         case .template: return nil
         }
@@ -192,8 +210,9 @@ package struct MQTTOutput: Hashable, Sendable {
         guard verb.payload.contains("{arg}") == (argument != nil) else {
             throw Refusal(argument == nil ? "\(name) needs an argument" : "\(name) has no argument")
         }
+        let payload = deadManTimer.map { verb.payload.replacing("{timer}", with: "\($0.components.seconds)") }
         return Verb(
-            payload: verb.payload.replacing("{arg}", with: argument ?? ""),
+            payload: (payload ?? verb.payload).replacing("{arg}", with: argument ?? ""),
             state: verb.state.replacing("{arg}", with: argument ?? ""))
     }
 

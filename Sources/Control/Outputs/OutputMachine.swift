@@ -50,6 +50,9 @@ package struct OutputMachine: Sendable {
         outputs[name]?.supervisedUntil = nil
     }
 
+    /// Switches off whatever `min_on` says, as a protection demands it.
+    package mutating func stop(_ name: String, now: MonotonicInstant) { outputs[name]?.set(false, now: now) }
+
     /// Ends pulses. Returns the outputs whose heartbeats have stopped.
     package mutating func tick(now: MonotonicInstant) -> [String] {
         var silent: [String] = []

@@ -204,7 +204,7 @@ private struct Assembly {
         )
         ClusterTimers.current.apply(to: &setup)
         setup.acks = configuration.storage.acks
-        setup.features |= ClusterFeature.control | (joinsSite ? ClusterFeature.site : 0)
+        setup.features |= ClusterFeature.control | ClusterFeature.protections | (joinsSite ? ClusterFeature.site : 0)
         if link.isKeyed { setup.identifyKey = { KeySecret.identify($0) } }
         switch configuration.cluster?.replicas {
         case .count(let count): setup.replication.copies = .number(count)

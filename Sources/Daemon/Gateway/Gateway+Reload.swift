@@ -41,6 +41,13 @@ extension Gateway {
             logger.error("the new configuration has \(count) and is not used; the gateway goes on as it was")
             parts.live.refuse(faults.lines)
         case (.success(let local), .success(let resolution)):
+            if let refusal = parts.site.upgradeCheck.refusal(
+                ofReloadFrom: parts.live.current, to: resolution.configuration)
+            {
+                logger.error("the new configuration is not used: \(refusal)")
+                parts.live.refuse([refusal])
+                break
+            }
             let known = Set(parts.live.current.notes.map(\.message))
             var report = await adopt(resolution.configuration)
             parts.site.files.adopt(resolution, local: local)

@@ -70,15 +70,19 @@ struct BrokerControl: Sendable {
     /// An order for the alarms, or an override.
     private func order(_ words: [String], for device: String, at topic: String) {
         Task {
-            var refusal: String?
+            var refusal: OrderRefusal?
             do throws(Refusal) { refusal = await orders(try RuleOrder(words, for: device)) } catch {
-                refusal = error.description
+                refusal = .invalid(error.description)
             }
-            if let refusal { reject(topic, refusal) }
+            let outcome =
+                switch refusal {
+                case nil: CommandOutcome(.done)
+                case .invalid(let reason): CommandOutcome(.invalid, reason)
+                case .protected(let reason): CommandOutcome(.failed, reason)
+                }
+            if case .invalid(let reason) = refusal { reject(topic, reason) }
             var json = JSONWriter()
-            json.outcome(
-                CommandOutcome(refusal == nil ? .done : .invalid, refusal),
-                of: Command(id: "", device: device, verb: words.first ?? ""))
+            json.outcome(outcome, of: Command(id: "", device: device, verb: words.first ?? ""))
             link.sendOnce(topic: "covey-result/\(gateway)/\(device)", payload: json.bytes)
         }
     }

@@ -3,6 +3,7 @@ import ConnectorKit
 import Drivers
 import Logging
 package import MQTTLink
+import Rules
 import StateRuntime
 import Synchronization
 package import TOMLConfiguration
@@ -36,6 +37,7 @@ extension ControlService {
         change.retired = old.buckets.filter { bucket in !new.buckets.contains { $0 === bucket } }
         new.devices = devices(
             of: configuration, publishers, claims: new.buckets.first(where: \.isReserved)?.bucket, old.devices)
+        commands.setProtected(Set(configuration.relays.filter { !$0.protections.isEmpty }.map(\.device)))
         commands.replace(
             old.devices.keys.filter { !Self.isSame(old.devices[$0], new.devices[$0]) },
             with: new.devices.filter { !Self.isSame($0.value, old.devices[$0.key]) })
@@ -118,7 +120,7 @@ extension ControlService {
                 $0.value.link === publisher
             },
             commands: commands,
-            orders: { [weak self] in await (self?.orderHandler ?? Self.noRules)($0) }, reject: reject)
+            orders: { [commands] in await commands.orderHandler($0) }, reject: reject)
     }
 }
 

@@ -21,7 +21,7 @@ package import TOMLConfiguration
 package final class ControlService: Sendable {
     package typealias Log = @Sendable (Logger.Level, _ source: String, _ text: String) -> Void
     /// Returns why the order was not carried out; `nil` if it was.
-    package typealias OrderHandler = @Sendable (RuleOrder) async -> String?
+    package typealias OrderHandler = @Sendable (RuleOrder) async -> OrderRefusal?
     /// A task for the supervisor.
     package typealias Worker = (name: String, run: @Sendable () async throws -> Void)
 
@@ -72,8 +72,7 @@ package final class ControlService: Sendable {
     let parts = Mutex(Parts())
     let rejections = Atomic(0)
     private let audit: AuditTrail
-    private let orders = Mutex<OrderHandler?>(nil)
-    static let noRules: OrderHandler = { _ in "this gateway has no alarms, notifiers or relays" }
+    static let noRules: OrderHandler = { _ in .invalid("this gateway has no alarms, notifiers or relays") }
 
     /// `publishers` are the publishing links by broker. They must not run yet.
     package init(
@@ -177,11 +176,14 @@ package final class ControlService: Sendable {
 
     // MARK: Rules
 
-    /// Gets the orders that arrive by MQTT.
-    package var orderHandler: OrderHandler? {
-        get { orders.withLock(\.self) }
-        set { orders.withLock { $0 = newValue } }
+    /// Gets the orders that arrive by MQTT, and the commands for protected relays.
+    package var orderHandler: OrderHandler {
+        get { commands.orderHandler }
+        set { commands.orderHandler = newValue }
     }
+
+    /// Leaves the commands for these relays to the peer that applies their protections.
+    package func delegate(_ devices: Set<String>) { commands.handle(.delegated(devices)) }
 
     package var relayReports: Mailbox<(device: String, report: RelayReport)> { commands.relayReports }
 
@@ -192,7 +194,11 @@ package final class ControlService: Sendable {
 
     package func askRelay(_ device: String) { commands.askRelay(device) }
 
-    package func switchRelay(_ device: String, isOn: Bool) { commands.switchRelay(device, isOn: isOn) }
+    package func switchRelay(_ device: String, isOn: Bool, isForced: Bool) {
+        commands.switchRelay(device, isOn: isOn, isForced: isForced)
+    }
+
+    package func renewTimer(of device: String) { commands.renewTimer(of: device) }
 
     /// A driver has read the state of its relay.
     package func report(isOn: Bool, of device: String) { commands.receive(DeviceNews.level(isOn), of: device) }

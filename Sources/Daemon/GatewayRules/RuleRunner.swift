@@ -31,12 +31,15 @@ actor RuleRunner {
     private let ring: RingReader
     private let toStore = Mailbox<(readings: [Reading], isUrgent: Bool)>(capacity: 256, overflow: .dropOldest)
     private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
-    private var tickets: [UInt64: Mailbox<String?>] = [:]
+    private var tickets: [UInt64: Mailbox<OrderRefusal?>] = [:]
     private var lastTicket: UInt64 = 0
     /// Of the configuration and of the site's devices, as the engine has them.
     private var defined: (edition: Int, names: Int)?
     private var isSite = false
     private var stateKeys: [String] = []
+    /// Those that are shared, and those of them that a peer switches.
+    private var protectedRelays: [String] = []
+    private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
     private var lastLook = Duration.zero
     private var published: (revision: UInt64?, json: [UInt8], connects: UInt64) = (nil, [], 0)
@@ -107,7 +110,7 @@ actor RuleRunner {
     }
 
     /// Returns why the order was not carried out; `nil` once it is on the disk.
-    func perform(_ order: RuleOrder) async -> String? {
+    func perform(_ order: RuleOrder) async -> OrderRefusal? {
         await define()
         return await ask { .order(order, ticket: $0) }
     }
@@ -118,10 +121,10 @@ actor RuleRunner {
     }
 
     /// Returns the refusal in the engine's answer.
-    private func ask(_ event: (UInt64) -> RuleEngine.Event) async -> String? {
+    private func ask(_ event: (UInt64) -> RuleEngine.Event) async -> OrderRefusal? {
         lastTicket += 1
         let ticket = lastTicket
-        let answers = Mailbox<String?>(capacity: 1, overflow: .dropNewest)
+        let answers = Mailbox<OrderRefusal?>(capacity: 1, overflow: .dropNewest)
         tickets[ticket] = answers
         defer { tickets[ticket] = nil }
         step(event(ticket))
@@ -167,6 +170,7 @@ actor RuleRunner {
             step(.inputs(reconnected.map { .missedChange($0.device, metric: nil, $0.at) }))
         }
         step(.tick)
+        delegateCommands()
         publishAlarms()
         guard context.clock.uptime - lastLook >= .seconds(1) else { return }
         lastLook = context.clock.uptime
@@ -174,6 +178,12 @@ actor RuleRunner {
         if engine.needsRing(hasOutsiders: ring.hasOutsiders, at: context.clock.stamp) {
             step(.ring(await ring.snapshot()))
         }
+    }
+
+    private func delegateCommands() {
+        let duties = site.duties.machine
+        let devices = Set(protectedRelays.filter { !duties.holds(Duty.relay($0).id) })
+        if exchange(&delegated, with: devices) != devices { control.delegate(devices) }
     }
 
     private func readSetpoints() {
@@ -199,7 +209,8 @@ actor RuleRunner {
             return isSite ? names.exists(device, on: source.board) : device == .derived || directory[device] != nil
         }
         isSite = rules.isSite
-        stateKeys = rules.controls.flatMap(\.stateKeys)
+        stateKeys = rules.stateKeys
+        protectedRelays = rules.relays.filter { $0.isShared && !$0.protections.isEmpty }.map(\.device)
         readSetpoints()
         step(.rules(rules, snapshot))
         step(.readiness(control.notReadyReasons))
@@ -228,7 +239,9 @@ actor RuleRunner {
                     "command of an alarm: \(text)")
                 if isDone, let id { Task { await self.handle(.commanded(id)) } }
             }
-        case .switchRelay(let device, let isOn): control.switchRelay(device, isOn: isOn)
+        case .switchRelay(let device, let isOn, let isForced):
+            control.switchRelay(device, isOn: isOn, isForced: isForced)
+        case .renewTimer(let device): control.renewTimer(of: device)
         case .askRelay(let device): control.askRelay(device)
         case .audit(let line):
             control.record(line)

@@ -40,7 +40,9 @@ extension RuleService {
         case "override":
             let values = try take("device", "verb", "for")
             try await perform(["override"] + values.dropFirst().filter { !$0.isEmpty }, for: values[0])
-            await waitForRelay(values[0], isOn: SwitchState(rawValue: values[1]).map { $0 == .on })
+            if values[1] != "reset" {
+                await waitForRelay(values[0], isOn: SwitchState(rawValue: values[1]).map { $0 == .on })
+            }
         case "notify/test": return try await test(try take("name")[0])
         default: _ = try take()
         }
@@ -63,9 +65,12 @@ extension RuleService {
         guard site.surroundings.context.configuration.needsRules else {
             throw ControlError(.notFound, Self.noRules, hint: "ask a gateway that has them")
         }
-        if let refusal = await runner.perform(order) {
+        switch await runner.perform(order) {
+        case nil: break
+        case .protected(let reason): throw ControlError(.conflict, reason, hint: "covey relays shows its protections")
+        case .invalid(let reason):
             throw ControlError(
-                .notFound, refusal,
+                .notFound, reason,
                 hint: device == DeviceID.alarms.rawValue ? "covey alarms lists them" : "covey relays lists them")
         }
     }
@@ -77,7 +82,9 @@ extension RuleService {
         for await _ in site.duties.updates() {
             let states = await runner.engine.relayStates.map(\.state).filter { $0.device == device }
             let isDone = states.contains { state in
-                state.obstacle == nil && state.isOverridden == (isOn != nil) && (isOn ?? state.wanted) == state.wanted
+                guard state.obstacle == nil else { return false }
+                return state.protection != nil
+                    || state.isOverridden == (isOn != nil) && (isOn ?? state.wanted) == state.wanted
             }
             if isDone || clock.now > end { return }
         }
@@ -162,9 +169,12 @@ extension JSONWriter {
             json.member("wanted", word(relay.state.wanted))
             json.member("reason", relay.state.reason)
             json.member("obstacle", relay.state.obstacle)
+            json.member("protection", relay.state.protection)
+            json.member("failed", engine.hasFailed(relay.state.device, on: relay.gateway))
+            let mayBeHeld = relay.state.isOverridden || relay.state.protection != nil
             json.member(
-                "override_until_t",
-                relay.state.isOverridden ? overrides.last { $0.device == relay.state.device }?.until.rawValue : nil)
+                "override_until_t", mayBeHeld ? overrides.last { $0.device == relay.state.device }?.until.rawValue : nil
+            )
             json.objects("inputs", engine.inputs(of: relay.state.device, on: relay.gateway, at: stamp)) { json, input in
                 json.member("rule", input.rule)
                 json.member("series", input.series.description)

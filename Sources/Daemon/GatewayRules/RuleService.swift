@@ -33,7 +33,8 @@ package final class RuleService: Sendable {
         runner = RuleRunner(inbox: inbox, site: site, control: control, ring: RingReader(site, links: links))
         _ = reconfigure()
         control.orderHandler = { [weak runner, context] order in
-            context.configuration.needsRules ? await runner?.perform(order) : Self.noRules
+            guard context.configuration.needsRules, let runner else { return .invalid(Self.noRules) }
+            return await runner.perform(order)
         }
     }
 
@@ -68,7 +69,9 @@ package final class RuleService: Sendable {
     package func reconfigure() -> (stopped: [String], started: [Notifier]) {
         let configuration = context.configuration
         // In a site, the rules of any peer may read this gateway's series.
-        inbox.isOpen.store(configuration.monitoring.hasRules || configuration.site != nil, ordering: .relaxed)
+        let hasConditions = configuration.devices.contains { !$0.protections.comparisons.isEmpty }
+        inbox.isOpen.store(
+            configuration.monitoring.hasRules || hasConditions || configuration.site != nil, ordering: .relaxed)
         let old = notifiers
         var changed: [Notifier] = []
         let new = configuration.monitoring.notifiers.map { settings in

@@ -2,13 +2,14 @@
 import ConnectorKit
 import Drivers
 import Model
+import Rules
 package import TOMLConfiguration
 
 /// Separates the changes of a new configuration that apply to the running gateway from those that need a restart.
 ///
 /// | section | result of a reload |
 /// |---|---|
-/// | `[[device]]` | applied; GPIO outputs need a restart, as another process holds their lines |
+/// | `[[device]]` | applied; GPIO outputs need a restart, as another process holds their lines, except for `requires` and `proof` |
 /// | `[[broker]]` | applied; a new `client_id` needs a restart, as the broker queues messages for the old one |
 /// | `[site]`, `[[upload]]`, `[[state]]`, `[[alarm]]`, `[[control]]`, `[[derived]]`, `[[notify]]` | applied |
 /// | `[storage]` | `commit_window` is applied; the rest needs a restart |
@@ -34,7 +35,15 @@ package struct ConfigurationChange: Equatable, Sendable {
         applied.storage = started.storage
         applied.storage.commitWindow = new.storage.commitWindow
         func outputs(_ configuration: GatewayConfiguration) -> [DeviceConfiguration] {
-            configuration.devices.filter { $0.gpio?.output != nil }
+            configuration.devices.filter(\.isOutput).map { device in
+                var held = device
+                held.protections = Protections()
+                held.protections.minimumOn = device.protections.minimumOn
+                held.protections.minimumOff = device.protections.minimumOff
+                held.protections.interlock = device.protections.interlock
+                held.protections.interlockPause = device.protections.interlockPause
+                return held
+            }
         }
         let changedOutputs = Self.names(outputs(started), outputs(new)) { $0.id }
         applied.devices =

@@ -16,8 +16,14 @@ extension GatewayConfiguration {
     package var duties: [Duty] {
         let notifiers = monitoring.notifiers.flatMap { [duty(of: $0), heartbeatDuty(of: $0)] }
         let derived = site == nil ? [] : monitoring.derived.map { duty(of: $0) }
-        let rules: [Duty?] = monitoring.alarms.map { duty(of: $0) } + derived + relays.map(duty(of:))
-        return (devices.map { duty(of: $0) } + rules + notifiers + uploads.map { duty(of: $0) }).compactMap(\.self)
+        let groups = protectedGroups
+        func leader(of device: String) -> Duty? { groups.first { $0.contains(device) }.map(duty(ofGroup:)) }
+        let polling = devices.map { duty(of: $0)?.following(leader(of: $0.id)) }
+        let switching = relays.map { duty(of: $0).following(leader(of: $0.device)) }
+        let rules: [Duty?] = monitoring.alarms.map { duty(of: $0) } + derived + switching
+        // Leaders go first, so that their followers move in the same step.
+        return groups.map(duty(ofGroup:))
+            + (polling + rules + notifiers + uploads.map { duty(of: $0) }).compactMap(\.self)
     }
 
     /// `true` if the gateway has a part in alarms, notifications or relays.
@@ -30,8 +36,16 @@ extension GatewayConfiguration {
         return Duty("device \(device.id)", variant: "\(server)", group: "\(server)")
     }
 
-    private func duty(of relay: Relay) -> Duty {
-        .relay(relay.device, polling: device(configuredAs: relay.device).flatMap(duty(of:)))
+    private func duty(of relay: Relay) -> Duty { .relay(relay.device, polling: pollingDuty(of: relay.device)) }
+
+    private func pollingDuty(of relay: String) -> Duty? { device(configuredAs: relay).flatMap(duty(of:)) }
+
+    /// Its holder switches and polls these relays. Only gateways that know their protections offer it, so no other keeps them.
+    private func duty(ofGroup relays: [String]) -> Duty {
+        let servers = relays.compactMap { name -> String? in
+            if case .polled(let server) = device(configuredAs: name)?.source.reach { "\(server)" } else { nil }
+        }
+        return Duty("protection " + relays.joined(separator: ", "), group: servers.first)
     }
 
     /// Without a site, gateways deliver for each other only if their settings are equal, and mean the same receiver.
@@ -90,7 +104,13 @@ extension GatewayConfiguration {
         rules.alarms = monitoring.alarms.map { RuleSet.Alarm($0, duty: duty(of: $0).id) }
         rules.derived = monitoring.derived.map { (duty(of: $0).id, $0) }
         rules.controls = monitoring.controls
-        rules.relays = relays
+        let groups = protectedGroups
+        rules.relays = relays.map { relay in
+            var relay = relay
+            relay.isPolled = pollingDuty(of: relay.device) != nil
+            relay.protectionDuty = groups.first { $0.contains(relay.device) }.map { duty(ofGroup: $0).id }
+            return relay
+        }
         return rules
     }
 

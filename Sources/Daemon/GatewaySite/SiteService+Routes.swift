@@ -2,6 +2,7 @@ package import ControlAPI
 import Duties
 import GatewayControl
 import GatewayRuntime
+import GatewaySetup
 import GatewayStatus
 import Model
 import Settings
@@ -80,7 +81,7 @@ extension SiteService {
         _ text: [UInt8], files attachments: [String: [UInt8]], path: String, isForced: Bool,
         from origin: SiteVersion.Key? = nil
     ) async throws(ControlError) -> ResourceResponse {
-        switch try await files.apply(text, files: attachments, path: path, isForced: isForced) {
+        switch try await files.apply(text, files: attachments, path: path, isForced: isForced, upgrades: upgradeCheck) {
         case .success(let (key, notes)):
             return .object { json in
                 json.member("version", key.description)

@@ -3,7 +3,7 @@ import Environment
 import GatewayControl
 import GatewayLog
 package import GatewayRuntime
-import GatewaySetup
+package import GatewaySetup
 import Logging
 package import Model
 import SiteVersions
@@ -20,14 +20,16 @@ package struct SiteMember: Hashable, Sendable {
     package let isAlive: Bool
     /// `false` for a version of Covey without sites.
     package let takesPart: Bool
+    let knowsProtections: Bool
     /// Changes with each of its starts.
     let start: StartID
 
-    package init(name: String, host: String, isAlive: Bool, takesPart: Bool, start: StartID) {
+    package init(name: String, host: String, isAlive: Bool, takesPart: Bool, knowsProtections: Bool, start: StartID) {
         self.name = name
         self.host = host
         self.isAlive = isAlive
         self.takesPart = takesPart
+        self.knowsProtections = knowsProtections
         self.start = start
     }
 }
@@ -161,6 +163,10 @@ package final class SiteService: Sendable {
 
     /// Ascending by name, the living ones first.
     package var members: [SiteMember] { state.withLock { $0.members ?? [] } }
+
+    package var upgradeCheck: UpgradeCheck {
+        UpgradeCheck(outdated: members.filter { !$0.knowsProtections }.map(\.name))
+    }
 
     /// Call it after the link has got the same members.
     package func update(_ members: [SiteMember]) {

@@ -85,6 +85,24 @@ private struct Gateways {
         #expect(site.machines[other]?.holders(of: relay.id) == [poller] && site.machines[other]?.duties.last == relay)
     }
 
+    @Test func `relays that follow one leader leave a gateway that lacks it, and move together`() {
+        var site = Gateways()
+        let leader = Duty("protection a, meter")
+        let earlier = site.holders[0]
+        let group = [Gateways.meter, .relay("a")]
+        for name in Gateways.names {
+            site.step(name, .offer(name == earlier ? group : [leader] + group.map { $0.following(leader) }))
+        }
+        site.run(for: .seconds(10))
+        let first = site.holders
+        #expect(first != [earlier] && site.machines[earlier]?.holders(of: group[1].id) == first)
+        for _ in 1...2 { site.step(first[0], .attempt(group[1].id, hasReached: false)) }
+        site.run(for: .seconds(10))
+        #expect(
+            ![first, [earlier]].contains(site.holders)
+                && site.machines[earlier]?.holders(of: group[1].id) == site.holders)
+    }
+
     @Test func `a healthy board that cannot reach the device leaves it to a handicapped one`() {
         var site = Gateways()
         let healthy = site.holders[0]

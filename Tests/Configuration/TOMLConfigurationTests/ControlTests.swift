@@ -16,7 +16,7 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
         ("\(relay)commands = 'shelly'", "needs `command_topic`"),
         ("\(relay)commands = 'tasmota'\nstate_topic = 'cmnd/p/POWER'", "would confirm itself"),
         ("\(relay)command_topic = 'a'", "with `commands`"),
-        ("\(output)interlock = 'x'", "not another GPIO output"),
+        ("\(output)interlock = 'x'", "not another relay"),
         ("\(output)debounce = '1 ms'", "no meaning with mode"),
     ]
 

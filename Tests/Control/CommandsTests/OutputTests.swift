@@ -30,11 +30,35 @@ import Testing
         ]
         #expect(
             outputs.map { $0.question.map { "\($0.topic) \($0.payload)" } } == [
-                "cmnd/a/POWER2 ", nil, #"z/a/get {"state":""}"#,
+                "cmnd/a/STATE ", nil, #"z/a/get {"state":""}"#,
                 #"a/rpc {"id":0,"src":"a/covey-0","method":"Switch.GetStatus","params":{"id":0}}"#,
             ])
         let answer = Message(topic: "a/covey-0/rpc", payload: Array(#"{"id":0,"result":{"id":0,"output":false}}"#.utf8))
         #expect(outputs[3].state(in: answer).flatMap(outputs[3].level) == false)
+    }
+
+    @Test func `each dialect has its way to start a timer`() throws {
+        func timed(_ dialect: MQTTOutput.Dialect, _ topic: String, seconds: Int = 120) -> MQTTOutput {
+            var output = MQTTOutput(dialect, topic: topic)
+            output.deadManTimer = .seconds(seconds)
+            return output
+        }
+        let settings = [("POWER", 11), ("POWER2", 12)].compactMap {
+            timed(.tasmota, "cmnd/a/" + $0, seconds: $1).timerSetting
+        }
+        #expect(settings.map { "\($0.topic) \($0.payload)" } == ["cmnd/a/PulseTime1 110", "cmnd/a/PulseTime2 112"])
+        let shelly = timed(.shelly, "a/rpc")
+        #expect(try shelly.message(verb: "on", argument: nil).payload.hasSuffix(#""on":true,"toggle_after":120}}"#))
+        #expect(try shelly.message(verb: "off", argument: nil).payload.hasSuffix(#""on":false}}"#))
+        var template = timed(.template, "a")
+        template.customVerbs = ["on": MQTTOutput.Verb(payload: "ON {timer}", state: "ON")]
+        #expect(try template.message(verb: "on", argument: nil).payload == "ON 120")
+    }
+
+    @Test mutating func `a protection stops an output within min_on`() {
+        #expect(refusal(.on, "up", at: 20) == nil)
+        machine.stop("up", now: time(21))
+        #expect(machine.level(of: "up") == false && refusal(.on, "up", at: 22)?.contains("min_off") == true)
     }
 
     @Test mutating func minimumTimesAndInterlocksRefuseCommands() {

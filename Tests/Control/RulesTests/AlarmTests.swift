@@ -66,7 +66,7 @@ import Testing
         site.run(3, at: -5)
         #expect(site.messages().map { $0["value"] } == [nil, "-5"])
         #expect(site.machine.activeAlarms.map(\.acknowledgedAt) == [nil])
-        #expect(site.sent == [true] && site.stored.map(\.value) == [.flag(true)])
+        #expect(site.sent == [true] && site.stored.filter { $0.series.device == .alarms }.map(\.value) == [.flag(true)])
     }
 
     @Test(arguments: [false, true])

@@ -24,6 +24,39 @@ import Testing
         #expect(rules.derived.count == count)
     }
 
+    @Test(arguments: [false, true])
+    func `mean, minimum and maximum use the inputs that are current`(isSite: Bool) {
+        let derived = [DerivedSeries.Function.mean, .min, .max].map { function in
+            var series = DerivedSeries(name: function.rawValue, function: function, inputs: ["a/t", "b/t", "c/t"])
+            series.maximumAge = .seconds(15)
+            return series
+        }
+        var rules = LoneRules(derived: derived, isSite: isSite)
+        rules.run(10, ["a": 1, "b": 2, "c": 6])
+        rules.run(20, ["b": 2, "c": 6])
+        #expect(rules.derived == [3, 1, 6, 3, 1, 6, 4, 2, 6])
+        #expect(rules.machine.conditions.first?.text == "derived mean has no current value of a/t")
+    }
+
+    @Test func `a mean of different units has no result`() {
+        var rules = LoneRules(derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])])
+        rules.store(rules.reading(20, of: "a"), rules.reading(68, of: "b", unit: "°F"))
+        rules.run(20)
+        #expect(rules.derived.isEmpty && rules.conditions == ["input-missing"])
+    }
+
+    @Test(arguments: [DerivedSeries.Function.mean, .sum])
+    func `a control does not act on the last result of inputs that have ended`(function: DerivedSeries.Function) {
+        var control = LoneRules.thermostat
+        control.series = "derived/d"
+        var rules = LoneRules(
+            controls: [control], derived: [DerivedSeries(name: "d", function: function, inputs: ["air/t"])])
+        rules.run(10, at: 10)
+        rules.store(rules.stored.filter { $0.series.device == .derived }[0], rules.reading(0, quality: .bad))
+        rules.run(20)
+        #expect(rules.switchings == ["10 heater on", "20 heater off"])
+    }
+
     @Test func `a gateway without peers adds no energy for the time in which it is frozen`() {
         var rules = LoneRules(derived: [Self.energy])
         rules.store(rules.reading(3600, unit: "kW"))

@@ -10,8 +10,15 @@ struct LoneRules {
     private var set = RuleSet()
     private var saved: [UInt8]?
     private(set) var now = Duration.zero
-    /// The states that were sent to the relay.
+    /// The states that were sent to the relays.
     private(set) var sent: [Bool] = []
+    /// The changes of the relays, each after its second: `12 heater on`.
+    private(set) var switchings: [String] = []
+    /// The seconds at which a timer was renewed.
+    private(set) var renewals: [Int64] = []
+    /// `true` if the last state that was sent outranks `min_on`.
+    private(set) var isForced = false
+    private var levels: [String: Bool] = [:]
     /// How often the relay was asked for its state.
     private(set) var questions = 0
     private(set) var refusals: [String] = []
@@ -21,6 +28,8 @@ struct LoneRules {
     private(set) var stored: [Reading] = []
     var ring = RingSnapshot()
     var relayAnswers = true
+    var answersQuestions = false
+    var deadRelays: Set<String> = []
     var diskAnswers = true
     var isClockTrusted = true
 
@@ -30,7 +39,7 @@ struct LoneRules {
 
     init(
         alarms: [AlarmRule] = [], controls: [ControlRule] = [], derived: [DerivedSeries] = [], isSite: Bool = true,
-        ring: RingSnapshot = RingSnapshot()
+        relays: KeyValuePairs<String, Protections> = ["heater": Protections()], ring: RingSnapshot = RingSnapshot()
     ) {
         self.ring = ring
         set.isSite = isSite
@@ -42,9 +51,13 @@ struct LoneRules {
         set.controls = controls
         set.derived = derived.map { (Duty($0.name).id, $0) }
         set.exists = { $0.board == nil }
-        set.relays = [Relay("heater", isShared: false, safeLevel: false, timeout: .seconds(2))]
+        set.relays = relays.map { name, protections in
+            var relay = Relay(name, isShared: false, safeLevel: false, timeout: .seconds(2))
+            relay.protections = protections
+            return relay
+        }
         let names = alarms.map(\.name) + derived.map(\.name) + ["phone", "boss"]
-        _ = duties.step(.offer(names.map { Duty($0) } + [.relay("heater")]), now: now)
+        _ = duties.step(.offer(names.map { Duty($0) } + relays.map { .relay($0.key) }), now: now)
         restart()
     }
 
@@ -100,19 +113,32 @@ struct LoneRules {
         #expect(machine.brokenInvariant == nil)
         for directive in directives {
             switch directive {
-            case .answer(_, let refusal?): refusals.append(refusal)
+            case .answer(_, let refusal?): refusals.append(refusal.description)
             case .alarm(let change): log.append("\(now.components.seconds) \(change.text)")
-            case .askRelay: questions += 1
+            case .askRelay(let device):
+                questions += 1
+                if answersQuestions { answer(device, isOn: levels[device] ?? false) }
+            case .renewTimer: renewals.append(now.components.seconds)
             case .store(let readings, _): stored += readings
             case .save(let bytes, let revision) where diskAnswers:
                 saved = bytes
                 step(.saved(revision: revision))
-            case .switchRelay(_, let isOn):
+            case .switchRelay(let device, let isOn, let isForced):
                 sent.append(isOn)
-                if relayAnswers { step(.relay("heater", .state(isOn: isOn))) }
+                self.isForced = isForced
+                if relayAnswers { answer(device, isOn: isOn) }
             default: break
             }
         }
+    }
+
+    /// The relay has this level from now on, and reports it.
+    mutating func answer(_ device: String, isOn: Bool) {
+        guard !deadRelays.contains(device) else { return }
+        if levels.updateValue(isOn, forKey: device) ?? false != isOn {
+            switchings.append("\(now.components.seconds) \(device) \(isOn ? "on" : "off")")
+        }
+        step(.relay(device, .state(isOn: isOn)))
     }
 
     mutating func order(_ order: RuleOrder) { step(.order(order, ticket: 0)) }
@@ -125,6 +151,16 @@ struct LoneRules {
             now += .seconds(1)
             if let value { store(reading(value)) }
             step(.conditions(conditions))
+            step(.tick)
+        }
+    }
+
+    /// Lets seconds pass. In each, these devices send their value `t`.
+    mutating func run(_ seconds: Int, _ values: KeyValuePairs<String, Double>) {
+        for _ in 0..<seconds {
+            now += .seconds(1)
+            step(.inputs(values.map { .stored(reading($1, of: $0)) }))
+            step(.conditions(machine.conditions))
             step(.tick)
         }
     }
@@ -160,6 +196,8 @@ struct LoneRules {
 
     mutating func states(_ notifier: String = "phone") -> [String] { messages(notifier).compactMap { $0["state"] } }
 
+    static func duty(_ name: String) -> DutyID { Duty(name).id }
+
     static var frost: AlarmRule {
         var rule = AlarmRule(name: "frost", series: "air/t")
         rule.below = 2
@@ -169,8 +207,10 @@ struct LoneRules {
         return rule
     }
 
-    static var thermostat: ControlRule {
-        var rule = ControlRule(name: "heating", device: "heater")
+    static var thermostat: ControlRule { thermostat(for: ["heater"]) }
+
+    static func thermostat(for devices: [String], named name: String = "heating") -> ControlRule {
+        var rule = ControlRule(name: name, devices: devices)
         rule.series = "air/t"
         rule.limits = ControlRule.Limits(on: .number(18), off: .number(20), raisesValue: true)
         rule.maximumAge = .seconds(60)

@@ -149,7 +149,7 @@ import Testing
     }
 
     @Test func `a schedule needs the time`() throws {
-        var rule = ControlRule(name: "light", device: "heater")
+        var rule = ControlRule(name: "light", devices: ["heater"])
         rule.schedule = Schedule([try #require(Schedule.Period("00:00-01:00"))], zone: .utc)
         var site = LoneRules(controls: [rule])
         site.run(5)

@@ -6,7 +6,7 @@ import Testing
 @Suite struct YieldingTests {
     /// Its sensor never reports.
     private static var blind: ControlRule {
-        var rule = ControlRule(name: "blind", device: "heater")
+        var rule = ControlRule(name: "blind", devices: ["heater"])
         rule.series = "dead/t"
         rule.limits = LoneRules.thermostat.limits
         return rule
@@ -29,7 +29,7 @@ import Testing
     @Test func `a control without its sensor yields to no schedule, control or silence`() throws {
         var quiet = AlarmRule(name: "quiet", series: "gone/t")
         (quiet.silence, quiet.command) = (.seconds(1), ["heater", "on"])
-        let timer = try allDay(ControlRule(name: "timer", device: "heater"))
+        let timer = try allDay(ControlRule(name: "timer", devices: ["heater"]))
         var site = LoneRules(alarms: [quiet], controls: [Self.blind, timer, LoneRules.thermostat])
         site.run(5, at: 0)
         #expect(site.sent == [false] && site.machine.activeAlarms.count == 1)
@@ -37,7 +37,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func `a control that lacks only the time yields to alarms and controls`(isAlarm: Bool) throws {
-        var other = ControlRule(name: "other", device: "heater")
+        var other = ControlRule(name: "other", devices: ["heater"])
         (other.series, other.limits) = ("air/t", LoneRules.thermostat.limits)
         let day = try allDay(LoneRules.thermostat)
         var site = LoneRules(alarms: isAlarm ? [LoneRules.frost] : [], controls: isAlarm ? [day] : [day, other])

@@ -75,6 +75,78 @@ import Testing
         await broker.stop()
     }
 
+    @Test func `commands and overrides pass the protections of the gateway that switches the relay`() async throws {
+        let fleet = try await Fleet(3)
+        let broker = try MosquittoBroker()
+        try await broker.start()
+        let (orders, ordered) = AsyncStream.makeStream(of: String.self)
+        let subscriber = try await broker.subscribe("cmnd/#") { ordered.yield($0) }
+        let relay = Task {
+            var state = "OFF"
+            for await order in orders where order.hasPrefix("cmnd/p/") {
+                if order.hasPrefix("cmnd/p/POWER ") { state = String(order.dropFirst("cmnd/p/POWER ".count)) }
+                try await broker.publish("stat/p/POWER", state)
+            }
+        }
+        for member in fleet.members {
+            try member.addConfiguration(
+                """
+                [[state]]
+                name = "commands"
+                model = "linearizable"
+                [[broker]]
+                name = "plant"
+                url = "mqtt://127.0.0.1:\(broker.port)"
+                shared = false
+                [[device]]
+                id = "pump"
+                driver = "mqtt"
+                broker = "plant"
+                topic = "tele/p/SENSOR"
+                decoder = "tasmota"
+                commands = "tasmota"
+                min_on = "1 h"
+                requires = "pump/Level > 20"
+                dead_man_timer = "4 s"
+                """)
+        }
+        try await fleet.start()
+        try await fleet.waitForBuckets()
+        func waitFor(level: Int, until text: String) async throws {
+            try await until("the relay is \(text)") {
+                try await broker.publish("tele/p/SENSOR", #"{"Level":\#(level)}"#)
+                return try await fleet.members[0].run("relays", "--json").contains(text)
+            }
+        }
+        func expectAll(say text: String, to order: (Member) async throws -> String) async throws {
+            for member in fleet.members {
+                try await until("the answer has \(text)") { try await order(member).contains(text) }
+            }
+        }
+        try await waitFor(level: 10, until: #""protection":"it requires pump/Level > 20""#)
+        try await expectAll(say: "failed: it stays off, as it requires pump/Level > 20") {
+            try await $0.run("command", "pump", "on")
+        }
+        try await expectAll(say: "stays off, as it requires pump/Level > 20") {
+            try await $0.run("override", "pump", "on", "--for", "1h")
+        }
+        #expect(!subscriber.log.contains("cmnd/p/POWER ON"))
+
+        try await waitFor(level: 30, until: #""protection":null"#)
+        #expect(try await fleet.members[1].run("command", "pump", "on").hasPrefix("0: done"))
+        try await expectAll(say: "(min_on)") { try await $0.run("command", "pump", "off") }
+        try await until("the timer is renewed") { subscriber.log.count { $0 == "cmnd/p/PulseTime1 40" } >= 3 }
+        try await waitFor(level: 10, until: #""reported":"off""#)
+        try await until("the series has it") {
+            try await fleet.members[2].run("query", "pump/switched").contains("true")
+        }
+        await subscriber.kill()
+        ordered.finish()
+        try await relay.value
+        await fleet.end()
+        await broker.stop()
+    }
+
     @Test func aCommandIsRoutedSentOnceAndAudited() async throws {
         let fleet = try await Fleet(2)
         let (server, other, broker) = (fleet.members[0], fleet.members[1], fleet.members[0].broker)
@@ -114,7 +186,7 @@ import Testing
                 "1: unknown: the outcome of an earlier"))
         #expect(
             try await server.run("command", "pump", "on", "--id", "a").hasPrefix("0: done: the outcome of an earlier"))
-        #expect(relay.log.filter { $0.hasPrefix("cmnd") } == ["cmnd/p/POWER ON", "cmnd/p/POWER OFF"])
+        #expect(relay.log.filter { $0.hasPrefix("cmnd/p/POWER") } == ["cmnd/p/POWER ON", "cmnd/p/POWER OFF"])
         try await until("the audit trail is uploaded") {
             let lines = fleet.receiver.readings().compactMap {
                 if case .text(let text) = $0.value { text } else { nil }

@@ -34,7 +34,9 @@ function valueLink(device, reading, isHeadline) {
 /** @param {Device} device */
 function deviceCard(device) {
   const relay = relayOf(device), trouble = model.lostAt ? "" : troubleOf(device), controls = relay ? controlsOf(device.id) : [];
-  const shown = device.readings.filter((reading, index) => index < VALUES_PER_CARD || hasAlarm(reading)), rest = device.readings.length - shown.length;
+  // The switch shows the state of a relay.
+  const values = device.readings.filter(reading => !relay || reading.metric !== "switched");
+  const shown = values.filter((reading, index) => index < VALUES_PER_CARD || hasAlarm(reading)), rest = values.length - shown.length;
   const age = shown.length ? (shown.some(isPeriodic) ? "" : "Reported ") + ago(lastHeard(device)) : !relay && "No readings yet";
   return element(`article.card.device.${controls.length ? "wide" : ""}`, { "data-key": device.id + "\n" + device.gateway },
     heading(element("a", { href: deviceLink(device) }, device.name), 3),

@@ -16,12 +16,13 @@ function relayOf({ id, gateway }) {
  */
 const isAmbiguous = relay => relay.gateway !== model.status?.gateway && relays.value?.some(other => other !== relay && other.device === relay.device);
 /** @param {string} device */
-const controlsOf = device => rules.read()?.controls.filter(control => control.device === device) ?? [];
+const controlsOf = device => rules.read()?.controls.filter(control => control.devices.includes(device)) ?? [];
 
 /** @param {Relay} relay */
-function relayExplanation({ device, reported, wanted, reason, obstacle, override_until_t }) {
+function relayExplanation({ device, reported, wanted, reason, obstacle, protection, override_until_t }) {
   if (pendingActions.has("relay " + device)) return "Waiting for the relay to confirm…";
   if (wanted && (obstacle || wanted !== reported)) return `Should be ${wanted}, but ${obstacle ?? "has not confirmed it yet"}`;
+  if (protection) return `Kept off: ${protection}`;
   if (override_until_t) return `Held ${wanted} until ${moment(override_until_t)}`;
   if (reason) return reason.startsWith("control ") ? reason.replace(/^control [^,]*/, "Automatic").replace(", as ", ": ") : `Set by ${reason}`;
   return reported ? "Manual" : "Its state is not known";
@@ -67,6 +68,7 @@ function chooseState(device, relay) {
         button(`${capitalized(verb)} for ${label}`, () => switchRelay(device, () => override(device, verb, length)))),
       acceptsCommand && button(`${capitalized(verb)} until switched again`, () => switchRelay(device, () => command(device.id, verb)), { class: "wide" }))),
     note(isAutomatic ? "When the time is over, its control decides again." : "When the time is over, it returns to its safe state, which is usually off."),
+    relay.failed && button("Reset its failure", () => switchRelay(device, () => override(device, "reset"))),
     relay.override_until_t && button(isAutomatic ? "Back to automatic now" : "End the hold now", () => switchRelay(device, () => override(device, "end"))),
   ]);
 }
@@ -83,6 +85,7 @@ function switchRelay(device, action) {
 async function override(device, verb, length) {
   relays.set((await post("v1/override", { device: device.id, verb, for: length })).relays);
   if (verb === "end") return `${device.name} is no longer held.`;
+  if (verb === "reset") return `${device.name} may start again.`;
   const relay = relayOf(device);
   if (relay?.reported === verb && !relay.obstacle) return `${device.name} is ${verb}.`;
   if (relay && relay.wanted !== verb) return `${device.name} follows a later order.`;

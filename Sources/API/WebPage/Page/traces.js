@@ -89,7 +89,8 @@ async function loadTrace(series, { since, until, step, isLive }) {
  * @param {Series} series
  */
 function limitsOf(series) {
-  const watching = rules.read()?.alarms.filter(rule => rule.aggregate !== "change" && globMatches(rule.series, series)) ?? [];
+  const watching = rules.read()?.alarms.filter(rule => rule.aggregate !== "change" && globMatches(rule.series, series)
+    && !rule.except.some(pattern => globMatches(pattern, series))) ?? [];
   return watching.flatMap(({ name, below, above }) => [{ name, side: "below", value: below }, { name, side: "above", value: above }])
     .flatMap(({ name, side, value }) => value == null ? [] : [{ label: `${plainRule(name)}: ${side} ${number(value)}`, value }]);
 }

@@ -43,11 +43,11 @@
 /** @typedef {{rule: string, series: string, value: number | null, unit: string | null, t: number}} RelayInput */
 /**
  * @typedef {{device: string, gateway: string, reported: string | null, wanted: string | null, reason: string | null,
- *   obstacle: string | null, override_until_t: number | null, inputs: RelayInput[]}} Relay
+ *   obstacle: string | null, protection: string | null, failed: boolean, override_until_t: number | null, inputs: RelayInput[]}} Relay
  */
 /** @typedef {{name: string, value: number | null, bucket: string | null, key: string | null}} Limit */
-/** @typedef {{name: string, device: string, series: string | null, scheduled: boolean, limits: Limit[]}} Control */
-/** @typedef {{name: string, series: string, above: number | null, below: number | null, aggregate: string | null}} AlarmRule */
+/** @typedef {{name: string, devices: string[], series: string | null, scheduled: boolean, limits: Limit[]}} Control */
+/** @typedef {{name: string, series: string, except: string[], above: number | null, below: number | null, aggregate: string | null}} AlarmRule */
 /** @typedef {{alarms: AlarmRule[], controls: Control[], commands: string[]}} Rules */
 /**
  * @typedef {{name: string, is_self: boolean, state: string, host: string | null, web_port: number | null, answered: boolean,

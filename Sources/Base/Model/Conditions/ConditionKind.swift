@@ -147,6 +147,25 @@ package struct ConditionKind: Hashable, Sendable {
     package static let relayOverridden = ConditionKind(
         "relay-overridden", .warning, "A person holds a relay in one state, whatever its rules say.",
         remedy: "it ends by itself, or with covey override DEVICE end")
+    package static let relayBlocked = ConditionKind(
+        "relay-blocked", .warning, "A relay is wanted on, but its `requires` or its `proof` keeps it off.",
+        remedy: "covey relays shows the protection and its values")
+    package static let relayUnproven = ConditionKind(
+        "relay-unproven", .degraded, "A relay was stopped, as its `proof` did not hold. It has not held since.",
+        remedy: "check the equipment and the sensor; covey override DEVICE reset permits a start at once")
+    package static let requirementUnknown = ConditionKind(
+        "requirement-unknown", .degraded, "A relay stays off, as a condition in its `requires` has no current value.",
+        remedy: "check the sensor, the name of its series, and `max_age` of the relay")
+    package static let protectionMissing = ConditionKind(
+        "protection-missing", .degraded, "Another gateway can switch a relay, and does not know its protections.",
+        remedy: "upgrade that gateway, and give it the same [[device]] and [[control]]")
+    package static let alarmUnable = ConditionKind(
+        "alarm-unable", .degraded, "An alarm lacks the value of its `when`, or a limit in a bucket.",
+        remedy: "check the sensor, or the key in the bucket")
+    package static let inputMissing = ConditionKind(
+        "input-missing", .degraded,
+        "A mean, minimum or maximum lacks some of its inputs, or they differ in their units.",
+        remedy: "check the sensors: the result rests on the others meanwhile")
     package static let controlUnable = ConditionKind(
         "control-unable", .degraded, "A control lacks its sensor, its limits or the time, and keeps the safe state.",
         remedy: "check the sensor, the keys in the bucket, or the clock")
@@ -225,7 +244,8 @@ package struct ConditionKind: Hashable, Sendable {
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside,
-        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, controlUnable, controlOverrun,
+        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven,
+        requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, valuesRejected,

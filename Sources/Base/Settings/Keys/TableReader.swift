@@ -145,7 +145,8 @@ package final class TableReader {
             return try type.read(entry.item, key, self)
         } catch {
             let fault = error as? InvalidValue ?? InvalidValue("is invalid: \(error)")
-            findings.fault(at: entry.item.position, "`\(key)` \(fault.message)", suggestion: fault.suggestion)
+            findings.fault(
+                at: fault.position ?? entry.item.position, "`\(key)` \(fault.message)", suggestion: fault.suggestion)
             return nil
         }
     }

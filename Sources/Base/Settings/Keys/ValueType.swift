@@ -4,9 +4,12 @@ package import Model
 package struct InvalidValue: Error {
     package let message: String
     package let suggestion: String?
+    /// `nil` for the beginning of the value.
+    package let position: TextPosition?
 
     /// `message` follows the key's name: `must be …`.
-    package init(_ message: String, suggestion: String? = nil) {
+    package init(_ message: String, suggestion: String? = nil, at position: TextPosition? = nil) {
+        self.position = position
         self.message = message
         self.suggestion = suggestion
     }

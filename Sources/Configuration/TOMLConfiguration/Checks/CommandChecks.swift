@@ -14,7 +14,7 @@ struct CommandChecks {
         let rules = configuration.monitoring
         let commands = rules.alarms.flatMap { [$0.command, $0.clearCommand] }.filter { $0.first == device }
         return commands.allSatisfy { [[device, "on"], [device, "off"]].contains($0) }
-            && (!commands.isEmpty || rules.controls.contains { $0.device == device })
+            && (!commands.isEmpty || rules.controls.contains { $0.devices.contains(device) })
     }
 
     func run(_ all: [Located<DeviceConfiguration>]) {
@@ -23,10 +23,6 @@ struct CommandChecks {
             return findings.fault(
                 at: devices[commandDeviceLimit].position,
                 "at most \(commandDeviceLimit) devices may accept commands")
-        }
-        var outputs: [String: OutputRules] = [:]
-        for device in devices {
-            if let rules = device.value.gpio?.output { outputs[device.value.id] = rules }
         }
         var seen: Set<String> = []
         for device in devices {
@@ -49,24 +45,28 @@ struct CommandChecks {
                         + (findings.attachments == nil
                             ? "; or exclusive = true, if only this gateway has `commands` for it" : ""))
             }
-            for other in outputs[id]?.interlock ?? [] { checkInterlock(device, other, outputs) }
+            for other in device.value.protections.interlock { checkInterlock(device, other) }
         }
     }
 
     /// A site file may name the relay of one board, and the bucket of another file.
     func run(controls: [Located<ControlRule>]) {
-        for control in controls where findings.attachments == nil {
-            let relays = configuration.relays.map(\.device)
-            if !relays.contains(control.value.device), !control.value.device.isEmpty, configuration.site == nil {
+        let relays = configuration.relays
+        for control in controls {
+            let own = relays.filter { control.value.devices.contains($0.device) }
+            for device in control.value.devices
+            where !own.contains(where: { $0.device == device }) && findings.attachments == nil
+                && configuration.site == nil
+            {
                 findings.fault(
-                    at: control.position,
-                    "`device` names \(quoted(control.value.device)), which is no relay of this gateway",
+                    at: control.position, "`device` names \(quoted(device)), which is no relay of this gateway",
                     suggestion: relays.isEmpty
                         ? "give its [[device]] mode = \"output\", or `commands`"
-                        : "have: " + relays.joined(separator: ", "))
+                        : "have: " + relays.map(\.device).joined(separator: ", "))
             }
-        }
-        for control in controls {
+            if let shared = own.first(where: \.isShared), let local = own.first(where: { !$0.isShared }) {
+                reportSplit(shared.device, local.device, "take turns", at: control.position)
+            }
             for key in control.value.stateKeys
             where !configuration.buckets.contains(where: { key.hasPrefix($0.name + "/") }) {
                 findings.note(
@@ -92,19 +92,27 @@ struct CommandChecks {
         }
     }
 
-    private func checkInterlock(
-        _ device: Located<DeviceConfiguration>, _ other: String, _ outputs: [String: OutputRules]
-    ) {
+    private func checkInterlock(_ device: Located<DeviceConfiguration>, _ name: String) {
         let id = device.value.id
-        if other == id || outputs[other] == nil {
-            let others = outputs.keys.filter { $0 != id }.sorted()
-            findings.fault(
-                at: device.position,
-                "`interlock` names \(quoted(other)), which is not another GPIO output of this file",
-                suggestion: others.isEmpty ? nil : "have: " + others.joined(separator: ", "))
-        } else if outputs[id]?.safeLevel == true || outputs[other]?.safeLevel == true {
-            findings.fault(
-                at: device.position, "\(quoted(id)) and \(quoted(other)) are interlocked, so both need safe = \"off\"")
+        let others = configuration.relayElements.filter { $0.id != id }
+        guard let other = others.first(where: { $0.id == name }) else {
+            return findings.fault(
+                at: device.position, "`interlock` names \(quoted(name)), which is not another relay of this file",
+                suggestion: others.isEmpty ? nil : "have: " + others.map(\.id).sorted().joined(separator: ", "))
         }
+        if device.value.source.safeRelayLevel == true || other.source.safeRelayLevel == true {
+            findings.fault(
+                at: device.position, "\(quoted(id)) and \(quoted(name)) are interlocked, so both need safe = \"off\"")
+        } else if configuration.isShared(device.value) != configuration.isShared(other) {
+            let isShared = configuration.isShared(other)
+            reportSplit(isShared ? name : id, isShared ? id : name, "are interlocked", at: device.position)
+        }
+    }
+
+    private func reportSplit(_ shared: String, _ local: String, _ relation: String, at position: TextPosition) {
+        findings.fault(
+            at: position,
+            "\(quoted(shared)) and \(quoted(local)) \(relation), so one gateway must switch both, but other gateways may switch the first",
+            suggestion: "write both to covey.toml of one gateway, with exclusive = true for \(quoted(shared))")
     }
 }

@@ -1,29 +1,27 @@
-import ConnectorKit
 import Model
 import Outputs
 import Rules
 import Settings
 
 extension ControlRule {
+    private static let relayLimit = 4
+
     init(_ table: TableReader) {
         self.init(
             name: table.required("name", .name, example: #""heating""#, "The name in the status and in notifications.")
                 ?? "",
-            device: table.required(
-                "device", .text, example: #""heater""#, "The relay: a GPIO output, or a device with `commands`.") ?? "")
+            devices: table.required(
+                "device", .list(limit: Self.relayLimit), example: #""heater""#,
+                "The relay: a GPIO output, or a device with `commands`. Several take turns, and replace each other.")
+                ?? [])
         series = table.optional("series", .text, unset: "only the schedule counts", "The sensor, as `DEVICE/METRIC`.")
-        let onBelow = table.optional("on_below", Self.limit, "For heating and filling: switches on below this value.")
-        let offAbove = table.optional("off_above", Self.limit, "Switches off again above this value.")
-        let onAbove = table.optional("on_above", Self.limit, "For cooling and draining: switches on above this value.")
-        let offBelow = table.optional("off_below", Self.limit, "Switches off again below this value.")
-        let periods = table.optional(
-            "schedule", .list(of: Self.period, limit: 64), unset: "always",
+        let onBelow = table.optional("on_below", .threshold, "For heating and filling: switches on below this value.")
+        let offAbove = table.optional("off_above", .threshold, "Switches off again above this value.")
+        let onAbove = table.optional("on_above", .threshold, "For cooling and draining: switches on above this value.")
+        let offBelow = table.optional("off_below", .threshold, "Switches off again below this value.")
+        schedule = table.schedule(
             #"The relay is off outside these times, such as `["Mon-Fri 06:00-08:30", "22:00-02:00"]`. Without a `series` it is on within them."#
         )
-        let zone = table.when(table.has("schedule"), "with schedule") {
-            table.value("time_zone", .zone, default: ZoneFiles.local, shown: #"`"local"`"#, "The zone of the schedule.")
-        }
-        schedule = periods.map { Schedule($0.compactMap(Schedule.Period.init), zone: zone ?? .utc) }
         maximumAge = table.value(
             "max_age", .ruleTime, default: maximumAge, "Without a reading for this time, the relay gets its safe state."
         )
@@ -70,31 +68,12 @@ extension ControlRule {
                 on < off ? "on_above" : "on_below",
                 "must not be \(on < off ? "less than `off_below`" : "more than `off_above`")")
         }
+        for key in ["min_on", "min_off", "interlock", "requires", "proof"] {
+            table.suggest([key: "it belongs to the relay's [[device]]"])
+        }
         table.suggest([
             "hysteresis": "the distance of the two limits is the hysteresis", "below": "did you mean `on_below`?",
             "above": "did you mean `on_above`?",
         ])
-    }
-
-    private static var limit: ValueType<Limit> {
-        ValueType(ValueForm("number, or `\"BUCKET/KEY\"`", .anyOf([.number(nil), .text]))) { item in
-            guard case .string(let text) = item.value else { return .number(try Read.number(item, in: Bounds.amount)) }
-            guard text.split(separator: "/", maxSplits: 1).count == 2, !text.hasPrefix("/") else {
-                throw InvalidValue("must be a number, or \"BUCKET/KEY\" of shared state, not \(quoted(text))")
-            }
-            return .state(text)
-        }
-    }
-
-    private static var period: ValueType<String> {
-        ValueType(ValueForm("`\"[DAYS] HH:MM-HH:MM\"`"), write: TOMLText.quoted) { item in
-            let text = try Read.text(item)
-            guard Schedule.Period(text) != nil else {
-                throw InvalidValue(
-                    "must be like \"06:00-22:00\", \"Mon-Fri 06:00-08:30\" or \"Sat,Sun 22:00-02:00\", not \(quoted(text))"
-                )
-            }
-            return text
-        }
     }
 }

@@ -3,6 +3,7 @@ package import Devices
 package import Drivers
 import Model
 import Outputs
+package import Rules
 import Settings
 
 /// One `[[device]]`. A device may have several elements, each with its own topics and decoder.
@@ -42,6 +43,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
     package var id: String
     @ByValue package var source: any DriverConnector
     package var rules: [ValueRule]
+    package var protections: Protections
     private var limits: Policy
 
     package var commitWindow: Duration { limits.commitWindow }
@@ -57,15 +59,21 @@ package struct DeviceConfiguration: Hashable, Sendable {
     package var mqtt: MQTTSource? { source as? MQTTSource }
     package var gpio: GPIOSource? { source as? GPIOSource }
 
-    package var acceptsCommands: Bool { gpio?.output != nil || commandTerms != nil }
+    package var isOutput: Bool { gpio?.isOutput == true }
+    package var acceptsCommands: Bool { isOutput || source.commandTerms != nil }
+}
 
+extension DriverConnector {
     /// `nil` for GPIO outputs, and for devices without commands.
     var commandTerms: CommandTerms? {
-        guard let output = mqtt?.commands else { return source.commandTaker?.terms }
+        guard let output = (self as? MQTTSource)?.commands else { return commandTaker?.terms }
         return CommandTerms(
             timeout: output.timeout, isExclusive: output.isExclusive, safeLevel: output.isRelay ? output.safeLevel : nil
         )
     }
+
+    /// `nil` unless the device has the verbs on and off.
+    var safeRelayLevel: Bool? { (self as? GPIOSource)?.safeLevel ?? commandTerms?.safeLevel }
 }
 
 extension DeviceConfiguration {
@@ -95,12 +103,19 @@ extension DeviceConfiguration {
             let source = table.select("driver", among: drivers, corrections: corrections, "How the device is read.")
             table.checkForSite(source)
             let rules = ValueRule.all(in: table)
+            // A device with other faults may be meant as a relay.
+            let protections = table.when(
+                source == nil || source?.safeRelayLevel != nil, "for a relay with the verbs on and off"
+            ) {
+                Protections(table, source: source)
+            }
             let first = id.flatMap { policies[$0] }
             let own = first == nil || Policy.keys.contains(where: table.has) ? Policy(table, storage) : nil
             table.suggest(["name": "did you mean `id`?", "pin": "did you mean `line`?"])
             guard let id, let source, let policy = first ?? own else { return nil }
             policies[id] = policy
-            return DeviceConfiguration(id: id, source: source, rules: rules, limits: policy)
+            return DeviceConfiguration(
+                id: id, source: source, rules: rules, protections: protections ?? Protections(), limits: policy)
         }
     }
 

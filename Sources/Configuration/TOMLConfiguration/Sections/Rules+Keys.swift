@@ -3,10 +3,6 @@ import Outputs
 import Rules
 import Settings
 
-extension ValueType<Duration> {
-    static var ruleTime: ValueType { .duration(.seconds(1) ... .seconds(31 * 86_400)) }
-}
-
 extension AlarmRule {
     init(_ table: TableReader, notifiers: [NotifierConfiguration]) {
         self.init(
@@ -15,10 +11,11 @@ extension AlarmRule {
                 "series", .text, example: #""soil-*/temperature""#,
                 "A pattern of `DEVICE/METRIC`. Upper and lower case differ.") ?? "")
         table.noteForeignSyntax(in: [series.pattern], key: "series")
-        above = table.optional(
-            "above", .number,
-            "The alarm begins above this value. It needs at least one of `above`, `below` and `silent`.")
-        below = table.optional("below", .number, "The alarm begins below this value.")
+        let patterns = table.optional("except", .list(), "Patterns of series that have no alarm.") ?? []
+        table.noteForeignSyntax(in: patterns, key: "except")
+        except = patterns.map(Glob.init)
+        readLimits(table)
+        readConditions(table)
         hysteresis = table.value(
             "hysteresis", .nonNegative, default: 0, "How far the value must return before the alarm ends.")
         hold = table.value(
@@ -33,7 +30,8 @@ extension AlarmRule {
                     "aggregate", .choice, default: Aggregate.mean, "`change` is the rate of change for each window.")
             } ?? .mean
         maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, "Older readings are reported as history, and switch nothing.")
+            "max_age", .ruleTime, default: maximumAge,
+            "Older readings are reported as history, and switch nothing. In `when` and `unless` they are unknown.")
         severity = table.value(
             "severity", .choice, default: severity, "Services with priorities use it for the loudness.")
         repeatInterval = table.optional(
@@ -89,6 +87,36 @@ extension AlarmRule {
         }
     }
 
+    private mutating func readLimits(_ table: TableReader) {
+        let upper = table.optional(
+            "above", .threshold,
+            "The alarm begins above this value. It needs at least one of `above`, `below` and `silent`.")
+        let lower = table.optional("below", .threshold, "The alarm begins below this value.")
+        table.checkBucket(of: upper, key: "above")
+        table.checkBucket(of: lower, key: "below")
+        if case .number(let number) = upper { above = number }
+        if case .number(let number) = lower { below = number }
+        aboveKey = upper?.key
+        belowKey = lower?.key
+    }
+
+    private mutating func readConditions(_ table: TableReader) {
+        when = table.comparisons("when", "The alarm is armed only while all of these hold. `hold` counts from then.")
+        schedule = table.schedule("The alarm is armed only at these times.")
+        unless = table.comparisons("unless", "No alarm begins while all of these hold, as during a defrost.")
+        table.when(table.has("unless"), "with unless") {
+            suppressionAfter = table.value(
+                "unless_after", .duration(.zero ... .seconds(86_400)), default: suppressionAfter,
+                "No alarm begins for this time after them either.")
+            longestSuppression = table.value(
+                "unless_for", .ruleTime, default: longestSuppression,
+                "The longest time for which `unless` and `unless_after` together hold an alarm back.")
+        }
+        if suppressionAfter >= longestSuppression {
+            table.fault("unless_after", "must be shorter than `unless_for`, which is \(longestSuppression.text)")
+        }
+    }
+
     private static var notifierNames: ValueType<[String]> {
         ValueType(
             ValueForm("name, or an array of names", .anyOf([.text, .array(.text)])),
@@ -117,14 +145,15 @@ extension DerivedSeries {
             name: table.required("name", .name, example: #""total""#, "The series is `derived/NAME`.") ?? "",
             function: table.required(
                 "function", .choice, example: #""sum""#,
-                "`difference` is the first input minus the others. `energy` integrates powers in W or kW to kWh.")
+                "`difference` is the first input minus the others. `energy` integrates powers in W or kW to kWh. `mean`, `min` and `max` use the inputs that are current."
+            )
                 ?? .sum,
             inputs: table.required(
                 "series", .list(), example: #"["meter-1/power", "meter-2/power"]"#,
                 "The inputs, each as `DEVICE/METRIC`.") ?? [])
         interval = table.value("interval", .ruleTime, default: interval, "The time between two results.")
         maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, "An older input counts as unknown, and there is no result.")
+            "max_age", .ruleTime, default: maximumAge, "An older input counts as unknown.")
         if inputs.contains(where: { !$0.contains("/") || $0.contains("*") }) {
             table.fault("series", "must name each input as DEVICE/METRIC, without patterns")
         }

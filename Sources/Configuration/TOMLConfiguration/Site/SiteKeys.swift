@@ -28,7 +28,9 @@ package enum SiteKeys {
             "topic",
             "decoder", "device_path", "metric", "unit", "paths", "units", "time_zone", "time_path", "base_topic",
             "discover", "commands", "command_topic", "state_topic", "state_path", "verbs", "channel", "command_timeout",
-            "endpoint", "safe",
+            "endpoint", "safe", "min_on", "min_off", "interlock", "interlock_pause", "requires", "proof",
+            "proof_within",
+            "retry_after", "max_age", "dead_man_timer",
             "host", "shared", "unit_id", "registers", "interval", "timeout", "framing", "template", "retries", "delay",
             "connect_delay", "max_block", "max_gap", "relay", "tags", "answer_status", "trim_slash", "allow_browsers",
             "url", "headers",
@@ -49,7 +51,8 @@ package enum SiteKeys {
         "alarm": [
             "name", "series", "above", "below", "hysteresis", "hold", "silent", "window", "aggregate", "notify",
             "command",
-            "clear_command", "maintain", "max_age", "severity", "repeat", "escalate", "escalate_after",
+            "clear_command", "maintain", "max_age", "severity", "repeat", "escalate", "escalate_after", "except",
+            "when", "schedule", "time_zone", "unless", "unless_after", "unless_for",
         ],
         "control": [
             "name", "device", "series", "on_below", "off_above", "on_above", "off_below", "schedule", "time_zone",

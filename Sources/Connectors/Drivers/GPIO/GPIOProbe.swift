@@ -11,7 +11,7 @@ extension GPIOSource {
     private static let probeLimit = Duration.milliseconds(150)
 
     package func probe(_ probe: DriverProbe) async -> [Finding] {
-        guard output == nil else { return [] }
+        guard !isOutput else { return [] }
         // A running gateway has requested the line, so nobody else can.
         switch probe.state {
         case .running: return [Finding(probe.check, .ok, "the gateway reads it")]

@@ -2,7 +2,7 @@ package import ConnectorKit
 import Devices
 package import GPIOLines
 import Model
-package import Outputs
+import Outputs
 package import Settings
 
 /// One line of a GPIO chip, as an input or an output.
@@ -20,8 +20,8 @@ package struct GPIOSource: DriverConnector {
         """
 
     package let line: GPIOSettings
-    /// `nil` for an input.
-    package let output: OutputRules?
+    /// The level of an output without a running gateway; `nil` for an input.
+    package let safeLevel: Bool?
 
     package init?(_ table: TableReader) {
         let chip = table.value(
@@ -39,7 +39,7 @@ package struct GPIOSource: DriverConnector {
         let input = table.when(mode != .output, "as an input") {
             Self.input(table, at: place, mode: GPIOSettings.Mode(rawValue: mode.rawValue) ?? .level)
         }
-        output = table.when(mode == .output, #"with mode = "output""#) { Self.outputRules(table) }
+        safeLevel = table.when(mode == .output, #"with mode = "output""#) { Self.safeLevel(table) }
         guard number != nil else { return nil }
         line = input ?? place
     }
@@ -85,27 +85,11 @@ package struct GPIOSource: DriverConnector {
             debounce: debounce ?? .zero, interval: interval ?? .seconds(10))
     }
 
-    private static func outputRules(_ table: TableReader) -> OutputRules {
-        let time = ValueType.duration(.zero ... .seconds(86_400))
-        var rules = OutputRules()
-        rules.safeLevel =
-            table.value(
-                "safe", .choice, default: SwitchState.off,
-                "The level at the start, and whenever the gateway stops, crashes or hangs.") == .on
-        rules.minimumOn = table.value(
-            "min_on", time, default: .zero,
-            "Commands that would switch off earlier fail; alarms, controls and overrides wait.")
-        rules.minimumOff = table.value("min_off", time, default: .zero, "The same for switching on.")
-        rules.interlock =
-            table.optional(
-                "interlock", .list(of: .text("id", read: Names.deviceID), limit: commandDeviceLimit),
-                "Outputs of this gateway that are never on together with this one.") ?? []
-        rules.interlockPause = table.value(
-            "interlock_pause", time, default: .zero,
-            "The time between the end of one interlocked output and the beginning of the other, as a motor needs to stop."
-        )
+    private static func safeLevel(_ table: TableReader) -> Bool {
         table.reject("edge", "bias", "debounce", "interval", because: "has no meaning with mode = \"output\"")
-        return rules
+        return table.value(
+            "safe", .choice, default: SwitchState.off,
+            "The level at the start, and whenever the gateway stops, crashes or hangs.") == .on
     }
 
     private static func checkChip(_ chip: String) throws {
@@ -130,7 +114,8 @@ package struct GPIOSource: DriverConnector {
         }
     }
 
-    package var input: DeviceInput { output == nil ? .sampled(GPIODriver(line)) : .provided }
+    package var isOutput: Bool { safeLevel != nil }
+    package var input: DeviceInput { isOutput ? .provided : .sampled(GPIODriver(line)) }
     package var claims: [ResourceClaim] {
         [ResourceClaim(conflict: "two devices read line \(line.line) of \(line.chip)")]
     }

@@ -59,7 +59,12 @@ extension MQTTOutput {
         output.isExclusive = table.value(
             "exclusive", .flag, default: false,
             "No other gateway has `commands` for this device. Otherwise a cluster needs the bucket `commands`.")
+        output.deadManTimer = table.optional(
+            "dead_man_timer", timer,
+            "The device switches off by itself this long after the last `on`, which Covey repeats. `{timer}` in `verbs` is its seconds."
+        )
         guard let dialect else { return nil }
+        if output.deadManTimer != nil, topic != nil { output.checkTimer(table) }
         let needed = [
             (topic == nil, "command_topic", "\"cmnd/pump/POWER\""),
             (
@@ -83,6 +88,35 @@ extension MQTTOutput {
                 "`state_topic` must differ from the command topic: a command would confirm itself")
         }
         return topic == nil ? nil : output
+    }
+
+    /// Tasmota's PulseTime ends at 18 h.
+    private static var timer: ValueType<Duration> {
+        .duration(.seconds(2) ... .seconds(18 * 3600)).checked("2 s to 18 h") {
+            guard $0.components.attoseconds == 0 else { throw InvalidValue("must be whole seconds") }
+        }
+    }
+
+    private func checkTimer(_ table: TableReader) {
+        let key = "dead_man_timer"
+        let payload = customVerbs["on"]?.payload
+        if safeLevel {
+            table.fault(key, "cannot be combined with safe = \"on\", as the timer switches off")
+        } else if !isRelay {
+            table.fault(key, "needs the verbs on and off")
+        } else if dialect == .tasmota {
+            if tasmotaRelay ?? 0 < 1 {
+                table.fault(key, "needs a `command_topic` that ends in POWER, POWER2 or the like")
+            }
+        } else if dialect == .zigbee2mqtt, payload?.contains("{timer}") != true {
+            table.fault(
+                key, "needs a verb `on` with {timer}, as only some Zigbee devices have a timer",
+                suggestion: #"verbs.on = { payload = '{"state":"ON","on_time":{timer}}', state = "ON" }"#)
+        } else if payload?.contains("{timer}") == false {
+            table.note(
+                key, "is not sent, as the verb `on` lacks {timer}",
+                suggestion: "add it, unless the device has a timer of this length that each `on` restarts")
+        }
     }
 
     private static var verbTable: ValueType<[String: Verb]> {

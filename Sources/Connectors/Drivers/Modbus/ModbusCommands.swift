@@ -13,6 +13,11 @@ struct ModbusCommands: CommandTaker {
 
     func check(verb: String, argument: String?) throws(Refusal) { _ = try write(verb, argument) }
 
+    func level(afterVerb verb: String, argument: String?) -> Bool? {
+        guard let (register, words) = try? write(verb, argument), register.metric == settings.relay else { return nil }
+        return words != [0]
+    }
+
     private func write(_ verb: String, _ argument: String?) throws(Refusal) -> (ModbusRegister, [UInt16]) {
         let switches = settings.relay == nil ? [] : ["on", "off"]
         if switches.contains(verb), argument == nil { return try write(settings.relay ?? "", verb) }

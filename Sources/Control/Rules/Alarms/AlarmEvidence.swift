@@ -27,10 +27,12 @@ struct AlarmEvidence: Sendable {
         case successor
     }
 
-    /// A violation that began and ended while this gateway did not decide. Its holder may have been dead already.
+    /// A violation that began and ended while this gateway did not decide: between two looks at its conditions, or while its
+    /// holder may have been dead already.
     struct Missed: Sendable {
         let detail: String
         let measurement: AlarmChange.Measurement?
+        let since: Duration
         let endedAt: Duration
     }
 
@@ -62,7 +64,7 @@ struct AlarmEvidence: Sendable {
 
     func accepts(_ reading: Observation) -> Bool { !hasReading || heardAt - CurrentValues.tolerance <= reading.time }
 
-    /// - Parameter mayBeMissed: `true` if the alarm is not active, and another gateway decides.
+    /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, now: Duration) {
         hear(reading)
         guard var number = reading.number else { return }
@@ -74,7 +76,7 @@ struct AlarmEvidence: Sendable {
         if rule.isViolated(by: number, isActive: false) {
             violatedSince = violatedSince ?? heardAt
         } else if let since = violatedSince.take(), mayBeMissed, heardAt - since >= rule.hold {
-            missed = Missed(detail: detail(rule, isBeyond: true), measurement: measurement, endedAt: now)
+            missed = Missed(detail: detail(rule, isBeyond: true), measurement: measurement, since: since, endedAt: now)
         }
         value = number
     }
@@ -123,11 +125,17 @@ struct AlarmEvidence: Sendable {
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
         if let silence = rule.silence, end - max(heardAt, repeatedAt ?? heardAt) > silence { return .silent }
-        guard hasReading else { return announced }
+        guard hasReading, announced != .beyondLimit || !rule.lacksLimit else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
         if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
         guard let violatedSince else { return .normal }
         return time - violatedSince >= rule.hold ? .beyondLimit : announced
+    }
+
+    /// The time from the first sign of an alarm in this state until it was due.
+    func onset(of state: AlarmState, by rule: AlarmRule) -> ClosedRange<Duration> {
+        let start = state == .silent ? max(heardAt, repeatedAt ?? heardAt) : violatedSince ?? heardAt
+        return start...start + (state == .silent ? rule.silence ?? .zero : rule.hold)
     }
 
     func detail(_ rule: AlarmRule, isBeyond: Bool) -> String {

@@ -20,8 +20,9 @@ struct AlarmMachine: Sendable {
     /// The alarms of one rule.
     private struct Watch: Sendable {
         let duty: DutyID
-        let rule: AlarmRule
+        var rule: AlarmRule
         let since: Duration
+        var conditions = AlarmConditions()
         var alarms: [Alarm] = []
         /// By the subject of the key.
         var places: [String: Int] = [:]
@@ -31,6 +32,8 @@ struct AlarmMachine: Sendable {
     private static let copyTime = Duration.seconds(15)
 
     private(set) var isOverLimit = false
+    /// Those of the rules that may miss an alarm.
+    private(set) var conditions: [Condition] = []
     /// Without a site: the metrics of the alarms that peers have stored as active.
     var peerAlarms: Set<String> = []
     private var watches: [Watch] = []
@@ -76,8 +79,9 @@ struct AlarmMachine: Sendable {
                 wasSite == isSite && $0.duty == alarm.duty && $0.rule.watchesSame(as: alarm.rule)
             }
             var watch = Watch(duty: alarm.duty, rule: alarm.rule, since: old?.since ?? step.now)
-            for var kept in old?.alarms ?? []
-            where kept.evidence.reader == .peer || step.rules.exists(kept.evidence.source) {
+            if let old, alarm.rule.hasConditions { watch.conditions = old.conditions }
+            for var kept in old?.alarms ?? [] where alarm.rule.matches(kept.evidence.source.series) {
+                guard kept.evidence.reader == .peer || step.rules.exists(kept.evidence.source) else { continue }
                 if let old, old.rule != alarm.rule {
                     kept.evidence.adapt(to: alarm.rule, from: old.rule, now: step.now)
                 }
@@ -90,17 +94,30 @@ struct AlarmMachine: Sendable {
         if isSite, exchange(&mayInherit, with: false) { inherit(&step) }
     }
 
+    /// Adopts the limits that have changed in a bucket.
+    mutating func setLimits(_ step: Step) {
+        for (index, alarm) in zip(watches.indices, step.rules.alarms) where watches[index].rule != alarm.rule {
+            let old = exchange(&watches[index].rule, with: alarm.rule)
+            for place in watches[index].alarms.indices {
+                watches[index].alarms[place].evidence.adapt(to: alarm.rule, from: old, now: step.now)
+            }
+        }
+    }
+
     /// Begins to count the silence of these series.
     mutating func watch(_ sources: [SiteSeries], _ step: Step) {
         for index in watches.indices {
-            for source in sources where matches(source, index) && step.rules.exists(source) {
+            for source in sources where matches(source, index, step) && step.rules.exists(source) {
                 _ = place(of: source, in: index, step)
             }
         }
     }
 
-    private func matches(_ source: SiteSeries, _ watch: Int) -> Bool {
-        source.series.device != .alarms && watches[watch].rule.series.matches(source.series)
+    /// A pattern such as `pump/*` means the sensors of a relay, and not its on/off series.
+    private func matches(_ source: SiteSeries, _ watch: Int, _ step: Step) -> Bool {
+        let rule = watches[watch].rule
+        return rule.matches(source.series)
+            && (!step.isOfRelay(source.series) || rule.series.pattern.hasSuffix(RelaySeries.metric))
     }
 
     /// The index of a series' alarm, which is added if it is new; `nil` if there is no room.
@@ -143,6 +160,7 @@ struct AlarmMachine: Sendable {
         guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
         for index in watches.indices where duties.contains(watches[index].duty) {
             let rule = watches[index].rule
+            if step.isOfRelay(reading.series), !matches(reading.source, index, step) { continue }
             guard isHandedOver || reading.kind == .repeated || step.now - reading.time <= rule.maximumAge,
                 let place = place(of: reading.source, in: index, step),
                 watches[index].alarms[place].evidence.accepts(reading)
@@ -162,10 +180,11 @@ struct AlarmMachine: Sendable {
                 let isActive = peerAlarms.contains(watches[index].alarms[place].metric)
                 watches[index].alarms[place].evidence.reader = isActive ? .successor : .thisGateway
             }
-            let isOwner = owns(index, step)
+            // The value of a condition may come later in the same message, so that the next tick decides.
+            let decides = owns(index, step) && !rule.hasConditions
             watches[index].alarms[place].evidence.observe(
-                reading, by: rule, mayBeMissed: !isOwner && step.index.alarm(key) == nil, now: step.now)
-            if isOwner { evaluate(place, in: index, at: reading.time, &step) }
+                reading, by: rule, mayBeMissed: !decides && step.index.alarm(key) == nil, now: step.now)
+            if decides { evaluate(place, in: index, at: reading.time, &step) }
         }
     }
 
@@ -173,7 +192,7 @@ struct AlarmMachine: Sendable {
     mutating func merge(_ lists: [(duty: DutyID, evidence: [AlarmEvidence])], _ step: Step) {
         for (duty, evidence) in lists {
             guard let index = watches.firstIndex(where: { $0.duty == duty }) else { continue }
-            for other in evidence where matches(other.source, index) && step.rules.exists(other.source) {
+            for other in evidence where matches(other.source, index, step) && step.rules.exists(other.source) {
                 guard let place = place(of: other.source, in: index, step) else { continue }
                 watches[index].alarms[place].evidence.merge(other, by: watches[index].rule)
             }
@@ -203,7 +222,11 @@ struct AlarmMachine: Sendable {
 
     private func owns(_ watch: Int, _ step: Step) -> Bool { !step.rules.isSite || step.decides(watches[watch].duty) }
 
-    mutating func tick(_ step: inout Step) {
+    mutating func tick(_ values: CurrentValues, _ step: inout Step) {
+        for index in watches.indices where watches[index].rule.hasConditions {
+            let rule = watches[index].rule
+            watches[index].conditions.update(rule, values, step)
+        }
         guard step.isInformed || !step.rules.isSite else { return }
         for (entry, alarm) in step.index.alarms { checkSubject(of: alarm, raisedBy: entry.author, &step) }
         for watch in watches.indices where owns(watch, step) {
@@ -213,6 +236,16 @@ struct AlarmMachine: Sendable {
         step.ledger.commit()
         let missing = watches.flatMap { $0.alarms.lazy.filter { $0.missingSince != nil }.map(\.metric) }
         announcer.endStoredAlarms(except: missing, &step)
+        conditions = watches.indices.filter { owns($0, step) }.compactMap { condition(of: watches[$0], step) }
+    }
+
+    private func condition(of watch: Watch, _ step: Step) -> Condition? {
+        let rule = watch.rule
+        let thresholds = rule.limitKeys.map(Threshold.state) + rule.unless.map(\.threshold)
+        let cause =
+            thresholds.lazy.compactMap { $0.fault(in: step.setpoints) }.first
+            ?? watch.conditions.fault(isEarly: step.now - watch.since <= rule.maximumAge)
+        return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
     }
 
     /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner announces such an
@@ -233,7 +266,9 @@ struct AlarmMachine: Sendable {
         let rule = watches[watch].rule
         let key = watches[watch].alarms[place].key
         let source = watches[watch].alarms[place].evidence.source
-        if let missed = watches[watch].alarms[place].evidence.takeMissed(now: step.now), step.index.alarm(key) == nil {
+        if let missed = watches[watch].alarms[place].evidence.takeMissed(now: step.now), step.index.alarm(key) == nil,
+            watches[watch].conditions.admits(missed, by: rule)
+        {
             let change = AlarmChange(
                 rule: rule, series: key.subject, isActive: true, detail: missed.detail, measurement: missed.measurement)
             announcer.raise(change, key, of: source, as: .beyondLimit, &step)
@@ -241,13 +276,13 @@ struct AlarmMachine: Sendable {
         guard step.rules.isSite || reconcileWithRing(place, in: watch, at: time, &step) else { return }
         // The former reader may be dead, and what its command has switched on must still be switched off.
         let announced = reader == .successor ? .beyondLimit : step.index.alarm(key)?.state(under: rule) ?? .normal
-        let verdict = watches[watch].alarms[place].evidence.verdict(
-            rule, announced: announced, at: time, heardUntil: step.heardUntil(source))
+        let verdict = verdict(place, in: watch, announced: announced, at: time, step)
         guard verdict != announced || reader == .successor else { return }
         let evidence = watches[watch].alarms[place].evidence
         let detail =
             verdict == .silent
-            ? "is silent for \(rule.silence?.text ?? "")" : evidence.detail(rule, isBeyond: verdict == .beyondLimit)
+            ? "is silent for \(rule.silence?.text ?? "")"
+            : watches[watch].conditions.disarmingCause ?? evidence.detail(rule, isBeyond: verdict == .beyondLimit)
         let change = AlarmChange(
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
             measurement: verdict == .silent ? nil : evidence.measurement)
@@ -259,6 +294,20 @@ struct AlarmMachine: Sendable {
             if isGuess, !guesses.contains(key) { guesses.append(key) }
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
+    }
+
+    /// That of the evidence, as far as the conditions of the rule admit it.
+    private mutating func verdict(_ place: Int, in watch: Int, announced: AlarmState, at time: Duration, _ step: Step)
+        -> AlarmState
+    {
+        let rule = watches[watch].rule
+        let heardUntil = step.heardUntil(watches[watch].alarms[place].evidence.source)
+        let verdict = watches[watch].alarms[place].evidence.verdict(
+            rule, announced: announced, at: time, heardUntil: heardUntil)
+        guard rule.hasConditions, verdict != .normal else { return verdict }
+        guard watches[watch].conditions.disarmingCause == nil else { return .normal }
+        let onset = watches[watch].alarms[place].evidence.onset(of: verdict, by: rule)
+        return verdict == announced || watches[watch].conditions.admits(onset, by: rule, at: time) ? verdict : announced
     }
 
     /// Settles an alarm that is active only by the ring: a peer has taken this gateway for dead, or a power cut has come between the
@@ -291,7 +340,10 @@ struct AlarmMachine: Sendable {
             step.contact.heardUntil(now: step.now) - watches[watch].since > silence
         else { return }
         let key = key(rule.absence, watch, step)
-        guard step.index.alarm(key) == nil else { return }
+        let onset = watches[watch].since...watches[watch].since + silence
+        guard step.index.alarm(key) == nil, watches[watch].conditions.admits(onset, by: rule, at: step.now) else {
+            return
+        }
         let detail = "no sensor matching \(rule.series.pattern) has reported"
         announcer.raise(
             AlarmChange(rule: rule, series: key.subject, isActive: true, detail: detail), key, of: nil, as: .silent,
@@ -324,7 +376,7 @@ struct AlarmMachine: Sendable {
                 ? "\(rule.series.pattern) is not watched for silence any more"
                 : "a sensor matching \(rule.series.pattern) now reports"
             announcer.clear(AlarmChange(rule: rule, series: key.subject, isActive: false, detail: detail), key, &step)
-        } else if let source = alarm.source, matches(source, watch), step.rules.exists(source) {
+        } else if let source = alarm.source, matches(source, watch, step), step.rules.exists(source) {
             _ = place(of: source, in: watch, step)
         } else {
             announcer.clearUnwatched(alarm, &step)

@@ -1,7 +1,20 @@
 import Model
 
 extension AlarmRule {
-    var hasThreshold: Bool { above != nil || below != nil }
+    /// Reads the limits that are in a bucket. A key that was deleted or misspelt leaves the last limit in force.
+    mutating func readLimits(from setpoints: [String: String], after earlier: AlarmRule?) {
+        if let aboveKey {
+            above =
+                Threshold.state(aboveKey).value(in: setpoints) ?? (earlier?.aboveKey == aboveKey ? earlier?.above : nil)
+        }
+        if let belowKey {
+            below =
+                Threshold.state(belowKey).value(in: setpoints) ?? (earlier?.belowKey == belowKey ? earlier?.below : nil)
+        }
+    }
+
+    /// `true` if a limit in a bucket has never had a value.
+    var lacksLimit: Bool { aboveKey != nil && above == nil || belowKey != nil && below == nil }
 
     /// Stands for the series in the alarm that no series has matched the rule.
     var absence: String { "no \(series.pattern)" }

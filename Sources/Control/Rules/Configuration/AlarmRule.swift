@@ -19,9 +19,22 @@ package struct AlarmRule: Hashable, Sendable {
 
     package var name: String
     package var series: Glob
+    /// Series that ``series`` matches, and that have no alarm.
+    package var except: [Glob] = []
+    /// The alarm is armed only while all of them hold.
+    package var when: [Comparison] = []
+    package var schedule: Schedule?
+    /// No alarm begins while all of them hold, and for ``suppressionAfter``.
+    package var unless: [Comparison] = []
+    package var suppressionAfter = Duration.zero
+    /// The limit of both together.
+    package var longestSuppression = Duration.seconds(3600)
     package var severity = Severity.warning
     package var above: Double?
     package var below: Double?
+    /// The `BUCKET/KEY` from which ``above`` is read; likewise ``below``.
+    package var aboveKey: String?
+    package var belowKey: String?
     /// How far the value must return before the alarm ends.
     package var hysteresis = 0.0
     /// How long the value must be beyond a limit.
@@ -48,5 +61,16 @@ package struct AlarmRule: Hashable, Sendable {
     package init(name: String, series: String) {
         self.name = name
         self.series = Glob(series)
+    }
+
+    package var hasConditions: Bool { !when.isEmpty || !unless.isEmpty || schedule != nil }
+
+    package var hasThreshold: Bool { above != nil || below != nil || !limitKeys.isEmpty }
+
+    /// The keys of shared state that its limits are read from.
+    package var limitKeys: [String] { [aboveKey, belowKey].compactMap(\.self) }
+
+    package func matches(_ candidate: Series) -> Bool {
+        candidate.device != .alarms && series.matches(candidate) && !except.contains { $0.matches(candidate) }
     }
 }

@@ -7,6 +7,10 @@ package struct DerivedSeries: Hashable, Sendable {
         case difference
         /// The integral of the sum of powers in W or kW, in kWh.
         case energy
+        case mean, min, max
+
+        /// `true` if it has a result while any input is current. The others need all.
+        package var toleratesGaps: Bool { [.mean, .min, .max].contains(self) }
     }
 
     package var name: String

@@ -5,7 +5,7 @@ package import Model
 package struct RuleSet: Sendable {
     package struct Alarm: Hashable, Sendable {
         let duty: DutyID
-        let rule: AlarmRule
+        var rule: AlarmRule
 
         package init(_ rule: AlarmRule, duty: DutyID) {
             self.rule = rule
@@ -42,6 +42,21 @@ package struct RuleSet: Sendable {
     package var isOfSite: @Sendable (DeviceID) -> Bool = { _ in true }
 
     package init() {}
+
+    /// The keys of shared state that the rules read, each as `BUCKET/KEY`.
+    package var stateKeys: [String] {
+        controls.flatMap(\.stateKeys) + alarms.flatMap(\.rule.limitKeys) + comparisons.compactMap(\.threshold.key)
+    }
+
+    var comparisons: [Comparison] {
+        relays.flatMap(\.protections.comparisons) + alarms.flatMap { $0.rule.when + $0.rule.unless }
+    }
+
+    mutating func readLimits(from setpoints: [String: String], after earlier: RuleSet) {
+        for (place, alarm) in alarms.enumerated() where !alarm.rule.limitKeys.isEmpty {
+            alarms[place].rule.readLimits(from: setpoints, after: earlier.alarms.first { $0.duty == alarm.duty }?.rule)
+        }
+    }
 
     func duties(ofNotifiers names: [String]) -> [DutyID] { notifiers.filter { names.contains($0.name) }.map(\.duty) }
 }

@@ -1,6 +1,6 @@
 package import Model
 
-/// The hours of the week in which a control runs, in local time.
+/// The hours of the week in which a control runs or an alarm is armed, in local time.
 package struct Schedule: Hashable, Sendable {
     /// `06:00-22:00`, `Mon-Fri 06:00-22:00` or `Sat,Sun 22:00-02:00`. The days are those on which it begins.
     package struct Period: Hashable, Sendable {

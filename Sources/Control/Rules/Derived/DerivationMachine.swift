@@ -9,6 +9,7 @@ struct DerivationMachine: Sendable {
     private struct Derivation: Sendable {
         let duty: DutyID
         var rule: DerivedSeries
+        let since: Duration
         var due: Duration
         var integratedUntil: Duration
         /// In kWh, since the last total that this gateway has stored or received.
@@ -21,8 +22,8 @@ struct DerivationMachine: Sendable {
     /// Stored totals are rounded, so smaller gains prove nothing.
     private static let roundingError = 1e-5
 
-    /// Derived series with an input that several boards have.
-    private(set) var ambiguousInputs: [(name: String, input: String)] = []
+    /// Those of derived series with an input that they cannot use.
+    private(set) var conditions: [Condition] = []
     /// Increases when this gateway has changed a total.
     private(set) var revision: UInt64 = 0
     private var derivations: [Derivation] = []
@@ -48,7 +49,7 @@ struct DerivationMachine: Sendable {
             let due = step.now + rule.interval
             var derivation =
                 derivations.first { $0.duty == duty }
-                ?? Derivation(duty: duty, rule: rule, due: due, integratedUntil: step.now)
+                ?? Derivation(duty: duty, rule: rule, since: step.now, due: due, integratedUntil: step.now)
             derivation.rule = rule
             derivation.due = min(derivation.due, due)
             return derivation
@@ -84,7 +85,7 @@ struct DerivationMachine: Sendable {
                 let known = known ?? EnergyTotal()
                 guard max(value - known.imported, -value - known.exported) > Self.roundingError else { continue }
                 setTotal(known.merged(with: EnergyTotal(value: value)), of: index, now: step.now)
-            } else if reading.origin == .peer ? firstInput(of: index, values)?.origin == .peer : known == nil {
+            } else if reading.origin == .peer ? firstInput(of: index, values, step)?.origin == .peer : known == nil {
                 // A copy is some seconds late, and the peer's total has grown since.
                 setTotal(EnergyTotal(value: value), of: index, now: reading.origin == .peer ? reading.time : step.now)
             }
@@ -116,37 +117,72 @@ struct DerivationMachine: Sendable {
 
     // MARK: Results
 
-    mutating func tick(_ values: CurrentValues, _ step: inout Step) {
-        ambiguousInputs = derivations.compactMap { derivation in
-            let rule = derivation.rule
-            return rule.inputs.first { sources(of: $0, for: rule, at: step.now, values).count > 1 }.map {
-                (rule.name, $0)
-            }
-        }
+    /// Returns the names of the series whose value ends, so that controls do not act on the last one.
+    mutating func tick(_ values: CurrentValues, _ step: inout Step) -> [String] {
+        conditions = derivations.indices.compactMap { condition(of: $0, values, step) }
+        var ended: [String] = []
         for index in derivations.indices where derivations[index].due <= step.now {
-            let isOfThisBoard = derivations[index].rule.inputs.allSatisfy { input in
-                values[input].map(\.newest?.source.board) == [step.name]
-            }
-            guard isOfThisBoard || step.contact.isCurrent(now: step.now) else { continue }
-            derivations[index].due = max(derivations[index].due + derivations[index].rule.interval, step.now)
+            let rule = derivations[index].rule
+            guard isTrusted(rule, values, step) else { continue }
+            derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)
-            let isOwner =
-                step.rules.isSite
-                ? step.decides(derivations[index].duty) : firstInput(of: index, values)?.origin == .thisGateway
-            if isOwner, let inputs = inputs(of: derivations[index].rule, at: step.now, values) {
+            guard owns(index, values, step) else { continue }
+            if let inputs = inputs(of: rule, at: step.now, values) {
                 store(index, from: inputs, &step)
+            } else if rule.function != .energy {
+                ended.append(rule.name)
             }
         }
+        return ended
+    }
+
+    /// `false` while a peer may know more of the inputs.
+    private func isTrusted(_ rule: DerivedSeries, _ values: CurrentValues, _ step: Step) -> Bool {
+        step.contact.isCurrent(now: step.now)
+            || rule.inputs.allSatisfy { values[$0].map(\.newest?.source.board) == [step.name] }
+    }
+
+    private func owns(_ index: Int, _ values: CurrentValues, _ step: Step) -> Bool {
+        step.rules.isSite
+            ? step.decides(derivations[index].duty) : firstInput(of: index, values, step)?.origin == .thisGateway
+    }
+
+    private func condition(of index: Int, _ values: CurrentValues, _ step: Step) -> Condition? {
+        let rule = derivations[index].rule
+        let found = rule.inputs.map { (name: $0, sources: sources(of: $0, for: rule, at: step.now, values)) }
+        if let input = found.first(where: { $0.sources.count > 1 })?.name {
+            let effect = rule.function.toleratesGaps ? "lacks an input" : "has no result"
+            return Condition(
+                .inputAmbiguous, rule.name, "derived \(rule.name) \(effect), as several boards have \(input)")
+        }
+        guard rule.function.toleratesGaps, owns(index, values, step), isTrusted(rule, values, step) else { return nil }
+        let units = Set(found.flatMap(\.sources).compactMap(\.series.unit)).sorted()
+        if units.count > 1 {
+            let text =
+                "derived \(rule.name) has no result, as its inputs have the units \(units.joined(separator: " and "))"
+            return Condition(.inputMissing, rule.name, text)
+        }
+        let isEarly = step.now - derivations[index].since <= rule.maximumAge
+        let missing = found.filter { name, sources in
+            sources.first?.number == nil && !(isEarly && values[name].allSatisfy { $0.current == nil })
+        }
+        guard !missing.isEmpty else { return nil }
+        let names = missing.map(\.name).joined(separator: ", ")
+        return Condition(.inputMissing, rule.name, "derived \(rule.name) has no current value of \(names)")
     }
 
     private mutating func store(_ index: Int, from inputs: [Observation], _ step: inout Step) {
         let rule = derivations[index].rule
         let numbers = inputs.compactMap(\.number)
         var unit = Set(inputs.map(\.series.unit)).count == 1 ? inputs[0].series.unit : nil
+        if rule.function.toleratesGaps { unit = inputs.compactMap(\.series.unit).first }
         let value: Double
         switch rule.function {
         case .sum: value = numbers.reduce(0, +)
         case .difference: value = numbers.dropFirst().reduce(numbers[0], -)
+        case .mean: value = numbers.reduce(0, +) / Double(numbers.count)
+        case .min: value = numbers.reduce(numbers[0], min)
+        case .max: value = numbers.reduce(numbers[0], max)
         case .energy:
             var total = totalsByDuty[derivations[index].duty] ?? EnergyTotal()
             total.add(exchange(&derivations[index].pending, with: 0))
@@ -170,19 +206,28 @@ struct DerivationMachine: Sendable {
         derivations[index].pending += kilowatts * ((end - start) / .seconds(3600))
     }
 
-    /// `nil` unless each input has a number that is not older than `max_age`, from one board.
+    /// The inputs that have a number which is not older than `max_age`, from one board; `nil` if they give no result.
     private func inputs(of rule: DerivedSeries, at time: Duration, _ values: CurrentValues) -> [Observation]? {
-        let inputs = rule.inputs.map { sources(of: $0, for: rule, at: time, values) }
-        return inputs.allSatisfy { $0.count == 1 && $0[0].number != nil } ? inputs.map { $0[0] } : nil
+        let usable = rule.inputs.map { sources(of: $0, for: rule, at: time, values) }.compactMap {
+            $0.count == 1 && $0[0].number != nil ? $0[0] : nil
+        }
+        guard rule.function.toleratesGaps else { return usable.count == rule.inputs.count ? usable : nil }
+        return usable.isEmpty || Set(usable.compactMap(\.series.unit)).count > 1 ? nil : usable
     }
 
+    /// A mean stands in for a sensor, so it must not make a value of unknown age look current.
     private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
         -> [Observation]
     {
-        values[input].compactMap(\.newest).filter { time - $0.time <= rule.maximumAge }
+        values[input].compactMap { rule.function.toleratesGaps ? $0.current : $0.newest }.filter {
+            time - $0.time <= rule.maximumAge
+        }
     }
 
-    private func firstInput(of index: Int, _ values: CurrentValues) -> Observation? {
-        values[derivations[index].rule.inputs[0]].first?.newest
+    private func firstInput(of index: Int, _ values: CurrentValues, _ step: Step) -> Observation? {
+        let rule = derivations[index].rule
+        guard rule.function.toleratesGaps else { return values[rule.inputs[0]].first?.newest }
+        return inputs(of: rule, at: step.now, values)?.first
+            ?? rule.inputs.lazy.compactMap { values[$0].first?.newest }.first
     }
 }

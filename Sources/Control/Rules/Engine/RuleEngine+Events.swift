@@ -10,7 +10,7 @@ extension RuleEngine {
         case ring(RingSnapshot)
         /// The conditions of this gateway. Send them about every ten seconds.
         case conditions([Condition])
-        /// The texts of the keys that controls name, by `BUCKET/KEY`.
+        /// The texts of the keys that rules name, by `BUCKET/KEY`.
         case setpoints([String: String])
         case relay(String, RelayReport)
         /// The devices to which nothing can be sent, with the reason. Send it once a second.
@@ -41,14 +41,16 @@ extension RuleEngine {
         case alarm(AlarmChange)
         /// Send device, verb and argument as a command, at most once. Report success if there is an entry.
         case command([String], for: RuleLedger.EntryID?)
-        /// Send the state to a relay of this gateway, without a claim.
-        case switchRelay(String, isOn: Bool)
+        /// Send the state to a relay of this gateway, without a claim. A forced `off` does not wait for `min_on`.
+        case switchRelay(String, isOn: Bool, isForced: Bool)
+        /// Restart the dead man's timer of a relay that is on.
+        case renewTimer(String)
         /// Make the relay report its state.
         case askRelay(String)
         case audit(RelayAudit)
         /// Pass it to the ``DutyMachine``.
         case duties(DutyMachine.Event)
         /// An order is on the disk, or a notification may be sent. With a refusal, the order was not carried out.
-        case answer(ticket: UInt64, refusal: String?)
+        case answer(ticket: UInt64, refusal: OrderRefusal?)
     }
 }

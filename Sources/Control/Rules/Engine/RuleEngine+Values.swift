@@ -84,7 +84,9 @@ extension RuleEngine {
     private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
         let device = source.series.device
         guard source.board == nil, reading.quality != .stale, device != .derived, device != .alarms else { return }
-        guard reading.value.asNumber != nil, reading.value != .flag(false) else { return }
+        guard reading.value.asNumber != nil, reading.value != .flag(false), !step.isOfRelay(reading.series) else {
+            return
+        }
         step.contact.answered(at: reading.stamp.sinceBoot, now: step.now)
     }
 
@@ -131,7 +133,7 @@ extension RuleEngine {
         }
         values.observe(observation, named: match.name)
         alarms.observe(observation, for: match.duties, &step)
-        if !match.controls.isEmpty { hasNewValues = true }
+        if match.concernsRelays { hasNewValues = true }
         return match
     }
 
@@ -184,7 +186,7 @@ extension RuleEngine {
             exchange.receivedState(from: peer, wantsAnswer: wantsAnswer, sentAt: sentAt)
             step.awaitsPeer = exchange.isWaiting
             // A peer that returns may bring an alarm that is over. That must not switch a relay.
-            if step.index.alarms.map(\.entry.id) != alarmsBefore { alarms.tick(&step) }
+            if step.index.alarms.map(\.entry.id) != alarmsBefore { alarms.tick(values, &step) }
         // A gateway that has not got the site file yet goes by the copies of logs.
         case _ where !step.rules.isSite: break
         case .readings(let readings): for reading in readings { observe(reading, &step) }
@@ -241,7 +243,7 @@ extension RuleEngine {
             ? RuleMessage.State(
                 saved: savedRules, evidence: alarms.evidence, interests: interests.own, clock: clock.offer(at: stamp))
             : RuleMessage.State(saved: savedRules, evidence: [])
-        content.ages = ledger.ages(now: now)
+        content.ages = ledger.agesForPeers(now: now)
         let state = content.encoded
         let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
         let table = messages(.currentValues, of: dated.map { ($0, []) }, now: now)

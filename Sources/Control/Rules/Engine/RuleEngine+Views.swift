@@ -52,12 +52,9 @@ extension RuleEngine {
     package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
 
     package var conditions: [Condition] {
-        var conditions = relays.conditions + clockConditions
+        var conditions = relays.conditions + alarms.conditions + derivation.conditions + clockConditions
         conditions += silences.map {
             Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
-        }
-        conditions += derivation.ambiguousInputs.map {
-            Condition(.inputAmbiguous, $0.name, "derived \($0.name) has no result, as several boards have \($0.input)")
         }
         if isTooLarge {
             let text = "so many alarms are active that the other gateways no longer learn of them"
@@ -126,12 +123,18 @@ extension RuleEngine {
         }
     }
 
-    /// The values of the relay's controls, and of the alarms that want a state of it.
+    /// The values of the relay's controls and protections, and of the alarms that want a state of it.
     package func inputs(of device: String, on gateway: String, at stamp: Stamp) -> [RelayInput] {
-        let controls = rules.controls.filter { $0.device == device }.flatMap { rule in
-            let all = rule.series.map { values[$0].compactMap(\.current) } ?? []
+        let protections = rules.relays.first { $0.device == device && ($0.isShared || gateway == name) }?.protections
+        var named: [(rule: String, series: String?)] = rules.controls.filter { $0.devices.contains(device) }.map {
+            ("control \($0.name)", $0.series)
+        }
+        named += (protections?.requirements ?? []).map { ("requires", $0.series) }
+        named += (protections?.proof ?? []).map { ("proof", $0.series) }
+        let controls = named.flatMap { rule, series in
+            let all = series.map { values[$0].compactMap(\.current) } ?? []
             let own = all.filter { $0.source.board == gateway }
-            return (own.isEmpty ? all : own).map { RelayInput("control \(rule.name)", $0, at: stamp) }
+            return (own.isEmpty ? all : own).map { RelayInput(rule, $0, at: stamp) }
         }
         let alarms = ledger.index.alarms.compactMap { _, alarm -> RelayInput? in
             guard let demand = alarm.demand, demand.device == device, [nil, gateway].contains(demand.board),
@@ -140,6 +143,13 @@ extension RuleEngine {
             return RelayInput(demand.source, newest, at: stamp)
         }
         return Array((controls + alarms).prefix(RelayInput.limit))
+    }
+
+    /// `true` if the relay has a failure that a person can reset.
+    package func hasFailed(_ device: String, on gateway: String) -> Bool {
+        ledger.index.records.contains { _, record in
+            record.device == device && [nil, gateway].contains(record.board) && record.kind.isFailure
+        }
     }
 
     package var overrides: [(device: String, until: Milliseconds)] {

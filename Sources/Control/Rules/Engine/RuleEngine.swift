@@ -39,6 +39,7 @@ package struct RuleEngine: Sendable {
     var thinnedAt: [SiteSeries: Duration] = [:]
     /// `true` if a relay may need another state because of a value of this step.
     var hasNewValues = false
+    private var setpoints: [String: String] = [:]
     private var lastWords = LastWords()
     private(set) var contact = Contact()
     /// As last reported to the duties.
@@ -76,18 +77,19 @@ package struct RuleEngine: Sendable {
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
             name: name, run: run, duties: duties, stamp: stamp, siteTime: rules.isSite ? clock.corrected(stamp) : stamp,
-            now: now, rules: rules, formerDuties: formerDuties,
+            now: now, rules: rules, setpoints: setpoints, formerDuties: formerDuties,
             contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
         alarms.reviewGuesses(&step)
         handle(event, &step)
         step.ledger.commit()
         step.ledger.stampEntries(now: now)
         if Swift.exchange(&hasNewValues, with: false) || step.ledger.revision != before.all || !event.isFrequent {
-            relays.steer(values, &step)
+            receive(relays.steer(values, &step), &step)
             step.ledger.commit()
             step.ledger.stampEntries(now: now)
         }
         rules = step.rules
+        setpoints = step.setpoints
         formerDuties = step.formerDuties
         contact = step.contact
         ledger = step.ledger
@@ -107,7 +109,7 @@ package struct RuleEngine: Sendable {
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
         case .conditions(let conditions): faults.record(conditions, &step)
-        case .setpoints(let texts): relays.setpoints = texts
+        case .setpoints(let texts): setSetpoints(texts, &step)
         case .relay(let device, let report): relays.receive(report, of: device, &step)
         case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
         case .commanded(let id): Demands.confirm([id], &step)
@@ -135,9 +137,10 @@ package struct RuleEngine: Sendable {
 
     private mutating func setRules(_ new: RuleSet, _ ring: RingSnapshot, _ step: inout Step) {
         let old = Swift.exchange(&step.rules, with: new)
+        step.rules.readLimits(from: step.setpoints, after: old)
         step.formerDuties.formUnion(old.alarms.map(\.duty) + old.notifiers.map(\.duty))
         interests.setRules(new)
-        intake.setRules(new, now: step.now)
+        intake.setRules(step.rules, now: step.now)
         relays.setRules(after: old, &step)
         derivation.setRules(values, step)
         values.keepBoards(where: new.exists)
@@ -147,17 +150,26 @@ package struct RuleEngine: Sendable {
         exchange.markChanged()
     }
 
+    private mutating func setSetpoints(_ texts: [String: String], _ step: inout Step) {
+        let old = step.rules
+        step.setpoints = texts
+        step.rules.readLimits(from: texts, after: old)
+        intake.setLimits(step.rules)
+        alarms.setLimits(step)
+    }
+
     private mutating func tick(_ step: inout Step) {
         let (current, history) = intake.tick(now: step.now)
         for change in history { AlarmHandling.notifyHistory(change, &step) }
         observeAndForward(current, &step)
-        derivation.tick(values, &step)
+        let ended = derivation.tick(values, &step)
+        receive(ended.map { .ended(ValueEnd(of: .derived, metric: $0, at: step.stamp)) }, &step)
         clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
         if isCutOff == step.contact.isCurrent(now: step.now) {
             isCutOff.toggle()
             step.directives.append(.duties(.cutOff(isCutOff)))
         }
-        alarms.tick(&step)
+        alarms.tick(values, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
         faults.tick(&step)
@@ -166,12 +178,17 @@ package struct RuleEngine: Sendable {
     }
 
     /// Returns why it cannot be done; `nil` for success.
-    private func perform(_ order: RuleOrder, _ step: inout Step) -> String? {
+    private mutating func perform(_ order: RuleOrder, _ step: inout Step) -> OrderRefusal? {
+        let invalid = OrderRefusal.invalid
         switch order {
-        case .acknowledge(let pattern): AlarmHandling.acknowledge(pattern, &step)
-        case .silence(let pattern, let length): AlarmHandling.silence(pattern, for: length, &step)
-        case .override(let device, let isOn, let length): Demands.override(device, isOn: isOn, for: length, &step)
-        case .endOverride(let device): Demands.endOverride(of: device, &step)
+        case .acknowledge(let pattern): return AlarmHandling.acknowledge(pattern, &step).map(invalid)
+        case .silence(let pattern, let length): return AlarmHandling.silence(pattern, for: length, &step).map(invalid)
+        case .override(let device, let isOn, let length):
+            if isOn, let cause = Demands.protection(of: device, step) { return .protected(cause) }
+            return Demands.override(device, isOn: isOn, for: length, &step).map(invalid)
+        case .endOverride(let device): return Demands.endOverride(of: device, &step).map(invalid)
+        case .reset(let device): return Demands.reset(device, &step).map(invalid)
+        case .command(let device, let isOn): return relays.permit(device, isOn: isOn, step).map(OrderRefusal.protected)
         }
     }
 

@@ -6,7 +6,25 @@ package enum RuleOrder: Hashable, Sendable {
     case silence(String, length: Duration)
     case override(device: String, isOn: Bool, length: Duration)
     case endOverride(device: String)
+    /// Ends the lockout after a failed proof.
+    case reset(device: String)
+    /// Asks whether the protections of a relay permit a plain command. If so, it must be sent at once.
+    case command(device: String, isOn: Bool)
 
     /// Of a silence and of an override. Nobody remembers a longer one.
     package static let longestTime = Duration.seconds(31 * 86_400)
+}
+
+/// Why an order was not carried out.
+package enum OrderRefusal: Hashable, Sendable, CustomStringConvertible {
+    /// It names nothing that it could apply to.
+    case invalid(String)
+    /// A protection of the relay forbids it.
+    case protected(String)
+
+    package var description: String {
+        switch self {
+        case .invalid(let text), .protected(let text): text
+        }
+    }
 }

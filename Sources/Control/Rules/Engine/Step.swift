@@ -12,6 +12,8 @@ struct Step {
     var siteTime: Stamp
     let now: Duration
     var rules: RuleSet
+    /// The texts of the keys that rules name, by `BUCKET/KEY`.
+    var setpoints: [String: String]
     /// Duties that this gateway had earlier in this run.
     var formerDuties: Set<DutyID>
     var contact: Contact
@@ -95,6 +97,13 @@ struct Step {
     /// gateway which is away has had is not gone.
     func isAbandoned(_ duty: DutyID, of author: String) -> Bool {
         !duties.isOffered(duty) && isResponsible(for: author) && (author == name || formerDuties.contains(duty))
+    }
+
+    /// `true` for the on/off series of a relay.
+    func isOfRelay(_ series: Series) -> Bool {
+        let device = series.device.rawValue
+        return series.metric == RelaySeries.metric
+            && (rules.relays.contains { $0.device == device } || !offerers(of: device).isEmpty)
     }
 
     /// The present gateways that can switch the device.

@@ -1,6 +1,6 @@
 import Model
 
-/// For how long gateways have had an entry that ends with time: a run, an override or a silence. It is saved and sent beside the
+/// For how long gateways have had an entry that ends with time: a run, an override, a silence or the record of a relay. It is kept beside the
 /// ledger. A board without the time continues from it, and one with the time learns from it how long no gateway was running.
 struct EntryAge: Sendable {
     let id: RuleLedger.EntryID

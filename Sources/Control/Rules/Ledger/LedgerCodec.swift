@@ -83,6 +83,12 @@ extension RuleLedger.Content {
             bytes.append(phase.state.rawValue)
             bytes.append(duration: phase.used)
             bytes.append(flag: phase.hasOverrun)
+        case .record(let record):
+            // Earlier versions refuse a ledger with an unknown kind. They pass this on as the run of a control.
+            let phase = ControlPhase(
+                control: record.kind.rawValue, device: record.device, board: record.board, state: .interrupted,
+                used: record.delay)
+            Self.phase(phase).write(to: &bytes)
         case .relay(let state):
             bytes.append(12)
             bytes.append(text: state.device)
@@ -120,11 +126,13 @@ extension RuleLedger.Content {
         case 9: self = try .override(reader.demand(), length: reader.duration())
         case 10: self = try .confirmed(reader.entryID())
         case 11:
-            self = try .phase(
-                ControlPhase(
-                    control: reader.words(), device: reader.words(), board: reader.optionalWords(),
-                    state: reader.choice(), used: reader.duration(),
-                    hasOverrun: reader.flag()))
+            let phase = try ControlPhase(
+                control: reader.words(), device: reader.words(), board: reader.optionalWords(), state: reader.choice(),
+                used: reader.duration(), hasOverrun: reader.flag())
+            self =
+                RelayRecord.Kind(rawValue: phase.control).map {
+                    .record(RelayRecord(kind: $0, device: phase.device, board: phase.board, delay: phase.used))
+                } ?? .phase(phase)
         case 12:
             self = try .relay(
                 RelayState(

@@ -133,6 +133,13 @@ package struct RelayState: Hashable, Sendable {
     package let obstacle: String?
 
     static let overrideReason = "an override"
+    static let protectionPrefix = "protection, as "
+    static let doubt = "it waits for a peer or a newer value"
 
     package var isOverridden: Bool { reason == Self.overrideReason }
+
+    /// Why a protection keeps it off; `nil` if none does.
+    package var protection: String? {
+        reason.flatMap { $0.hasPrefix(Self.protectionPrefix) ? String($0.dropFirst(Self.protectionPrefix.count)) : nil }
+    }
 }

@@ -22,6 +22,7 @@ struct LedgerIndex: Sendable {
     private(set) var switchings: [Item<(demand: Demand, isRelease: Bool)>] = []
     private(set) var phases: [Item<ControlPhase>] = []
     private(set) var relays: [Item<RelayState>] = []
+    private(set) var records: [Item<RelayRecord>] = []
     private var alarmPlaces: [AlarmKey: Int] = [:]
 
     init(_ ledger: RuleLedger) {
@@ -65,6 +66,7 @@ struct LedgerIndex: Sendable {
         case .switched(let demand, let isRelease): switchings.append((entry, (demand, isRelease)))
         case .phase(let phase): phases.append((entry, phase))
         case .relay(let state): relays.append((entry, state))
+        case .record(let record): records.append((entry, record))
         }
     }
 

@@ -37,6 +37,12 @@ struct LedgerReplica: Sendable {
         }
     }
 
+    /// Also those of the records of relays. These are not saved: that would wear the card, and too small an age is safe.
+    func agesForPeers(now: Duration) -> [EntryAge] {
+        let records = index.records.map { EntryAge(id: $0.entry.id, age: watchedAge(of: $0.entry.id, now: now)) }
+        return Array((ages(now: now) + records).prefix(EntryAge.limit))
+    }
+
     mutating func merge(_ ages: [EntryAge], now: Duration) {
         guard !ages.isEmpty else { return }
         let known = Set(set.entries.map(\.id))

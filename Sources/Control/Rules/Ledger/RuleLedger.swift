@@ -42,6 +42,7 @@ package struct RuleLedger: Hashable, Sendable {
         case switched(Demand, isRelease: Bool)
         case phase(ControlPhase)
         case relay(RelayState)
+        case record(RelayRecord)
     }
 
     struct Entry: Hashable, Sendable {

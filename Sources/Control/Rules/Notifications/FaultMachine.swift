@@ -7,6 +7,7 @@ struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
         .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
+        .alarmUnable, .inputMissing,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
@@ -15,7 +16,8 @@ struct FaultMachine: Sendable {
     ]
     /// These pass to the next holder, if their relay is shared.
     private static let relayKinds: [ConditionKind] = [
-        .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun,
+        .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun, .relayUnproven, .requirementUnknown,
+        .protectionMissing,
     ]
     static let codes = (commonKinds + ownKinds + relayKinds).map(\.code)
 
@@ -40,7 +42,7 @@ struct FaultMachine: Sendable {
     private static func sharedRelay(code: String, subject: String, _ rules: RuleSet) -> Relay? {
         guard relayKinds.contains(where: { $0.code == code }) else { return nil }
         let isOfControl = [ConditionKind.controlUnable, .controlOverrun].contains { $0.code == code }
-        let device = isOfControl ? rules.controls.first { $0.name == subject }?.device : subject
+        let device = isOfControl ? rules.controls.first { $0.name == subject }?.devices.first : subject
         return rules.relays.first { $0.device == device && $0.isShared }
     }
 

@@ -28,8 +28,8 @@ struct ControlRun {
     /// After a power cut a relay may need minutes to find its network.
     private static let longestWait = Duration.seconds(600)
 
-    private let rule: ControlRule
-    private let relay: Relay
+    let rule: ControlRule
+    let relay: Relay
     private let verdict: Controller.Verdict
     private let entries: [LedgerIndex.Item<ControlPhase>]
     private let isKnownOff: Bool
@@ -54,12 +54,22 @@ struct ControlRun {
         self.verdict = verdict
         self.entries = entries
         isKnownOff = rule.longestRun != nil && position.offSince != nil
-        // After a partition the strictest counts.
-        stored = entries.last { $0.content.state == .resting } ?? entries.first
+        stored = Self.strictest(of: entries)
         guard let (entry, content) = stored else { return }
         elapsed = step.age(of: entry)
         phase = content.advanced(by: elapsed, under: rule)
         if content.state == .running, rule.longestRun != nil { recount(entry, content, at: position, step) }
+    }
+
+    static func entries(of rule: ControlRule, on relays: [Relay], _ step: Step) -> [LedgerIndex.Item<ControlPhase>] {
+        step.index.phases.filter { _, phase in
+            phase.control == rule.name && relays.contains { phase.concerns($0, step) }
+        }
+    }
+
+    /// The entry that counts after a partition.
+    static func strictest(of entries: [LedgerIndex.Item<ControlPhase>]) -> LedgerIndex.Item<ControlPhase>? {
+        entries.last { $0.content.state == .resting } ?? entries.first
     }
 
     private mutating func recount(
@@ -110,6 +120,9 @@ struct ControlRun {
         }
     }
 
+    /// What it wants of its other relays. An alarm may add one of them to a run.
+    var standbyWish: Wish { wish.isOn ? wish(false, "as \(relay.device) has the turn", .standby) : wish }
+
     private func wish(_ isOn: Bool, _ cause: String, _ basis: Wish.Basis) -> Wish {
         Wish(isOn: isOn, reason: "control \(rule.name), \(cause)", basis: basis)
     }
@@ -127,7 +140,7 @@ struct ControlRun {
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
     func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [Condition] {
         let isHeld = count == .unheard || count == .awaitingReport && !isOver
-        let board = relay.isShared ? nil : step.name
+        let board = step.board(of: relay)
         let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: board)
         let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
@@ -155,8 +168,6 @@ struct ControlRun {
         step.remove([run.entry])
         step.add(.phase(next))
     }
-
-    var control: String { rule.name }
 
     private var obstacle: String? {
         switch verdict {
@@ -188,6 +199,8 @@ struct ControlRun {
 }
 
 extension ControlPhase {
+    func concerns(_ relay: Relay, _ step: Step) -> Bool { device == relay.device && board == step.board(of: relay) }
+
     /// What the passing of time alone makes of it; `nil` if the run is over.
     fileprivate func advanced(by elapsed: Duration, under rule: ControlRule) -> ControlPhase? {
         var next = self

@@ -1,4 +1,3 @@
-import Duties
 import Model
 
 /// Compares the current value of one control with its limits and its schedule.
@@ -27,12 +26,12 @@ struct Controller: Sendable {
         since = old?.since ?? now
     }
 
-    func verdict(_ values: CurrentValues, setpoints: [String: String], _ step: Step) -> Verdict {
-        guard let schedule = rule.schedule else { return compare(values, setpoints, step) }
+    func verdict(for relay: Relay, _ values: CurrentValues, _ step: Step) -> Verdict {
+        guard let schedule = rule.schedule else { return compare(for: relay, values, step) }
         if step.siteTime.isTrusted {
-            return schedule.contains(step.wall) ? compare(values, setpoints, step) : .outsideSchedule
+            return schedule.contains(step.wall) ? compare(for: relay, values, step) : .outsideSchedule
         }
-        switch compare(values, setpoints, step) {
+        switch compare(for: relay, values, step) {
         case .noInput(let cause): return .noInput(cause)
         case .awaitingInput: return .noInput(Self.noTime)
         default: return .noTime
@@ -40,59 +39,21 @@ struct Controller: Sendable {
     }
 
     static let noTime = "the clock is not set"
-    static let noNetwork = "no peer and no sensor answers this board"
 
-    /// The newest dated value of each board that has the series. A control prefers the hardware of its own board.
-    func inputs(_ values: CurrentValues, _ step: Step) -> [Observation] {
-        guard let name = rule.series else { return [] }
-        let all = values[name].compactMap(\.current)
-        let isOnBoard = step.rules.relays.contains { $0.device == rule.device && !$0.isShared }
-        guard step.rules.isSite, isOnBoard, let own = SiteSeries(description: name, board: step.name),
-            step.rules.exists(own)
-        else { return all }
-        return all.filter { $0.source.board == step.name }
-    }
-
-    private func compare(_ values: CurrentValues, _ setpoints: [String: String], _ step: Step) -> Verdict {
+    private func compare(for relay: Relay, _ values: CurrentValues, _ step: Step) -> Verdict {
         guard let limits = rule.limits, let series = rule.series else { return .withinSchedule }
-        var numbers: [Double] = []
-        for limit in [limits.on, limits.off] {
-            switch limit {
-            case .number(let number): numbers.append(number)
-            case .state(let key):
-                guard let text = setpoints[key] else { return .noInput("its limit \(key) has no value") }
-                guard let number = ControlRule.Limit.number(in: text) else {
-                    return .noInput("its limit \(key) is not a number")
-                }
-                numbers.append(number)
-            }
+        guard let on = limits.on.value(in: step.setpoints), let off = limits.off.value(in: step.setpoints) else {
+            return .noInput(limits.on.fault(in: step.setpoints) ?? limits.off.fault(in: step.setpoints) ?? "")
         }
         let sign: Double = limits.raisesValue ? 1 : -1
-        guard sign * numbers[0] <= sign * numbers[1] else { return .noInput("its limits are the wrong way round") }
-        let known = inputs(values, step)
-        let fresh = known.filter { step.now - $0.time <= rule.maximumAge }
-        guard let input = fresh.first else {
-            let isEarly = known.isEmpty && step.now - since <= rule.maximumAge
-            return isEarly
-                ? .awaitingInput("\(series) has not been seen yet")
-                : .noInput("\(series) is silent for \(rule.maximumAge.text)")
+        guard sign * on <= sign * off else { return .noInput("its limits are the wrong way round") }
+        switch Input(series, maximumAge: rule.maximumAge, for: relay, values, step) {
+        case .unseen where step.now - since <= rule.maximumAge: return .awaitingInput("\(series) has not been seen yet")
+        case .unseen: return .noInput(Input.silence(of: series, rule.maximumAge))
+        case .unusable(let cause): return .noInput(cause)
+        case .value(let value, let time):
+            if sign * value < sign * on { return .start(time) }
+            return sign * value > sign * off ? .stop(time) : .betweenLimits(time)
         }
-        guard fresh.count == 1 else { return .noInput("several boards have \(series)") }
-        if step.rules.relays.contains(where: { $0.device == rule.device && step.isBlind($0, to: input.source) }) {
-            return .noInput(Self.noNetwork)
-        }
-        guard let value = input.number else { return .noInput("\(series) has no usable value") }
-        if sign * value < sign * numbers[0] { return .start(input.time) }
-        return sign * value > sign * numbers[1] ? .stop(input.time) : .betweenLimits(input.time)
-    }
-}
-
-extension SiteSeries {
-    /// `nil` unless the text is `DEVICE/METRIC`.
-    fileprivate init?(description text: String, board: String) {
-        guard let slash = text.lastIndex(of: "/"), let device = DeviceID(validating: String(text[..<slash])) else {
-            return nil
-        }
-        self.init(Series(device: device, metric: String(text[slash...].dropFirst())), board: board)
     }
 }

@@ -90,6 +90,26 @@ enum Demands {
         return nil
     }
 
+    /// Returns why an override cannot switch the relay on now; `nil` if it can.
+    static func protection(of device: String, _ step: Step) -> String? {
+        let isOwn = step.rules.relays.contains { $0.device == device && !$0.isShared }
+        return step.index.relays.last { entry, state in
+            state.device == device && (isOwn ? entry.author == step.name : step.isPresent(entry.author))
+        }?.content.protection.map { "relay \(device) stays off, as \($0)" }
+    }
+
+    /// Ends a lockout after a failed proof. Returns why it cannot be done; `nil` for success.
+    static func reset(_ device: String, _ step: inout Step) -> String? {
+        let isOwn = step.rules.relays.contains { $0.device == device && !$0.isShared }
+        let failures = step.index.records.filter { _, record in
+            record.device == device && record.kind.isFailure && (!isOwn || record.board == step.name)
+        }
+        guard !failures.isEmpty else { return "relay \"\(device)\" has no failure to reset" }
+        step.remove(failures.map(\.entry))
+        step.record("overridden", alarm: "", series: device, text: "the failure of \(device) is reset")
+        return nil
+    }
+
     /// Returns the state that a person holds the relay in. One whose time is over leaves the safe state behind.
     static func activeOverride(of relay: Relay, claims: [LedgerIndex.Item<Demand>], _ step: inout Step) -> Bool? {
         let all = step.index.overrides.filter { applies($0.content.demand, to: relay, step) }

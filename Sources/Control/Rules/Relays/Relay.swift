@@ -1,4 +1,4 @@
-import Duties
+package import Duties
 import Model
 
 /// A device of this gateway with the verbs on and off.
@@ -10,6 +10,12 @@ package struct Relay: Hashable, Sendable {
     /// How long it may take to report a state.
     let timeout: Duration
     let duty: DutyID
+    /// Those that the rules apply. The output service has the minimum times of GPIO outputs, and the interlocks among them.
+    package var protections = Protections()
+    /// `true` if only the gateway that polls it gets its reports.
+    package var isPolled = false
+    /// The duty that the gateways offer which know its protections; `nil` if it has none, or is not shared.
+    package var protectionDuty: DutyID?
 
     package init(_ device: String, isShared: Bool, safeLevel: Bool, timeout: Duration) {
         self.device = device

@@ -6,17 +6,19 @@ import Model
 /// |---|---|
 /// | a new demand | send it, whatever the relay has reported before |
 /// | a run from before the start, of a relay that has not reported yet | ask it, and wait one timeout for its report |
-/// | a state that was reached before a gap, and is not maintained | ask the relay, unless it reports by itself within 10 s |
 /// | no report of that state | send it again after the timeout, which doubles up to 30 s |
-/// | a minimum time | ask again twice a second |
+/// | a protection holds the state back | send it when that ends |
+/// | a minimum time of a GPIO output | send it again twice a second |
 /// | a maintained state is lost | send it again; after 5 s the second time, and then with doubling pauses |
-/// | it has returned to the safe state three times | somebody else wants that: leave it so for 5 min, except for an override |
+/// | it has returned to the safe state three times | somebody else wants that: leave it so for 5 min, except for an override or a protection |
 struct RelayDrive: Sendable {
     struct Goal: Sendable {
         let isOn: Bool
         let reason: String
         var maintains = false
         var isOverride = false
+        /// `true` if a protection keeps the relay off, whatever its `min_on` says.
+        var isForced = false
         var isRelease = false
         /// `true` if the state must not be sent yet, as a peer may have had a reason to end it.
         var isDoubted = false
@@ -26,6 +28,7 @@ struct RelayDrive: Sendable {
         var controls: [String] = []
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
+        var hold: RelayGuard.Hold?
     }
 
     enum Action {
@@ -52,6 +55,7 @@ struct RelayDrive: Sendable {
         /// `true` if the last attempt is known to have had no effect.
         var isLastAttemptVoid = false
         var postponedAt: Duration?
+        var hold: RelayGuard.Hold?
     }
 
     private static let longestPause = Duration.seconds(30)
@@ -59,14 +63,11 @@ struct RelayDrive: Sendable {
     static let patience = Duration.seconds(30)
     /// A state that has lasted this long ends the counting of restorations.
     private static let calmTime = Duration.seconds(300)
-    /// Relays report when they connect, and that is often just after the start of the gateway.
-    private static let reportTime = Duration.seconds(10)
     private static let restorationLimit = 3
 
     var relay: Relay
     private(set) var reported: Bool?
     var position: RelayPosition
-    private let startedAt: Duration
     private var notReadyReason: String? = "not connected yet"
     /// When the relay was asked for its state; `nil` if it has connected since.
     private var askedAt: Duration?
@@ -88,7 +89,6 @@ struct RelayDrive: Sendable {
     /// - Parameter lastReport: What the ledger has of the relay.
     init(_ relay: Relay, lastReport: Bool?, now: Duration) {
         self.relay = relay
-        startedAt = now
         position = RelayPosition(lastReport: lastReport, now: now)
     }
 
@@ -164,8 +164,7 @@ struct RelayDrive: Sendable {
         let failedSince = failure.take().flatMap { $0.isOn == goal?.isOn ? $0.since : nil }
         guard let goal, isNeeded else {
             reached = nil
-            guard goal != nil, reported == nil, now - startedAt >= Self.reportTime else { return actions }
-            return actions + ask(now: now)
+            return actions
         }
         let isNew = reached != goal.isOn || goal.unconfirmed.contains { !served.contains($0) }
         served = goal.unconfirmed
@@ -173,16 +172,18 @@ struct RelayDrive: Sendable {
             begin(goal, isRestoration: !isNew && isFresh, run: run, now: now)
             if let failedSince { pursuit?.since = failedSince }
         }
+        if notReadyReason == nil, goal.hold?.isWaiting == true { pursuit?.since = now }
+        pursuit?.hold = goal.hold
         guard var current = pursuit else { return actions }
         if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 {
             pursuit = nil
             reached = goal.isOn
             return actions + (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]
         }
-        if goal.isOverride, current.attempts == 0 {
-            current.nextAttempt = min(current.nextAttempt, restoredAt + .seconds(5))
+        if goal.isOverride || goal.isForced, current.attempts == 0 {
+            current.nextAttempt = min(current.nextAttempt, restoredAt + .seconds(goal.isForced ? 1 : 5))
         }
-        guard notReadyReason == nil, current.nextAttempt <= now else { return actions }
+        guard notReadyReason == nil, goal.hold == nil, current.nextAttempt <= now else { return actions }
         if goal.awaitsReport, now < (askedAt ?? now) + relay.timeout { return actions + ask(now: now) }
         if current.attempts == 0 { actions.append(audit(current, .attempt)) }
         if !exchange(&current.isLastAttemptVoid, with: false), goal.isOn { position.mayBeOn(now: now) }
@@ -229,7 +230,7 @@ struct RelayDrive: Sendable {
     /// Why the wanted state is not confirmed; `nil` if it is.
     var obstacle: String? {
         guard let pursuit else { return nil }
-        if let notReadyReason { return notReadyReason }
+        if let cause = notReadyReason ?? pursuit.hold?.obstacle { return cause }
         switch pursuit.answer {
         case .otherState: return "it reports \(pursuit.isOn ? "off" : "on")"
         case .refused(let reason): return reason
@@ -238,14 +239,26 @@ struct RelayDrive: Sendable {
         }
     }
 
+    /// `true` while the relay must go off, and nothing but itself is in the way.
+    var isStopping: Bool { pursuit?.isOn == false && pursuit?.hold == nil }
+
+    /// `true` if the relay itself has not followed for long.
+    func isFaulty(now: Duration) -> Bool { pursuit?.hold?.isInterlock != true && trouble(now: now) != nil }
+
+    private func trouble(now: Duration) -> (isOn: Bool, since: Duration, obstacle: String)? {
+        var trouble = failure
+        if let pursuit, let obstacle {
+            trouble = (pursuit.isOn, max(pursuit.postponedAt ?? pursuit.since, pursuit.since), obstacle)
+        }
+        return trouble.flatMap { now - $0.since > max(Self.patience, relay.timeout) ? $0 : nil }
+    }
+
     func condition(now: Duration) -> Condition? {
         let device = relay.device
         if restorations >= Self.restorationLimit, reached != nil {
             return Condition(.relayConflict, device, "something else keeps switching relay \(device) back")
         }
-        var trouble = failure
-        if let pursuit, let obstacle { trouble = (pursuit.isOn, pursuit.postponedAt ?? pursuit.since, obstacle) }
-        guard let trouble, now - trouble.since > max(Self.patience, relay.timeout) else { return nil }
+        guard let trouble = trouble(now: now) else { return nil }
         return Condition(
             .relayNotFollowing, device,
             "relay \(device) should be \(trouble.isOn ? "on" : "off"), but \(trouble.obstacle)")

@@ -1,8 +1,8 @@
 package import Model
 
-/// A value on which a control or an active alarm of a relay rests.
+/// A value on which a control, a protection or an active alarm of a relay rests.
 package struct RelayInput: Hashable, Sendable {
-    /// `control heating`, or `alarm frost`.
+    /// `control heating`, `alarm frost`, `requires` or `proof`.
     package let rule: String
     package let series: Series
     /// `nil` if the series has no usable value.

@@ -1,25 +1,21 @@
 import Duties
 import Model
 
-/// Decides the state of each relay that this gateway switches: its own, and the shared ones whose duty it holds.
+/// Steers each relay that this gateway switches: its own, and the shared ones whose duty it holds.
 ///
-/// | first that exists | state |
-/// |---|---|
-/// | an override | that of the newest |
-/// | active alarms and controls | that of those that do not ``Wish/yields(to:)``; the safe one if they disagree |
-/// | a release | that of the newest, once |
+///     Controller ─▶ Rotation ─▶ ControlRun ─┐
+///                                  Demands ─┼▶ RelayDecision ─▶ RelayDrive
+///                               RelayGuard ─┴───────────────────────┘
 ///
 /// Invariant: a shared relay gets a state only from the holder of its duty, and only after that has the states of its peers.
 struct RelayMachine: Sendable {
-    /// For an alarm whose rule only another gateway has.
-    private static let defaultMaximumAge = AlarmRule(name: "", series: "").maximumAge
-
-    /// The texts of the keys that controls name, by `BUCKET/KEY`.
-    var setpoints: [String: String] = [:]
     private(set) var conditions: [Condition] = []
     /// Those of the last steering.
     private(set) var presentPeers: [String] = []
+    /// These three have one element for each relay.
     private var drives: [RelayDrive] = []
+    private var guards: [RelayGuard] = []
+    private var series: [RelaySeries] = []
     private var controllers: [Controller] = []
     private var switchings = Switchings()
     private var unserved = UnservedDemands()
@@ -40,12 +36,20 @@ struct RelayMachine: Sendable {
         }
         step.remove(orphans.map(\.entry))
         // A relay must not stay on because its control is gone.
-        for control in old.controls where !new.controls.contains(where: { $0.device == control.device }) {
-            guard let relay = new.relays.first(where: { $0.device == control.device }), switches(relay, step) else {
-                continue
-            }
+        for relay in new.relays where switches(relay, step) {
+            guard let control = old.controls.last(where: { $0.devices.contains(relay.device) }),
+                !new.controls.contains(where: { $0.devices.contains(relay.device) })
+            else { continue }
             step.remove(phases(of: relay, step).map(\.entry))
             release(relay, to: control.safeLevel ?? relay.safeLevel, after: control.name, &step)
+        }
+        guards = new.relays.map { relay in
+            var kept = guards.first { $0.relay.device == relay.device } ?? RelayGuard(relay, now: step.now)
+            kept.relay = relay
+            return kept
+        }
+        series = new.relays.map { relay in
+            series.first { $0.series.device.rawValue == relay.device } ?? RelaySeries(relay.device)
         }
         drives = new.relays.map { relay in
             let last = step.index.relays.last {
@@ -63,8 +67,9 @@ struct RelayMachine: Sendable {
     }
 
     mutating func receive(_ report: RelayReport, of device: String, _ step: inout Step) {
-        guard let place = drives.firstIndex(where: { $0.relay.device == device }) else { return }
+        guard let place = place(of: device) else { return }
         drives[place].receive(report, now: step.now)
+        guards[place].receive(report, now: step.now)
         let relay = drives[place].relay
         switch report {
         case .state where relay.isShared: step.contact.answered(at: step.now, now: step.now)
@@ -85,57 +90,131 @@ struct RelayMachine: Sendable {
     mutating func setReadiness(_ obstacles: [String: String], _ step: inout Step) {
         for relay in step.rules.relays {
             receive(.notReadyReason(obstacles[relay.device]), of: relay.device, &step)
-            if relay.isShared {
+            if relay.isShared, !relay.isPolled {
                 step.directives.append(.duties(.attempt(relay.duty, hasReached: obstacles[relay.device] == nil)))
             }
         }
     }
 
+    /// Returns why a plain command must not be sent; `nil` if it may.
+    mutating func permit(_ device: String, isOn: Bool, _ step: Step) -> String? {
+        guard let place = place(of: device) else { return "its protections are not loaded yet" }
+        guard step.isInformed, switches(drives[place].relay, step) else {
+            return "its protections are passing to another gateway; try again"
+        }
+        return guards[place].permit(isOn: isOn, partners: partners(of: place, step), step)
+    }
+
     // MARK: Steering
 
-    mutating func steer(_ values: CurrentValues, _ step: inout Step) {
+    /// Returns the news of the relays' own series that rules need.
+    mutating func steer(_ values: CurrentValues, _ step: inout Step) -> [RuleInput] {
         // A returning gateway may have demands that the others have ended.
-        guard step.isInformed else { return }
+        guard step.isInformed else { return [] }
         conditions = []
         presentPeers = step.duties.presentPeers
-        for place in drives.indices { steer(place, values, &step) }
+        let own = drives.indices.filter { switches(drives[$0].relay, step) }
+        for place in drives.indices where !own.contains(place) { follow(place, &step) }
+        for place in own { guards[place].update(values, &step) }
+        let runs = runs(among: own, values, &step)
+        var waiting: [String: String] = [:]
+        for place in own {
+            guard steer(place, runs, values, &step)?.isInterlock == true else { continue }
+            for partner in drives[place].relay.protections.interlock { waiting[partner] = drives[place].relay.device }
+        }
+        for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
         conditions += unserved.serve(&step)
-        conditions += controllers.compactMap { idleness(of: $0.rule, step) }
+        conditions += controllers.compactMap { controller in
+            controller.rule.devices.lazy.compactMap { [step] in Self.idleness(of: controller.rule, on: $0, step) }.first
+        }
+        removeStaleEntries(&step)
+        return own.compactMap { series[$0].step(level: guards[$0].times.level, &step) }
+    }
+
+    private func removeStaleEntries(_ step: inout Step) {
         let claims = Set(step.index.claims.map(\.entry.id))
         step.remove(step.index.confirmations.filter { !claims.contains($0.content) }.map(\.entry))
-        let stale = step.index.relays.filter { entry, state in
-            entry.author == step.name
-                ? !step.rules.relays.contains { $0.device == state.device } : step.isDead(entry.author)
+        let states = step.index.relays.filter { entry, state in
+            entry.author == step.name ? place(of: state.device) == nil : step.isDead(entry.author)
         }
-        step.remove(stale.map(\.entry))
+        step.remove(states.map(\.entry))
+        let records = step.index.records.filter { entry, record in
+            entry.author == step.name && place(of: record.device) == nil && step.offerers(of: record.device).isEmpty
+        }
+        step.remove(records.map(\.entry))
         switchings.removeThoseOfFormerRelays(&step)
     }
 
+    private func place(of device: String) -> Int? { drives.firstIndex { $0.relay.device == device } }
+
     private func switches(_ relay: Relay, _ step: Step) -> Bool { !relay.isShared || step.decides(relay.duty) }
 
-    private mutating func steer(_ place: Int, _ values: CurrentValues, _ step: inout Step) {
-        let relay = drives[place].relay
-        let isSwitcher = switches(relay, step)
-        let actions: [RelayDrive.Action]
-        var goal: RelayDrive.Goal?
-        if isSwitcher {
-            switchings.reconcile(&drives[place], &step)
-            // An alarm that does not maintain its state leaves the relay to people, but not to a power cut.
-            if let level = drives[place].position.takeLostLevel() {
-                Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
-                step.ledger.commit()
-            }
-            goal = self.goal(of: relay, at: drives[place].position, values, &step)
-            actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
-        } else {
-            actions = drives[place].follow(stateAtPeers(of: relay, step), now: step.now)
+    /// The guards of the interlocked relays that this gateway switches.
+    private func partners(of place: Int, _ step: Step) -> [RelayGuard] {
+        drives[place].relay.protections.interlock.compactMap { self.place(of: $0) }.map { guards[$0] }.filter {
+            switches($0.relay, step)
         }
+    }
+
+    private mutating func follow(_ place: Int, _ step: inout Step) {
+        let states = stateAtPeers(of: drives[place].relay, step)
+        guards[place].follow(states, step)
+        series[place].leaveToPeer()
+        perform(drives[place].follow(states, now: step.now), at: place, for: nil, &step)
+        if let condition = drives[place].condition(now: step.now) { conditions.append(condition) }
+        show(nil, of: drives[place].relay, &step)
+    }
+
+    /// Returns what holds the wanted state back.
+    private mutating func steer(_ place: Int, _ runs: [ControlRun], _ values: CurrentValues, _ step: inout Step)
+        -> RelayGuard.Hold?
+    {
+        let relay = drives[place].relay
+        switchings.reconcile(&drives[place], &step)
+        // An alarm that does not maintain its state leaves the relay to people, but not to a power cut.
+        if let level = drives[place].position.takeLostLevel() {
+            Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
+            step.ledger.commit()
+        }
+        let partners = partners(of: place, step)
+        let decision = RelayDecision(
+            for: relay, forced: guards[place].forcedGoal(partners: partners, step),
+            runs: runs.filter { $0.rule.devices.contains(relay.device) }, values, &step)
+        var goal = decision.goal
+        if let wanted = goal, !wanted.isForced {
+            goal?.hold = guards[place].hold(isOn: wanted.isOn, partners: partners, step)
+        }
+        guards[place].isWantedOff = goal?.isOn == false
+        let actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
+        perform(actions, at: place, for: goal, &step)
+        if guards[place].takeQuestion(now: step.now), !actions.contains(where: \.reachesRelay) {
+            step.directives.append(.askRelay(relay.device))
+        }
+        let drive = drives[place]
+        if !drive.isStopping, guards[place].takeRenewal(now: step.now) {
+            step.directives.append(.renewTimer(relay.device))
+        }
+        let replacement = Rotation.condition(of: relay, isOn: guards[place].times.level == true, &step)
+        conditions += decision.conditions + guards[place].conditions(step)
+        if let condition = drive.condition(now: step.now) ?? replacement { conditions.append(condition) }
+        let state = RelayState(
+            device: relay.device, wanted: goal?.isOn, reason: goal?.reason, reported: drive.reported,
+            obstacle: goal?.isDoubted == true ? RelayState.doubt : drive.obstacle)
+        show(state, of: relay, &step)
+        return drive.obstacle == nil ? nil : goal?.hold
+    }
+
+    private mutating func perform(
+        _ actions: [RelayDrive.Action], at place: Int, for goal: RelayDrive.Goal?, _ step: inout Step
+    ) {
+        let relay = drives[place].relay
         for action in actions {
             switch action {
             case .send(let isOn):
                 if let goal, drives[place].position.offSince == nil { resumeRuns(of: goal.controls, on: relay, &step) }
                 switchings.record(relay, to: goal, isConfirmed: false, &step)
-                step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn))
+                guards[place].send(isOn: isOn, now: step.now)
+                step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn, isForced: goal?.isForced == true))
             case .ask: step.directives.append(.askRelay(relay.device))
             case .audit(let line): step.directives.append(.audit(line))
             case .confirm(let ids):
@@ -143,15 +222,14 @@ struct RelayMachine: Sendable {
                 Demands.confirm(ids, &step)
             }
         }
-        let drive = drives[place]
-        if let condition = drive.condition(now: step.now) { conditions.append(condition) }
-        let state = RelayState(
-            device: relay.device, wanted: goal?.isOn, reason: goal?.reason, reported: drive.reported,
-            obstacle: goal?.isDoubted == true ? "it waits for a peer or a newer value" : drive.obstacle)
+    }
+
+    /// - Parameter state: `nil` if a peer switches the relay.
+    private func show(_ state: RelayState?, of relay: Relay, _ step: inout Step) {
         let shown = step.index.relays.filter { $0.entry.author == step.name && $0.content.device == relay.device }
-        guard shown.map(\.content) != (isSwitcher ? [state] : []) else { return }
+        guard shown.map(\.content) != [state].compactMap(\.self) else { return }
         step.remove(shown.map(\.entry))
-        if isSwitcher { step.add(.relay(state)) }
+        if let state { step.add(.relay(state)) }
     }
 
     private func stateAtPeers(of relay: Relay, _ step: Step) -> [RelayState] {
@@ -160,82 +238,10 @@ struct RelayMachine: Sendable {
         }.map(\.content)
     }
 
-    private mutating func goal(of relay: Relay, at position: RelayPosition, _ values: CurrentValues, _ step: inout Step)
-        -> RelayDrive.Goal?
-    {
-        let claims = Demands.claims(on: relay, step)
-        let override = Demands.activeOverride(of: relay, claims: claims, &step)
-        let runs = runs(of: relay, at: position, values, &step)
-        let all = runs.map(\.wish) + claims.map { wish(of: $0, on: relay, values, step) }
-        let wishes = all.filter { wish in !all.contains(where: wish.yields) }
-        let winner = wishes.first { $0.isOn == relay.safeLevel } ?? wishes.first
-        var running: [String] = []
-        for run in runs {
-            // A control that yields still limits the run.
-            let hasYielded = all.contains(where: run.wish.yields)
-            let isRunning = override == nil && winner?.isOn == true && (run.wish.isOn || hasYielded)
-            if isRunning { running.append(run.control) }
-            conditions += run.store(isRunning: isRunning, hasYielded: hasYielded, &step)
-        }
-        if let override {
-            let text = "relay \(relay.device) is held \(override ? "on" : "off") by an override"
-            conditions.append(Condition(.relayOverridden, relay.device, text))
-            return RelayDrive.Goal(isOn: override, reason: RelayState.overrideReason, maintains: true, isOverride: true)
-        }
-        let releases = step.index.releases.filter { Demands.applies($0.content, to: relay, step) }
-        guard let winner else {
-            return releases.last.map {
-                RelayDrive.Goal(
-                    isOn: $0.content.isOn, reason: $0.content.source, isRelease: true,
-                    unconfirmed: releases.map(\.entry.id))
-            }
-        }
-        // Otherwise they would wait for the end of the control.
-        if !runs.isEmpty { step.remove(releases.map(\.entry)) }
-        if let loser = wishes.first(where: { $0.isOn != winner.isOn }) {
-            let text =
-                "relay \(relay.device) is \(winner.isOn ? "on" : "off") for \(winner.reason), against \(loser.reason)"
-            conditions.append(Condition(.relayConflict, relay.device, text))
-        }
-        // They must be served when this has ended.
-        Demands.unconfirm(claims.filter { $0.content.isOn != winner.isOn }, &step)
-        let agreeing = wishes.filter { $0.isOn == winner.isOn }
-        let confirmed = Set(step.index.confirmations.map(\.content))
-        return RelayDrive.Goal(
-            isOn: winner.isOn, reason: winner.reason, maintains: agreeing.contains(where: \.maintains),
-            isDoubted: relay.isShared && winner.isOn != relay.safeLevel && agreeing.allSatisfy { isDoubted($0, step) },
-            awaitsReport: runs.contains(where: \.awaitsReport), controls: running,
-            unconfirmed: claims.filter { $0.content.isOn == winner.isOn && !confirmed.contains($0.entry.id) }.map(
-                \.entry.id))
-    }
-
-    private func isDoubted(_ wish: Wish, _ step: Step) -> Bool {
-        guard case .controlValue(let time) = wish.basis else { return false }
-        return step.contact.doubts(valueOf: time)
-    }
-
-    private func wish(of claim: LedgerIndex.Item<Demand>, on relay: Relay, _ values: CurrentValues, _ step: Step)
-        -> Wish
-    {
-        var basis = Wish.Basis.rule
-        if case .alarm(let alarm) = claim.entry.content, !alarm.isSilence, let source = alarm.source {
-            if claim.content.isOn != relay.safeLevel, step.isBlind(relay, to: source) {
-                let reason = "\(claim.content.source), as \(Controller.noNetwork)"
-                return Wish(isOn: relay.safeLevel, reason: reason, basis: .noInput)
-            }
-            let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? Self.defaultMaximumAge
-            if values.isCurrent(source, maximumAge: age, now: step.now) { basis = .alarmValue }
-        }
-        return Wish(
-            isOn: claim.content.isOn, reason: claim.content.source, basis: basis, maintains: claim.content.maintains)
-    }
-
     // MARK: Controls
 
     private func phases(of relay: Relay, _ step: Step) -> [LedgerIndex.Item<ControlPhase>] {
-        step.index.phases.filter {
-            $0.content.device == relay.device && $0.content.board == (relay.isShared ? nil : step.name)
-        }
+        step.index.phases.filter { $0.content.concerns(relay, step) }
     }
 
     private func resumeRuns(of controls: [String], on relay: Relay, _ step: inout Step) {
@@ -246,21 +252,39 @@ struct RelayMachine: Sendable {
         }
     }
 
-    private func runs(of relay: Relay, at position: RelayPosition, _ values: CurrentValues, _ step: inout Step)
-        -> [ControlRun]
-    {
-        let controllers = controllers.filter { $0.rule.device == relay.device }
-        let phases = phases(of: relay, step)
-        // A relay must not stay on because its control was removed while no gateway ran.
-        for (entry, phase) in phases where !controllers.contains(where: { $0.rule.name == phase.control }) {
-            step.remove([entry])
-            if controllers.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
+    /// One for each control of these relays.
+    private func runs(among places: [Int], _ values: CurrentValues, _ step: inout Step) -> [ControlRun] {
+        for place in places { endFormerRuns(on: drives[place].relay, &step) }
+        return controllers.compactMap { controller in
+            let own = controller.rule.devices.compactMap { place(of: $0) }.filter(places.contains)
+            // The duties of its relays move together, but not in one step.
+            guard !own.isEmpty, own.count == controller.rule.devices.count(where: { place(of: $0) != nil }) else {
+                return nil
+            }
+            let relay = Rotation.choose(for: controller.rule, among: own.map { candidate($0, step) }, &step)
+            return ControlRun(
+                controller.rule, of: relay, at: drives[place(of: relay.device) ?? own[0]].position,
+                verdict: controller.verdict(for: relay, values, step),
+                entries: ControlRun.entries(of: controller.rule, on: own.map { drives[$0].relay }, step), step)
         }
-        return controllers.map { controller in
-            ControlRun(
-                controller.rule, of: relay, at: position,
-                verdict: controller.verdict(values, setpoints: setpoints, step),
-                entries: phases.filter { $0.content.control == controller.rule.name }, step)
+    }
+
+    private func candidate(_ place: Int, _ step: Step) -> Rotation.Candidate {
+        let relay = drives[place].relay
+        let override = step.index.overrides.last { Demands.applies($0.content.demand, to: relay, step) }
+        if guards[place].stopCause != nil || override?.content.demand.isOn == false {
+            return Rotation.Candidate(relay: relay, state: .keptOff)
+        }
+        return Rotation.Candidate(
+            relay: relay, state: drives[place].isFaulty(now: step.now) ? .notFollowing : .available)
+    }
+
+    /// A relay must not stay on because its control was removed while no gateway ran.
+    private func endFormerRuns(on relay: Relay, _ step: inout Step) {
+        let names = step.rules.controls.filter { $0.devices.contains(relay.device) }.map(\.name)
+        for (entry, phase) in phases(of: relay, step) where !names.contains(phase.control) {
+            step.remove([entry])
+            if names.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
         }
     }
 
@@ -270,18 +294,29 @@ struct RelayMachine: Sendable {
     }
 
     /// The condition of a control whose relay is missing, or is switched by a gateway that lacks the control.
-    private func idleness(of rule: ControlRule, _ step: Step) -> Condition? {
-        let states = step.index.relays.filter { $0.content.device == rule.device && step.isPresent($0.entry.author) }
+    private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> Condition? {
+        let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
         let cause: String
-        if step.offerers(of: rule.device).isEmpty, !step.rules.relays.contains(where: { $0.device == rule.device }) {
-            cause = "no living gateway has the relay \(rule.device)"
+        if step.offerers(of: device).isEmpty, !step.rules.relays.contains(where: { $0.device == device }) {
+            cause = "no living gateway has the relay \(device)"
         } else if let gateway = states.first?.entry.author,
             states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
         {
-            cause = "\(gateway) switches \(rule.device), and does not have this control"
+            cause = "\(gateway) switches \(device), and does not have this control"
         } else {
             return nil
         }
-        return Condition(.controlUnable, rule.name, "control \(rule.name) does nothing: \(cause)")
+        let effect = rule.devices.count == 1 ? "does nothing" : "lacks a relay"
+        return Condition(.controlUnable, rule.name, "control \(rule.name) \(effect): \(cause)")
+    }
+}
+
+extension RelayDrive.Action {
+    /// `true` if the relay will answer it with its state.
+    fileprivate var reachesRelay: Bool {
+        switch self {
+        case .send, .ask: true
+        case .audit, .confirm: false
+        }
     }
 }

@@ -13,6 +13,8 @@ struct Wish {
         /// A control without its sensor or a limit.
         case noInput
         case outsideSchedule
+        /// A control that runs another of its relays.
+        case standby
     }
 
     let isOn: Bool
@@ -24,7 +26,10 @@ struct Wish {
     func yields(to other: Wish) -> Bool {
         switch (basis, other.basis) {
         case (.outsideSchedule, .outsideSchedule): false
-        case (.outsideSchedule, _), (.noInput, .alarmValue), (.noTime, .alarmValue), (.noTime, .controlValue): true
+        case (.standby, .standby), (.standby, .outsideSchedule): false
+        case (.outsideSchedule, _), (.standby, _), (.noInput, .alarmValue), (.noTime, .alarmValue),
+            (.noTime, .controlValue):
+            true
         default: false
         }
     }

@@ -44,7 +44,7 @@ struct Backlog: Sendable {
     }
 
     private func episodes(of series: Series) -> [Episodes] {
-        rules.filter { $0.series.matches(series) }.map { Episodes(rule: $0) }
+        rules.filter { $0.matches(series) }.map { Episodes(rule: $0) }
     }
 
     /// Returns `true` if the alarms get the reading now.

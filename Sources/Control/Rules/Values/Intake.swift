@@ -15,9 +15,11 @@ struct Intake: Sendable {
     private var seenCopies: Set<RingSnapshot.Entry> = []
 
     mutating func setRules(_ rules: RuleSet, now: Duration) {
-        backlog.setRules(rules.alarms.map(\.rule))
+        setLimits(rules)
         recallsUntil = now + Self.recallTime
     }
+
+    mutating func setLimits(_ rules: RuleSet) { backlog.setRules(rules.alarms.map(\.rule)) }
 
     /// `true` while the ring may get readings from before the start.
     func isRecalling(now: Duration) -> Bool { now < recallsUntil }

@@ -31,6 +31,8 @@ struct Interests: Sendable {
         let duties: [DutyID]
         /// For each of its controls that has the series, an id like that of a duty.
         let controls: [DutyID]
+        /// `true` if a control or a protection of this gateway reads it.
+        let concernsRelays: Bool
         /// `true` if any gateway has a rule for it.
         let isWanted: Bool
         /// `true` if all those rules only ask for silence, so that four readings a second are enough for peers.
@@ -45,11 +47,12 @@ struct Interests: Sendable {
     private var matches: [Series: Match] = [:]
 
     mutating func setRules(_ rules: RuleSet) {
-        let inputs = rules.controls.compactMap(\.series) + rules.derived.flatMap(\.rule.inputs)
+        let inputs =
+            rules.controls.compactMap(\.series) + rules.derived.flatMap(\.rule.inputs) + rules.comparisons.map(\.series)
         own = rules.alarms.map {
             Interest(kind: $0.rule.hasThreshold ? .values : .silence, text: $0.rule.series.pattern)
         }
-        own += inputs.map { Interest(kind: .input, text: $0) }
+        own += Set(inputs).sorted().map { Interest(kind: .input, text: $0) }
         matches = [:]
     }
 
@@ -63,11 +66,13 @@ struct Interests: Sendable {
     mutating func match(_ series: Series, _ rules: RuleSet) -> Match {
         if let known = matches[series] { return known }
         let name = series.description
-        let alarms = series.device == .alarms ? [] : rules.alarms.filter { $0.rule.series.matches(series) }
+        let alarms = rules.alarms.filter { $0.rule.matches(series) }
+        let controls = rules.controls.filter { $0.series == name }
+        let isCompared = rules.relays.contains { $0.protections.comparisons.contains { $0.series == name } }
         let kinds = Set(Set(own + ofPeers.values.joined()).filter { $0.matches(series, named: name) }.map(\.kind))
         let match = Match(
             name: name, duties: alarms.map(\.duty) + rules.derived.filter { $0.rule.inputs.contains(name) }.map(\.duty),
-            controls: rules.controls.filter { $0.series == name }.map(\.id), isWanted: !kinds.isEmpty,
+            controls: controls.map(\.id), concernsRelays: isCompared || !controls.isEmpty, isWanted: !kinds.isEmpty,
             isThinned: kinds == [.silence])
         if matches.count < Limits.series { matches[series] = match }
         return match

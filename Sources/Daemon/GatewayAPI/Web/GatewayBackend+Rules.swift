@@ -28,8 +28,9 @@ extension GatewayBackend {
         json.object { json in
             json.member("name", alarm.name)
             json.member("series", alarm.series.pattern)
-            json.member("above", number: alarm.above)
-            json.member("below", number: alarm.below)
+            json.member("above", number: alarm.above ?? value(at: alarm.aboveKey))
+            json.member("below", number: alarm.below ?? value(at: alarm.belowKey))
+            json.list("except", alarm.except.map(\.pattern))
             json.member("silent_s", alarm.silence?.components.seconds)
             json.member("aggregate", alarm.window == nil ? nil : alarm.aggregate.rawValue)
             json.member("severity", alarm.severity.rawValue)
@@ -39,7 +40,8 @@ extension GatewayBackend {
     private func write(_ control: ControlRule, to json: inout JSONWriter) {
         json.object { json in
             json.member("name", control.name)
-            json.member("device", control.device)
+            json.member("device", control.devices.first)
+            json.list("devices", control.devices)
             json.member("series", control.series)
             json.member("scheduled", control.schedule != nil)
             json.key("limits")
@@ -51,14 +53,16 @@ extension GatewayBackend {
         }
     }
 
-    private func write(_ limit: ControlRule.Limit, named name: String, to json: inout JSONWriter) {
+    private func value(at key: String?) -> Double? { key.flatMap(parts.control.text).flatMap(Threshold.number) }
+
+    private func write(_ limit: Threshold, named name: String, to json: inout JSONWriter) {
         var value: Double?
         var place: [String] = []
         switch limit {
         case .number(let number): value = number
         case .state(let path):
             place = path.split(separator: "/", maxSplits: 1).map(String.init)
-            value = parts.control.text(at: path).flatMap { ControlRule.Limit.number(in: $0) }
+            value = self.value(at: path)
         }
         json.object { json in
             json.member("name", name)

@@ -15,6 +15,8 @@ protocol Actuator: AnyObject, Sendable {
     var remark: String? { get }
     /// Throws if the device has no such verb, or the argument does not fit it.
     func check(_ command: Command) throws(Refusal)
+    /// The level to which the command switches the relay; `nil` if it does something else.
+    func level(after command: Command) -> Bool?
     /// Sends the command once. Returns `false` if it is certain that nothing was sent.
     func send(_ command: Command, ticket: UInt64, before: MonotonicInstant) -> Bool
 }
@@ -26,6 +28,8 @@ extension OutputDriver: Actuator {
     func check(_ command: Command) throws(Refusal) {
         _ = try OutputAction(verb: command.verb, argument: command.argument)
     }
+
+    func level(after command: Command) -> Bool? { command.verb != "off" }
 
     func send(_ command: Command, ticket: UInt64, before: MonotonicInstant) -> Bool {
         perform(ticket: ticket, verb: command.verb, argument: command.argument, before: before)
@@ -57,6 +61,12 @@ final class MQTTActuator: Actuator {
         _ = try output.message(verb: command.verb, argument: command.argument)
     }
 
+    func level(after command: Command) -> Bool? {
+        (try? output.message(verb: command.verb, argument: command.argument)).flatMap {
+            output.level(of: .text($0.state))
+        }
+    }
+
     /// Shelly's firmware keeps ids as signed numbers of 32 bits.
     private static func request(of ticket: UInt64) -> UInt32 { UInt32(ticket & 0x7FFF_FFFF) }
 
@@ -66,6 +76,19 @@ final class MQTTActuator: Actuator {
                 verb: command.verb, argument: command.argument, request: Self.request(of: ticket))
         else { return false }
         state.withLock { $0.awaited = (ticket, message.state) }
+        return publish(message, isOn: level(after: command) == true, before: before)
+    }
+
+    /// Repeats `on`, and leaves a command that waits for its answer alone.
+    func renewTimer(before: MonotonicInstant) {
+        guard let message = try? output.message(verb: "on", argument: nil, request: 0) else { return }
+        _ = publish(message, isOn: true, before: before)
+    }
+
+    private func publish(_ message: MQTTOutput.Verb, isOn: Bool, before: MonotonicInstant) -> Bool {
+        if isOn, let (topic, payload) = output.timerSetting {
+            guard link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before) else { return false }
+        }
         return link.sendOnce(topic: output.topic, payload: Array(message.payload.utf8), before: before)
     }
 

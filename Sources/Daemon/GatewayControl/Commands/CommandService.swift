@@ -1,6 +1,7 @@
 import Commands
 import Environment
 import Model
+import OutputService
 import Outputs
 import Rules
 import SharedState
@@ -32,6 +33,9 @@ final class CommandService: Sendable {
         var switches: [String: (ticket: UInt64, isOn: Bool)] = [:]
         /// The ticket of each device's last command, if that switches it.
         var plainSwitches: [String: UInt64] = [:]
+        /// The relays that a command may switch only if the rules permit it.
+        var protected: Set<String> = []
+        var orderHandler = ControlService.noRules
     }
 
     /// For the rules. They repeat a state whose report was dropped.
@@ -62,6 +66,13 @@ final class CommandService: Sendable {
         }
     }
 
+    func setProtected(_ devices: Set<String>) { state.withLock { $0.protected = devices } }
+
+    var orderHandler: ControlService.OrderHandler {
+        get { state.withLock { $0.orderHandler } }
+        set { state.withLock { $0.orderHandler = newValue } }
+    }
+
     var notReadyReasons: [(key: String, value: String)] { state.withLock { $0.machine.notReadyReasons } }
     /// The commands that this gateway has accepted, by their final states.
     var outcomes: [String: Int] { state.withLock { $0.outcomes } }
@@ -89,18 +100,37 @@ final class CommandService: Sendable {
         if line.stage != .attempt { state.withLock { $0.outcomes[line.stage.rawValue, default: 0] += 1 } }
     }
 
-    /// Other relays report their state by themselves.
-    func askRelay(_ device: String) { (state.withLock { $0.targets[device]?.actuator } as? MQTTActuator)?.askState() }
+    /// Polled relays report their state by themselves.
+    func askRelay(_ device: String) {
+        let actuator = state.withLock { $0.targets[device]?.actuator }
+        (actuator as? MQTTActuator)?.askState()
+        if let isOn = (actuator as? OutputDriver)?.level { relayReports.offer((device, .state(isOn: isOn))) }
+    }
+
+    func renewTimer(of device: String) {
+        guard let actuator = state.withLock({ $0.targets[device]?.actuator }) as? MQTTActuator else { return }
+        actuator.renewTimer(before: Self.deadline(for: actuator))
+    }
+
+    private static func deadline(for actuator: any Actuator) -> MonotonicInstant {
+        MonotonicInstant(nanoseconds: (Alarm.now + actuator.timeout).nanoseconds)
+    }
 
     /// Sends a wanted state. It needs no claim, as it may be sent any number of times.
-    func switchRelay(_ device: String, isOn: Bool) {
+    ///
+    /// - Parameter isForced: `true` for an `off` that must not wait for the `min_on` of a GPIO output.
+    func switchRelay(_ device: String, isOn: Bool, isForced: Bool) {
         let ticket = UInt64.random(in: .min ... .max)
         state.withLock { state in
             guard let actuator = state.targets[device]?.actuator else { return }
             state.switches[device] = (ticket, isOn)
-            let deadline = MonotonicInstant(nanoseconds: (Alarm.now + actuator.timeout).nanoseconds)
-            let isSent = actuator.send(
-                Command(id: "", device: device, verb: isOn ? "on" : "off"), ticket: ticket, before: deadline)
+            let command = Command(id: "", device: device, verb: isOn ? "on" : "off")
+            let isSent =
+                if isForced, let output = actuator as? OutputDriver {
+                    output.stop(ticket: ticket)
+                } else {
+                    actuator.send(command, ticket: ticket, before: Self.deadline(for: actuator))
+                }
             if let reason = isSent ? actuator.remark : "the connection was lost" {
                 relayReports.offer((device, .refused(reason)))
             }
@@ -146,20 +176,34 @@ final class CommandService: Sendable {
                 }
             case .perform(let ticket, let command, let before):
                 let deadline = MonotonicInstant(nanoseconds: before.nanoseconds)
-                let actuator = state.targets[command.device]?.actuator
-                state.plainSwitches[command.device] = ["on", "off", "pulse"].contains(command.verb) ? ticket : nil
-                if actuator?.send(command, ticket: ticket, before: deadline) == true {
-                    if let remark = actuator?.remark {
-                        step(.remark(device: command.device, ticket: ticket, remark), &state)
-                    }
+                guard state.protected.contains(command.device),
+                    let isOn = state.targets[command.device]?.actuator.level(after: command)
+                else {
+                    send(command, ticket: ticket, before: deadline, &state)
                     continue
                 }
-                step(
-                    .reported(
-                        device: command.device, ticket: ticket,
-                        CommandOutcome(.failed, "not sent: the connection was lost")), &state)
+                Task.detached { await self.sendIfPermitted(command, isOn: isOn, ticket: ticket, before: deadline) }
             }
         }
         state.alarm.set(state.machine.nextTick) { [weak self] in self?.handle(.tick) }
+    }
+
+    private func sendIfPermitted(_ command: Command, isOn: Bool, ticket: UInt64, before: MonotonicInstant) async {
+        let refusal = await orderHandler(.command(device: command.device, isOn: isOn))
+        state.withLock { state in
+            guard let refusal else { return send(command, ticket: ticket, before: before, &state) }
+            step(
+                .reported(device: command.device, ticket: ticket, CommandOutcome(.failed, refusal.description)), &state)
+        }
+    }
+
+    private func send(_ command: Command, ticket: UInt64, before: MonotonicInstant, _ state: inout State) {
+        let actuator = state.targets[command.device]?.actuator
+        state.plainSwitches[command.device] = actuator?.level(after: command) == nil ? nil : ticket
+        guard actuator?.send(command, ticket: ticket, before: before) == true else {
+            let outcome = CommandOutcome(.failed, "not sent: the connection was lost")
+            return step(.reported(device: command.device, ticket: ticket, outcome), &state)
+        }
+        if let remark = actuator?.remark { step(.remark(device: command.device, ticket: ticket, remark), &state) }
     }
 }

@@ -29,6 +29,8 @@ final class DriverActuator: Actuator {
 
     func check(_ command: Command) throws(Refusal) { try taker.check(verb: command.verb, argument: command.argument) }
 
+    func level(after command: Command) -> Bool? { taker.level(afterVerb: command.verb, argument: command.argument) }
+
     func send(_ command: Command, ticket: UInt64, before: MonotonicInstant) -> Bool {
         orders.withLock { orders in
             guard orders.count < Self.orderLimit else { return false }

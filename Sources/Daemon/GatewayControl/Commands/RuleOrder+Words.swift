@@ -6,7 +6,7 @@ package import Rules
 
 extension RuleOrder {
     /// Reads an order as MQTT has it: `ack PATTERN` or `silence DURATION PATTERN` for the device `(alarms)`, and `override on DURATION`,
-    /// `override off DURATION` or `override end` for a relay.
+    /// `override off DURATION`, `override end` or `override reset` for a relay.
     package init(_ words: [String], for device: String) throws(Refusal) {
         let isAlarms = device == DeviceID.alarms.rawValue
         switch (words.first, words.count) {
@@ -14,6 +14,7 @@ extension RuleOrder {
         case ("silence", 3...) where isAlarms:
             self = try .silence(Self.pattern(words[2...]), length: Self.length(words[1], least: .zero))
         case ("override", 2) where !isAlarms && words[1] == "end": self = .endOverride(device: device)
+        case ("override", 2) where !isAlarms && words[1] == "reset": self = .reset(device: device)
         case ("override", 3) where !isAlarms && SwitchState(rawValue: words[1]) != nil:
             self = .override(
                 device: device, isOn: words[1] == "on", length: try Self.length(words[2], least: .seconds(1)))
@@ -21,7 +22,7 @@ extension RuleOrder {
             throw Refusal(
                 isAlarms
                     ? "write ack ALARM, or silence DURATION ALARM"
-                    : "an override is on or off with a duration such as 2h, or end")
+                    : "an override is on or off with a duration such as 2h, or end, or reset")
         }
     }
 

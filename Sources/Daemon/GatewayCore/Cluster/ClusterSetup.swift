@@ -65,6 +65,8 @@ package enum ClusterFeature {
     package static let control: UInt64 = 4
     /// Takes part in the duties and the configuration of a site.
     package static let site: UInt64 = 8
+    /// Knows the protections of relays, the conditions of alarms, and derived means.
+    package static let protections: UInt64 = 16
 }
 
 /// The parts of the gossiped state. Raw values are part of the protocol.

@@ -3,6 +3,7 @@ import Environment
 import GatewayControl
 import GatewayLog
 import GatewayRuntime
+import GatewaySetup
 import Logging
 import Model
 import Posix
@@ -113,7 +114,7 @@ package final class SiteFiles: Sendable {
     ///   - isForced: `true` accepts a change that interrupts the site.
     /// - Returns: Its key and its notes; or its faults.
     func apply(
-        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool
+        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool, upgrades: UpgradeCheck
     ) async throws(ControlError) -> Result<(key: SiteVersion.Key, notes: [String]), ConfigurationFaults> {
         await turn.enter()
         defer { turn.leave() }
@@ -155,6 +156,9 @@ package final class SiteFiles: Sendable {
         if let name = new.site?.name, site.link.names.known.contains(name) {
             throw ControlError(
                 .conflict, "the site has the name of the gateway \(name)", hint: "give the site another `name`")
+        }
+        if let refusal = upgrades.refusal(ofSiteFileIn: new) {
+            throw ControlError(.conflict, refusal, hint: "covey cluster forget NAME removes one that is gone for good")
         }
         if !isForced, let interruption = change.interruption {
             throw ControlError(.conflict, interruption, hint: "--force applies it anyway")

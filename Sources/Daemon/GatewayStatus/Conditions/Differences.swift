@@ -27,7 +27,7 @@ struct Differences {
     }
 
     /// Keys of the configuration, each with `true` if the two gateways have the same value.
-    private typealias Comparison = KeyValuePairs<String, Bool>
+    private typealias Agreement = KeyValuePairs<String, Bool>
 
     let own: Side
     let peer: Side
@@ -60,8 +60,8 @@ struct Differences {
         return candidates.first { $0.id == element.id } ?? candidates.first
     }
 
-    private func difference(of subject: String, _ comparison: Comparison, consequence: String = "") -> Condition? {
-        let keys = comparison.filter { !$0.value }.map(\.key).joined(separator: ", ")
+    private func difference(of subject: String, _ agreement: Agreement, consequence: String = "") -> Condition? {
+        let keys = agreement.filter { !$0.value }.map(\.key).joined(separator: ", ")
         guard !keys.isEmpty else { return nil }
         return Condition(.configurationDiffers, subject, "\(subject) differs between \(pair) in \(keys)\(consequence)")
     }
@@ -84,14 +84,18 @@ struct Differences {
         own.configuration.monitoring.alarms.compactMap { ours in
             let other = peer.configuration.monitoring.alarms.first { $0.name == ours.name }
             guard other != ours,
-                let series = seriesOfPeer(among: shared, where: { $0.device != .alarms && ours.series.matches($0) })
+                let series = seriesOfPeer(among: shared, where: { ours.matches($0) })
             else { return nil }
             guard let other else { return absence(of: "alarm \(ours.name)", for: series) }
             return difference(
                 of: "alarm \(ours.name)",
                 [
-                    "series": ours.series == other.series, "above": ours.above == other.above,
-                    "below": ours.below == other.below, "hysteresis": ours.hysteresis == other.hysteresis,
+                    "series": ours.series == other.series,
+                    "above": ours.above == other.above && ours.aboveKey == other.aboveKey,
+                    "below": ours.below == other.below && ours.belowKey == other.belowKey,
+                    "except": ours.except == other.except, "when": ours.when == other.when,
+                    "unless": ours.unless == other.unless,
+                    "schedule": ours.schedule == other.schedule, "hysteresis": ours.hysteresis == other.hysteresis,
                     "hold": ours.hold == other.hold, "silent": ours.silence == other.silence,
                     "window": ours.window == other.window, "aggregate": ours.aggregate == other.aggregate,
                     "its notifiers": Set(ours.notify) == Set(other.notify), "command": ours.command == other.command,
@@ -123,6 +127,8 @@ struct Differences {
                 of: "the device of \(ours.mqtt?.subscriptions.first ?? ours.id)",
                 [
                     "id": ours.id == other.id, "rules": ours.rules == other.rules,
+                    "its protections": !ours.acceptsCommands || !other.acceptsCommands
+                        || ours.protections == other.protections,
                     "decoder": ours.mqtt?.decoder == other.mqtt?.decoder,
                     "the keys of its decoder": ours.mqtt?.decoding == other.mqtt?.decoding,
                 ], consequence: ours.id == other.id ? "" : ", so each message is stored twice")

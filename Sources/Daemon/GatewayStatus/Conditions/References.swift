@@ -54,7 +54,7 @@ package struct References {
     }
 
     package var conditions: [Condition] {
-        let unmatched = alarms + controls + derivedInputs + filters + deviceKeys + commands + verbs
+        let unmatched = alarms + controls + comparedSeries + derivedInputs + filters + deviceKeys + commands + verbs
         return unmatched.conditions(.matchesNothing, limit: Self.limit, others: { "\($0) more names match nothing" }) {
             Condition(.matchesNothing, $0.subject, $0.text, remedy: $0.remedy())
         } + unusableInputs
@@ -96,6 +96,20 @@ package struct References {
         configuration.monitoring.controls.compactMap { control in
             control.series.flatMap { unmatched(Glob($0), of: "control \(control.name)", key: "series", isExact: true) }
         }
+    }
+
+    private var comparisons: [(subject: String, comparison: Comparison)] {
+        let relays = configuration.devices.flatMap { device in
+            device.protections.comparisons.map { ("relay \(device.id)", $0) }
+        }
+        return relays
+            + configuration.monitoring.alarms.flatMap { alarm in
+                (alarm.when + alarm.unless).map { ("alarm \(alarm.name)", $0) }
+            }
+    }
+
+    private var comparedSeries: [Unmatched] {
+        comparisons.compactMap { unmatched(Glob($0.comparison.series), of: $0.subject, key: "series", isExact: true) }
     }
 
     private var derivedInputs: [Unmatched] {
@@ -204,9 +218,9 @@ package struct References {
 
     private var unusableInputs: [Condition] {
         guard !texts.isEmpty else { return [] }
-        let limits = configuration.monitoring.alarms.filter { $0.above != nil || $0.below != nil }.compactMap { alarm in
+        let limits = configuration.monitoring.alarms.filter(\.hasThreshold).compactMap { alarm in
             // A wide pattern may include texts beside the numbers that it is meant for.
-            let matched = series.filter(alarm.series.matches)
+            let matched = series.filter(alarm.matches)
             return matched.allSatisfy(texts.contains) ? matched.first.map { ("alarm \(alarm.name)", $0) } : nil
         }
         let inputs = configuration.monitoring.derived.compactMap { rule in
@@ -214,7 +228,10 @@ package struct References {
                 ("derived \(rule.name)", $0)
             }
         }
-        return (limits + inputs).conditions(.inputUnusable, others: { "\($0) more rules get texts" }) {
+        let compared = comparisons.compactMap { subject, comparison in
+            texts.first { $0.description == comparison.series }.map { (subject, $0) }
+        }
+        return (limits + inputs + compared).conditions(.inputUnusable, others: { "\($0) more rules get texts" }) {
             subject, series in
             Condition(.inputUnusable, subject, "\(subject) needs numbers, but \(series) has a text")
         }

@@ -16,7 +16,8 @@ struct RelaysCommand: ParsableCommand {
             .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("FOR", least: 16),
         ])
         for relay in relays {
-            let until = relay["override_until_t"]?.integer.map { ", until " + LocalTime(Milliseconds($0)).full } ?? ""
+            let preposition = relay["protection"]?.string == nil ? ", until " : "; an override lasts until "
+            let until = relay["override_until_t"]?.integer.map { preposition + LocalTime(Milliseconds($0)).full } ?? ""
             let cells = ["device", "gateway", "reported", "wanted"].map { relay[$0]?.string ?? "–" }
             table.rows.append((cells + [relay.text("reason") + until]).map { Cell($0) })
             table.note(relay["obstacle"]?.string)
@@ -36,20 +37,21 @@ struct RelaysCommand: ParsableCommand {
 
 struct OverrideCommand: ParsableCommand {
     enum Verb: String, ExpressibleByArgument, CaseIterable {
-        case on, off, end
+        case on, off, end, reset
     }
 
     static let configuration = CommandConfiguration(
         commandName: "override", abstract: "Hold a relay on or off for a time, whatever its alarms and controls want.",
         discussion: """
-            It needs no majority, but waits for minimum times and interlocks. Afterwards the rules decide again, and without any the \
-            relay gets its safe state. Exits with 1 if the relay has not confirmed it yet; the gateways go on trying.
+            It needs no majority, but waits for minimum times and interlocks, and `requires` and `proof` outrank it. Afterwards the \
+            rules decide again, and without any the relay gets its safe state. reset ends the lockout after a failed proof. \
+            Exits with 1 if the relay has not confirmed it yet; the gateways go on trying.
             """)
 
     @Argument(help: "The device's id.")
     var device: String
 
-    @Argument(help: "on, off, or end.")
+    @Argument(help: "on, off, end, or reset.")
     var verb: Verb
 
     @Option(name: .customLong("for"), help: ArgumentHelp("Such as 2h; at most 31d.", valueName: "duration"))
@@ -58,8 +60,8 @@ struct OverrideCommand: ParsableCommand {
     @OptionGroup var options: RuleOptions
 
     func validate() throws {
-        guard (verb == .end) == (length == nil) else {
-            throw ValidationError("on and off need --for, such as --for 2h; end has none")
+        guard (verb == .on || verb == .off) == (length != nil) else {
+            throw ValidationError("on and off need --for, such as --for 2h; end and reset have none")
         }
     }
 
@@ -71,6 +73,7 @@ struct OverrideCommand: ParsableCommand {
         let answer = try options.show("POST", target("/v1/override", globs: [], parameters)) {
             own($0).isEmpty ? [] : RelaysCommand.lines(own($0), $1)
         }
+        guard verb != .reset else { return }
         let isConfirmed = own(answer).contains { relay in
             relay["obstacle"]?.string == nil
                 && (verb == .end || relay.text("wanted") == verb.rawValue && relay["override_until_t"]?.integer != nil)

@@ -220,14 +220,14 @@ extension World {
                 site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
                 let series = Series(device: DeviceID(line.device), metric: "command")
                 submit([Reading(series: series, stamp: stamp(gateway), value: .text(line.text))], at: gateway)
-            case .switchRelay(PlantDevice.pump.rawValue, let isOn): switchPump(isOn: isOn, from: gateway, site)
-            case .switchRelay(PlantDevice.drain.rawValue, let isOn): switchDrain(isOn: isOn, from: gateway, site)
-            case .switchRelay(_, let isOn): switchHeater(isOn: isOn, from: gateway, site)
+            case .switchRelay(PlantDevice.pump.rawValue, let isOn, _): switchPump(isOn: isOn, from: gateway, site)
+            case .switchRelay(PlantDevice.drain.rawValue, let isOn, _): switchDrain(isOn: isOn, from: gateway, site)
+            case .switchRelay(_, let isOn, _): switchHeater(isOn: isOn, from: gateway, site)
             case .askRelay(let device):
                 if device == PlantDevice.pump.rawValue { switchPump(isOn: nil, from: gateway, site) }
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
-            case .command: break
+            case .command, .renewTimer: break
             }
         }
     }

@@ -26,7 +26,7 @@ package enum LineProbe {
     package static func levels(of configuration: GatewayConfiguration) async throws -> [Level] {
         var levels: [Level] = []
         for device in configuration.devices {
-            guard let source = device.gpio, source.output == nil else { continue }
+            guard let source = device.gpio, !source.isOutput else { continue }
             let place = "\(source.line.chip) line \(source.line.line)"
             do {
                 let sample = try await source.firstSample(within: .seconds(1))

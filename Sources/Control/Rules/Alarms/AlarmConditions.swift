@@ -1,0 +1,82 @@
+import Model
+
+/// Applies `when`, `schedule` and `unless` to the alarms of one rule.
+///
+/// | situation | a new alarm | an active alarm |
+/// |---|---|---|
+/// | `when` is false, or it is outside the schedule | none; `hold` and `silent` count from the end of that | ends |
+/// | `when` is unknown | none, and that is a fault | stays |
+/// | `unless` is true, or was within `unless_after` | waits, at most for `unless_for` | stays |
+/// | `unless` is unknown, or the time is | begins | stays |
+struct AlarmConditions: Sendable {
+    private enum State {
+        case armed
+        case disarmed(cause: String)
+        case unknown(Evaluation.Unknown)
+    }
+
+    private var state = State.armed
+    /// The end of the last time in which it was disarmed. An unknown condition must not restart `hold` again and again.
+    private var armedAt: Duration?
+    /// The last time in which `unless` was true, until the update that has found it false.
+    private var suppression: ClosedRange<Duration>?
+    private var isUnlessTrue = false
+    /// `true` if an unknown condition has held an alarm back since the last update.
+    private var isHiding = false
+
+    mutating func update(_ rule: AlarmRule, _ values: CurrentValues, _ step: Step) {
+        let when = Evaluation(rule.when, maximumAge: rule.maximumAge, for: nil, values, step)
+        isHiding = false
+        if disarmingCause != nil { armedAt = step.now }
+        if step.siteTime.isTrusted, rule.schedule?.contains(step.wall) == false {
+            state = .disarmed(cause: "is outside the alarm's schedule")
+        } else if let failed = when.failed {
+            state = .disarmed(cause: "is watched only when \(failed)")
+        } else {
+            state = when.unknown.map(State.unknown) ?? .armed
+        }
+        let wasTrue = isUnlessTrue
+        isUnlessTrue =
+            !rule.unless.isEmpty && Evaluation(rule.unless, maximumAge: rule.maximumAge, for: nil, values, step).isTrue
+        if wasTrue, let start = suppression?.lowerBound {
+            suppression = start...step.now
+        } else if isUnlessTrue {
+            suppression = step.now...step.now
+        }
+    }
+
+    /// The detail of an alarm that ends by its conditions; `nil` if they end none.
+    var disarmingCause: String? { if case .disarmed(let cause) = state { cause } else { nil } }
+
+    /// Returns `true` if an alarm may begin.
+    ///
+    /// - Parameter onset: The time from its first sign until it was due without conditions.
+    mutating func admits(_ onset: ClosedRange<Duration>, by rule: AlarmRule, at time: Duration) -> Bool {
+        if let armedAt, time - armedAt < onset.upperBound - onset.lowerBound { return false }
+        switch state {
+        case .disarmed: return false
+        case .unknown:
+            isHiding = true
+            return false
+        case .armed:
+            guard let suppression, isUnlessTrue || time - suppression.upperBound < rule.suppressionAfter else {
+                return true
+            }
+            // A condition that goes on and off must not hide the alarm for longer either.
+            return time - min(suppression.lowerBound, onset.upperBound) >= rule.longestSuppression
+        }
+    }
+
+    /// The same for a violation that is over. One that has ended with the message that arms the alarm does not count.
+    mutating func admits(_ missed: AlarmEvidence.Missed, by rule: AlarmRule) -> Bool {
+        admits(missed.since...missed.since + rule.hold, by: rule, at: missed.endedAt - .milliseconds(1))
+    }
+
+    /// Why the rule may miss an alarm; `nil` if it will not.
+    ///
+    /// - Parameter isEarly: `true` while the first reading of a series may still be on its way.
+    func fault(isEarly: Bool) -> String? {
+        guard case .unknown(let unknown) = state, isHiding || !isEarly || !unknown.isUnseen else { return nil }
+        return "it needs \(unknown.comparison), and \(unknown.cause)"
+    }
+}

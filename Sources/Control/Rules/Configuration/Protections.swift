@@ -1,0 +1,29 @@
+/// The keys of a `[[device]]` that protect the equipment at its relay.
+package struct Protections: Hashable, Sendable {
+    package var minimumOn = Duration.zero
+    package var minimumOff = Duration.zero
+    /// The relays that must be off while this one is on.
+    package var interlock: [String] = []
+    /// How long those must have been off.
+    package var interlockPause = Duration.zero
+    /// The relay is off unless all of them hold.
+    package var requirements: [Comparison] = []
+    /// All of them must hold while the relay is on, except for ``proofTime``.
+    package var proof: [Comparison] = []
+    package var proofTime = Duration.seconds(30)
+    /// The pause after a failed proof; `nil` waits for a person.
+    package var retryDelay: Duration? = .seconds(1200)
+    /// An older value in a condition is unknown.
+    package var maximumAge = Duration.seconds(600)
+    /// The device switches off by itself this long after the last `on`.
+    package var deadManTimer: Duration?
+
+    package init() {}
+
+    package var isEmpty: Bool { self == Protections() }
+
+    package var comparisons: [Comparison] { requirements + proof }
+
+    /// `true` if it matters since when the relay has had its state.
+    var needsTimes: Bool { minimumOn > .zero || minimumOff > .zero || !interlock.isEmpty || !proof.isEmpty }
+}

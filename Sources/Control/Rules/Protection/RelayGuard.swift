@@ -1,0 +1,250 @@
+import Duties
+import Model
+
+/// Applies the ``Protections`` of one relay.
+///
+/// | protection | effect | outranks |
+/// |---|---|---|
+/// | `requires`, `proof`, an interlocked relay that was on first | the relay is forced off | everything, also `min_on` |
+/// | `min_on`, `min_off`, `interlock`, `interlock_pause` | a change is held back | every wish |
+/// | `dead_man_timer` | it is renewed while the relay is on, and may stay so | |
+///
+/// Invariant: a relay that is not known to be on gets an `on` only while all that are interlocked with it have confirmed off.
+struct RelayGuard: Sendable {
+    /// Why a state is not sent yet.
+    struct Hold: Sendable {
+        /// For the relay's state. It has no numbers that change, as the state is saved.
+        let obstacle: String
+        /// For a person whose command it refuses.
+        var refusal: String?
+        /// `true` if it ends by itself, and so is no fault.
+        var isWaiting = true
+        var isInterlock = false
+    }
+
+    /// Relays report when they connect, and that is often just after the start of the gateway.
+    private static let reportTime = Duration.seconds(10)
+    private static let questionInterval = Duration.seconds(30)
+    /// A longer gap between two steps means that the process was suspended.
+    private static let suspensionTime = Duration.seconds(4)
+    /// Within one period of the timer. Two may be lost, and a takeover needs time.
+    private static let renewals = 4
+
+    var relay: Relay
+    private(set) var times: RelayTimes
+    /// `it requires well/level > 20`; `nil` unless a condition keeps the relay off.
+    private(set) var stopCause: String?
+    /// `true` if the relay was wanted off in the last step.
+    var isWantedOff = false
+    /// The interlocked relay that has waited for this one in the last step.
+    var waitingPartner: String?
+    private var requirements = Evaluation()
+    private var proof = ProofMachine()
+    private var isReady = false
+    private let startedAt: Duration
+    private var lastStep: Duration
+    /// The first and the last question since the relay's state has become uncertain.
+    private var questions: ClosedRange<Duration>?
+    private var renewedAt: Duration?
+
+    init(_ relay: Relay, now: Duration) {
+        self.relay = relay
+        times = RelayTimes(now: now)
+        startedAt = now
+        lastStep = now
+    }
+
+    private var protections: Protections { relay.protections }
+
+    // MARK: Events
+
+    mutating func receive(_ report: RelayReport, now: Duration) {
+        noticeSuspension(now: now)
+        switch report {
+        case .state(let isOn):
+            if isOn, times.level != true, times.unanswered?.isOn != true { renewedAt = nil }
+            times.report(isOn: isOn, timeout: relay.timeout, now: now)
+            if times.unanswered == nil { questions = nil }
+        case .notReadyReason(let reason):
+            isReady = reason == nil
+            if !isReady { loseSight(now: now) }
+        case .presenceChanged: loseSight(now: now)
+        case .postponed: times.cancelSending()
+        case .commanded:
+            if let sent = times.unanswered { times.report(isOn: sent.isOn, timeout: relay.timeout, now: now) }
+        case .refused: break
+        }
+    }
+
+    /// A state is on its way to the relay.
+    mutating func send(isOn: Bool, now: Duration) {
+        times.send(isOn: isOn, now: now)
+        if isOn { renewedAt = now }
+    }
+
+    /// Returns why a plain command must not be sent; `nil` if it may, and is on its way from now on.
+    mutating func permit(isOn: Bool, partners: [RelayGuard], _ step: Step) -> String? {
+        if isOn, let stopCause { return "it stays off, as " + stopCause }
+        if stopCause == nil, let hold = hold(isOn: isOn, partners: partners, step) {
+            return hold.refusal ?? hold.obstacle
+        }
+        if times.level != isOn || times.unanswered != nil { send(isOn: isOn, now: step.now) }
+        return nil
+    }
+
+    private mutating func loseSight(now: Duration) {
+        times.loseSight(now: now)
+        questions = nil
+    }
+
+    /// A peer or the timer may have switched the relay meanwhile, and its report may still wait in a socket.
+    private mutating func noticeSuspension(now: Duration) {
+        let earlier = exchange(&lastStep, with: now)
+        guard now - earlier > Self.suspensionTime, relay.isShared || protections.deadManTimer != nil else { return }
+        loseSight(now: now)
+    }
+
+    /// Call it at each step while a peer switches the relay.
+    mutating func follow(_ states: [RelayState], _ step: Step) {
+        noticeSuspension(now: step.now)
+        times.follow(relay, shown: states.count == 1 ? states[0].reported : nil, step)
+        proof.stopCounting()
+        renewedAt = nil
+    }
+
+    /// Call it at each step while this gateway switches the relay, before the questions below.
+    mutating func update(_ values: CurrentValues, _ step: inout Step) {
+        noticeSuspension(now: step.now)
+        times.record(relay, &step)
+        requirements = Evaluation(
+            protections.requirements, maximumAge: protections.maximumAge, for: relay, values, step)
+        if proof.step(relay, times, values, &step) {
+            stopCause = ProofMachine.text(of: relay) + " has failed"
+        } else if let failed = requirements.failed {
+            stopCause = "it requires \(failed)"
+        } else {
+            stopCause = requirements.unknown.map { "it requires \($0.comparison), and \($0.cause)" }
+        }
+    }
+
+    // MARK: Decisions
+
+    /// Returns the goal that replaces all others; `nil` if there is none.
+    ///
+    /// - Parameter partners: Those of the interlocked relays.
+    func forcedGoal(partners: [RelayGuard], _ step: Step) -> RelayDrive.Goal? {
+        let first = times.level == true ? partners.first { $0.hasStarted(before: self, step) } : nil
+        if let cause = stopCause ?? first.map({ Self.conflict(with: $0.relay.device) }) {
+            return RelayDrive.Goal(
+                isOn: false, reason: RelayState.protectionPrefix + cause, maintains: true, isForced: true)
+        }
+        // A relay that answers no question can only confirm a state.
+        guard let waitingPartner, times.level != true, !times.isConfirmedOff, isQuestionOverdue(now: step.now)
+        else { return nil }
+        return RelayDrive.Goal(isOn: false, reason: "its interlock with \(waitingPartner)", maintains: true)
+    }
+
+    private func hasStarted(before other: RelayGuard, _ step: Step) -> Bool {
+        guard times.level == true, let own = step.records(.started, of: relay).last else { return false }
+        return step.records(.started, of: other.relay).last.map { own.entry.id < $0.entry.id } == true
+    }
+
+    private static func conflict(with partner: String) -> String { "\(partner) is on, and the two are interlocked" }
+
+    /// Returns why the state must not be sent now; `nil` if it may.
+    func hold(isOn: Bool, partners: [RelayGuard], _ step: Step) -> Hold? {
+        guard times.level != isOn else { return nil }
+        guard isOn else { return holdOfStop(step) }
+        if let hold = Self.wait("off", for: protections.minimumOff - times.timeOff(relay, step)) {
+            guard times.level == nil else { return hold }
+            return Hold(
+                obstacle: "it has not reported its state, and waits for min_off", refusal: hold.refusal,
+                isWaiting: false)
+        }
+        if relay.isShared, requirements.oldest.map(step.contact.doubts) == true {
+            return Hold(obstacle: RelayState.doubt)
+        }
+        return protections.interlock.lazy.compactMap { name in
+            interlockHold(by: name, partners.first { $0.relay.device == name }, step)
+        }.first
+    }
+
+    private func holdOfStop(_ step: Step) -> Hold? {
+        if let time = times.timeOn(relay, step), let hold = Self.wait("on", for: protections.minimumOn - time) {
+            return hold
+        }
+        // A peer may have just started it, while this gateway had no network.
+        guard protections.minimumOn > .zero, times.level == nil, !isQuestionOverdue(now: step.now) else { return nil }
+        return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)
+    }
+
+    private func isQuestionOverdue(now: Duration) -> Bool {
+        questions.map { now - $0.lowerBound >= relay.timeout } == true
+    }
+
+    private static func wait(_ state: String, for rest: Duration) -> Hold? {
+        guard rest > .zero else { return nil }
+        return Hold(
+            obstacle: "it waits for min_\(state)",
+            refusal: "it must stay \(state) for another \(rest.roundedUpToSeconds.text) (min_\(state))")
+    }
+
+    /// - Parameter partner: `nil` if this gateway does not switch it.
+    private func interlockHold(by name: String, _ partner: RelayGuard?, _ step: Step) -> Hold? {
+        guard let partner, partner.times.isConfirmedOff else {
+            let isOn = partner?.times.level == true || partner?.times.unanswered?.isOn == true
+            let text = isOn ? Self.conflict(with: name) : "\(name) has not confirmed off, and the two are interlocked"
+            // A partner that does not go off has a fault of its own.
+            return Hold(obstacle: text, isWaiting: isOn && partner?.isWantedOff == true, isInterlock: true)
+        }
+        let pause = max(protections.interlockPause, partner.protections.interlockPause)
+        let rest = pause - partner.times.timeOff(partner.relay, step)
+        guard rest > .zero else { return nil }
+        return Hold(
+            obstacle: "it waits for interlock_pause",
+            refusal: "\(name) must stay off for another \(rest.roundedUpToSeconds.text) before (interlock_pause)")
+    }
+
+    /// Returns `true` if the relay must be asked for its state now.
+    mutating func takeQuestion(now: Duration) -> Bool {
+        let isOverdue = !protections.isEmpty && times.unanswered.map { now - $0.sentAt >= relay.timeout } == true
+        guard isReady, times.level == nil || isOverdue else { return false }
+        let isDue =
+            protections.isEmpty
+            ? questions == nil && now - startedAt >= Self.reportTime
+            : questions.map { now - $0.upperBound >= Self.questionInterval } != false
+        if isDue { questions = (questions?.lowerBound ?? now)...now }
+        return isDue
+    }
+
+    /// Returns `true` if the timer must be renewed now. Call it only while the relay may stay on.
+    mutating func takeRenewal(now: Duration) -> Bool {
+        guard let timer = protections.deadManTimer, isReady, times.level == true,
+            times.unanswered.map({ $0.isOn || now - $0.sentAt >= relay.timeout }) != false,
+            renewedAt.map({ now - $0 >= timer / Self.renewals }) != false
+        else { return false }
+        renewedAt = now
+        return true
+    }
+
+    func conditions(_ step: Step) -> [Condition] {
+        var conditions = [ProofMachine.condition(of: relay, step)].compactMap(\.self)
+        if let unknown = requirements.unknown, !unknown.isUnseen || step.now - startedAt > protections.maximumAge {
+            let text = "relay \(relay.device) stays off: it requires \(unknown.comparison), and \(unknown.cause)"
+            conditions.append(Condition(.requirementUnknown, relay.device, text))
+        }
+        if let duty = relay.protectionDuty {
+            let aware = step.duties.offerers(of: duty)
+            let others = step.offerers(of: relay.device).filter { !aware.contains($0) }.joined(separator: ", ")
+            let text = "\(others) would switch relay \(relay.device) without its protections if this gateway failed"
+            if !others.isEmpty { conditions.append(Condition(.protectionMissing, relay.device, text)) }
+        }
+        return conditions
+    }
+}
+
+extension Duration {
+    fileprivate var roundedUpToSeconds: Duration {
+        .seconds(components.seconds + (components.attoseconds > 0 ? 1 : 0))
+    }
+}

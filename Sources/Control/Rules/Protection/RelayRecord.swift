@@ -1,0 +1,42 @@
+/// What a successor must know of a relay to go on protecting it. The age of the entry is the time since the event.
+struct RelayRecord: Hashable, Sendable {
+    /// Raw values are part of the format. No control can have such a name.
+    enum Kind: String, Sendable {
+        case started = "(started)"
+        case stopped = "(stopped)"
+        /// Its proof has failed, and has not held since.
+        case unproven = "(unproven)"
+        /// It did not start, so that its control has taken another relay. It has not been on since.
+        case replaced = "(replaced)"
+        /// Of the relays of its control, it has had the last run.
+        case lastRun = "(last run)"
+
+        var isFailure: Bool { self == .unproven || self == .replaced }
+    }
+
+    let kind: Kind
+    let device: String
+    /// `nil` for a relay that several gateways reach.
+    let board: String?
+    /// The time from the event to this entry.
+    var delay = Duration.zero
+}
+
+extension Step {
+    /// The oldest first.
+    func records(_ kinds: RelayRecord.Kind..., of relay: Relay) -> [LedgerIndex.Item<RelayRecord>] {
+        index.records.filter { _, record in
+            record.device == relay.device && record.board == board(of: relay) && kinds.contains(record.kind)
+        }
+    }
+
+    /// Replaces the relay's records of this kind.
+    mutating func addRecord(_ kind: RelayRecord.Kind, of relay: Relay, delay: Duration = .zero) {
+        remove(records(kind, of: relay).map(\.entry))
+        add(.record(RelayRecord(kind: kind, device: relay.device, board: board(of: relay), delay: delay)))
+        ledger.commit()
+    }
+
+    /// The `board` of the relay's entries in the ledger.
+    func board(of relay: Relay) -> String? { relay.isShared ? nil : name }
+}

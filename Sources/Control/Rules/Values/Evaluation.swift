@@ -1,0 +1,44 @@
+/// A list of conditions, compared with the current values. An unknown condition is never true.
+struct Evaluation: Sendable {
+    struct Unknown: Sendable {
+        let comparison: Comparison
+        let cause: String
+        /// `true` if the first reading may still be on its way.
+        let isUnseen: Bool
+    }
+
+    /// The first condition that is known to be false.
+    private(set) var failed: Comparison?
+    /// The first that is neither true nor false. One that has been seen goes first.
+    private(set) var unknown: Unknown?
+    /// The time of the oldest value; `nil` if there is none.
+    private(set) var oldest: Duration?
+
+    var isTrue: Bool { failed == nil && unknown == nil }
+
+    /// That of an empty list, which is true.
+    init() {}
+
+    init(
+        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, _ values: CurrentValues, _ step: Step
+    ) {
+        for comparison in comparisons {
+            guard let limit = comparison.threshold.value(in: step.setpoints) else {
+                addUnknown(comparison, comparison.threshold.fault(in: step.setpoints) ?? "")
+                continue
+            }
+            switch Input(comparison.series, maximumAge: maximumAge, for: relay, values, step) {
+            case .unseen: addUnknown(comparison, "\(comparison.series) has not been seen yet", isUnseen: true)
+            case .unusable(let cause): addUnknown(comparison, cause)
+            case .value(let value, let time):
+                oldest = min(oldest ?? time, time)
+                if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
+            }
+        }
+    }
+
+    private mutating func addUnknown(_ comparison: Comparison, _ cause: String, isUnseen: Bool = false) {
+        guard unknown == nil || unknown?.isUnseen == true && !isUnseen else { return }
+        unknown = Unknown(comparison: comparison, cause: cause, isUnseen: isUnseen)
+    }
+}

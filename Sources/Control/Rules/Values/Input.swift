@@ -1,0 +1,50 @@
+import Model
+
+/// What a rule can use of one series.
+enum Input {
+    /// `time` is the last at which the value was known to hold.
+    case value(Double, time: Duration)
+    /// No gateway has had a value of it since this one started.
+    case unseen
+    case unusable(cause: String)
+
+    static let noNetwork = "no peer and no sensor answers this board"
+
+    /// - Parameters:
+    ///   - series: `DEVICE/METRIC`.
+    ///   - relay: The one that depends on it. An output of a board prefers the sensors of that board.
+    init(_ series: String, maximumAge: Duration, for relay: Relay?, _ values: CurrentValues, _ step: Step) {
+        var known = values[series].compactMap(\.current)
+        if step.rules.isSite, relay?.isShared == false, let own = SiteSeries(description: series, board: step.name),
+            step.rules.exists(own)
+        {
+            known = known.filter { $0.source.board == step.name }
+        }
+        let fresh = known.filter { step.now - $0.time <= maximumAge }
+        if known.isEmpty {
+            self = .unseen
+        } else if fresh.isEmpty {
+            self = .unusable(cause: Self.silence(of: series, maximumAge))
+        } else if fresh.count > 1 {
+            self = .unusable(cause: "several boards have \(series)")
+        } else if let relay, step.isBlind(relay, to: fresh[0].source) {
+            self = .unusable(cause: Self.noNetwork)
+        } else if let number = fresh[0].number {
+            self = .value(number, time: fresh[0].time)
+        } else {
+            self = .unusable(cause: "\(series) has no usable value")
+        }
+    }
+
+    static func silence(of series: String, _ length: Duration) -> String { "\(series) is silent for \(length.text)" }
+}
+
+extension SiteSeries {
+    /// `nil` unless the text is `DEVICE/METRIC`.
+    fileprivate init?(description text: String, board: String) {
+        guard let slash = text.lastIndex(of: "/"), let device = DeviceID(validating: String(text[..<slash])) else {
+            return nil
+        }
+        self.init(Series(device: device, metric: String(text[slash...].dropFirst())), board: board)
+    }
+}
