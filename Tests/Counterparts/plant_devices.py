@@ -1,7 +1,8 @@
 """The network side of the plant's devices. The plant itself is in the test, which gets a line for each thing that a person could see.
 
     plant_devices.py sensors ADDRESS PASSWORD PIPE    publishes each line `NAME VALUE QOS` of PIPE, and prints `delivered NAME VALUE`
-    plant_devices.py pump ADDRESS PASSWORD            a Tasmota relay with PowerOnState 0; prints `switched pump on`
+    plant_devices.py tasmota NAME ADDRESS PASSWORD    a relay with PowerOnState 0; prints `switched NAME on`, and `expired NAME` for its timer
+    plant_devices.py shelly NAME ADDRESS PASSWORD     the same for a Shelly of Gen 2
     plant_devices.py heater HOST PORT                 a Modbus coil; prints `switched heater on`
     plant_devices.py meter HOST PORT FILE             a Modbus register with the number in FILE
     plant_devices.py display ADDRESS PASSWORD TOPIC   prints `total VALUE` for each new value of the topic
@@ -40,7 +41,7 @@ def sensors(address, password, pipe):
     def on_message(message):
         report("delivered", message.topic.removeprefix("sensors/"), message.payload.decode())
 
-    client = mqtt_client("sensors", "sensor", password, "sensors/+", on_message)
+    client = mqtt_client("sensors", "sensor", password, "sensors/#", on_message)
     client.on_subscribe = lambda *_: report("connected", "sensors")
     run_client(client, address)
     with open(pipe) as lines:
@@ -48,27 +49,104 @@ def sensors(address, password, pipe):
             client.publish("sensors/" + name, value, int(qos))
 
 
-def pump(address, password):
-    state = {"POWER": "OFF"}
+class Relay:
+    """An output with a timer, which each command ends."""
 
-    def on_message(message):
-        # Without a payload, the command only asks for the state.
-        if message.payload:
-            state["POWER"] = message.payload.decode().upper()
-            report("switched", "pump", state["POWER"].lower())
-        client.publish("stat/pump/RESULT", json.dumps(state))
-        client.publish("stat/pump/POWER", state["POWER"])
+    def __init__(self, name, on_expiry):
+        self.name = name
+        self.is_on = False
+        self.on_expiry = on_expiry
+        self.timer = None
 
+    def switch(self, is_on, seconds):
+        self.is_on = is_on
+        report("switched", self.name, "on" if is_on else "off")
+        self.set_timer(seconds if is_on else 0)
+
+    def set_timer(self, seconds):
+        if self.timer:
+            self.timer.cancel()
+        self.timer = threading.Timer(seconds, self.expire)
+        if seconds:
+            self.timer.start()
+
+    def expire(self):
+        if self.is_on:
+            self.is_on = False
+            report("expired", self.name)
+            self.on_expiry()
+
+
+def run_relay(client, name, address, will, words, on_online=lambda: None):
     def on_subscribe(*_):
-        client.publish("tele/pump/LWT", "Online", retain=True)
-        client.publish("tele/pump/STATE", json.dumps(state))
-        report("connected", "pump")
+        client.publish(will, words[0], retain=True)
+        on_online()
+        report("connected", name)
 
-    client = mqtt_client("pump", "sensor", password, "cmnd/pump/POWER", on_message)
-    client.will_set("tele/pump/LWT", "Offline", qos=1, retain=True)
+    client.will_set(will, words[1], qos=1, retain=True)
     client.on_subscribe = on_subscribe
     run_client(client, address)
     threading.Event().wait()
+
+
+def tasmota(name, address, password):
+    pulse_time = 0
+
+    def seconds():
+        return pulse_time / 10 if pulse_time <= 111 else pulse_time - 100
+
+    def word():
+        return "ON" if relay.is_on else "OFF"
+
+    def publish_state(topic):
+        client.publish(topic, json.dumps({"POWER": word()}))
+
+    def publish_power():
+        publish_state(f"stat/{name}/RESULT")
+        client.publish(f"stat/{name}/POWER", word())
+
+    def on_message(message):
+        nonlocal pulse_time
+        command = message.topic.rpartition("/")[2].upper()
+        if command == "PULSETIME1":
+            pulse_time = int(message.payload)
+            relay.set_timer(seconds())
+            client.publish(f"stat/{name}/RESULT", json.dumps({"PulseTime1": {"Set": pulse_time, "Remaining": pulse_time}}))
+        elif command == "STATE":
+            publish_state(f"stat/{name}/RESULT")
+        elif command == "POWER":
+            # Without a payload, the command only asks for the state.
+            if message.payload:
+                relay.switch(message.payload.upper() == b"ON", seconds())
+            publish_power()
+
+    relay = Relay(name, publish_power)
+    client = mqtt_client(name, "sensor", password, f"cmnd/{name}/#", on_message)
+    run_relay(client, name, address, f"tele/{name}/LWT", ("Online", "Offline"), lambda: publish_state(f"tele/{name}/STATE"))
+
+
+def shelly(name, address, password):
+    def status():
+        return {"id": 0, "output": relay.is_on}
+
+    def notify():
+        frame = {"src": name, "dst": f"{name}/events", "method": "NotifyStatus", "params": {"switch:0": status()}}
+        client.publish(f"{name}/events/rpc", json.dumps(frame))
+
+    def on_message(message):
+        request = json.loads(message.payload)
+        result = status()
+        if request["method"] == "Switch.Set":
+            result = {"was_on": relay.is_on}
+            relay.switch(request["params"]["on"], request["params"].get("toggle_after", 0))
+            # It notifies only of changes.
+            if relay.is_on != result["was_on"]:
+                notify()
+        client.publish(request["src"] + "/rpc", json.dumps({"id": request["id"], "src": name, "result": result}))
+
+    relay = Relay(name, notify)
+    client = mqtt_client(name, "sensor", password, f"{name}/rpc", on_message)
+    run_relay(client, name, address, f"{name}/online", ("true", "false"))
 
 
 def display(address, password, topic):
@@ -119,4 +197,4 @@ def phone(host, port):
     http.server.ThreadingHTTPServer((host, int(port)), Phone).serve_forever()
 
 
-{role.__name__: role for role in (sensors, pump, heater, meter, display, phone)}[sys.argv[1]](*sys.argv[2:])
+{role.__name__: role for role in (sensors, tasmota, shelly, heater, meter, display, phone)}[sys.argv[1]](*sys.argv[2:])

@@ -4,7 +4,8 @@ import Simulator
 
 struct PlantCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "plant", abstract: "Runs a tank, a heater, a meter and a phone with gateways that fail.")
+        commandName: "plant",
+        abstract: "Runs tanks, heaters, a meter, a phone and the example sites with gateways that fail.")
 
     @Option(help: "The first and the last seed: 1..100.")
     var seeds: SeedRange

@@ -11,11 +11,33 @@ package enum PlantDevice: String, Hashable, Sendable {
     /// A GPIO output of the first board. It is off while that has no power, or its gateway is frozen.
     case drain
 
+    // The relays that only an ``ExampleSite`` has.
+    case pump1 = "pump-1"
+    case pump2 = "pump-2"
+    case compressor, defrost, drip, mist
+
+    /// Raw values are the roles of the drill's devices.
+    package enum Link: String, Sendable {
+        case tasmota, shelly, modbus, gpio
+    }
+
     package static let onNetwork: [PlantDevice] = [.pump, .heater, .meter]
+
+    package var link: Link {
+        switch self {
+        case .pump, .pump1, .pump2, .defrost, .drip: .tasmota
+        case .compressor, .mist: .shelly
+        case .heater, .meter: .modbus
+        case .drain: .gpio
+        }
+    }
+
+    package var usesMQTT: Bool { link == .tasmota || link == .shelly }
 }
 
 /// A sensor. Those on MQTT are slow, as fast sensors hide most faults of a gateway.
 package struct Sensor: Hashable, Sendable {
+    /// `DEVICE/METRIC`, or only the device if the metric is `value`.
     package let name: String
     /// The longest time between two readings.
     let interval: Duration

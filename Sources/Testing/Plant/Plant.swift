@@ -2,6 +2,7 @@
 import Model
 
 /// The equipment of a site: a tank with a pump, a room with a heater, a sump with a float switch, beds that may freeze, and a load with a meter.
+/// Or that of an ``ExampleSite``.
 ///
 /// It has no code of a gateway. Its user carries the readings to the gateways, and their commands to ``switchRelay(_:isOn:)``.
 package struct Plant: Sendable {
@@ -27,12 +28,14 @@ package struct Plant: Sendable {
     private static let retryTime = Duration.seconds(60)
 
     package let boards: Int
+    package let example: ExampleSite?
     /// It has the sump only if its first board has GPIO lines.
     package let allLoops: [Loop]
     package private(set) var now = Duration.zero
     package private(set) var faults: Set<PlantFault> = []
     /// In kWh.
     package private(set) var energy = 0.0
+    private let allSensors: [Sensor]
     private var values: [String: Double]
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
     private var running: Set<PlantDevice> = []
@@ -42,14 +45,21 @@ package struct Plant: Sendable {
     private var overrides: [PlantDevice: Duration] = [:]
     private(set) var pumpRun = PumpRun()
 
-    package init(boards: Int, hasSump: Bool = false) {
+    package init(boards: Int, hasSump: Bool = false, example: ExampleSite? = nil) {
         self.boards = boards
-        allLoops = Self.loops + (hasSump ? [Self.sump] : [])
-        values = Dictionary(uniqueKeysWithValues: Self.beds.map { ($0.name, 10) })
-        for loop in allLoops { values[loop.sensor.name] = (loop.limits.lowerBound + loop.limits.upperBound) / 2 }
+        self.example = example
+        allLoops = example == nil ? Self.loops + (hasSump ? [Self.sump] : []) : []
+        let initial =
+            example?.initialValues
+            ?? allLoops.map { ($0.sensor, ($0.limits.lowerBound + $0.limits.upperBound) / 2) }
+            + Self.beds.map { ($0, 10) }
+        allSensors = initial.map(\.sensor)
+        values = Dictionary(uniqueKeysWithValues: initial.map { ($0.sensor.name, $0.value) })
     }
 
     // MARK: State
+
+    package var networkDevices: [PlantDevice] { example?.relays ?? PlantDevice.onNetwork }
 
     package func value(of sensor: Sensor) -> Double { values[sensor.name] ?? 0 }
 
@@ -78,6 +88,8 @@ package struct Plant: Sendable {
 
     /// `true` while gateways that run do not hear each other. Each then does all the work, and they may disagree.
     var isSplit: Bool { faults.contains { if case .separated = $0 { true } else { false } } }
+
+    var hasOnlyBrokenPumps: Bool { faults.allSatisfy { if case .brokenPump = $0 { true } else { false } } }
 
     /// `false` also for a while after an outage of the uplink.
     var reachesPhone: Bool { uplinkFailedAt.map { now - $0 > Self.retryTime } != false }
@@ -136,8 +148,8 @@ package struct Plant: Sendable {
             let value = value(of: loop.sensor) + (isOn(loop.relay) ? loop.rise : -loop.fall) * elapsed.inSeconds
             values[loop.sensor.name] = min(max(value, loop.range.lowerBound), loop.range.upperBound)
         }
-        let sensors = allLoops.map(\.sensor) + Self.beds
-        let readings = sensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
+        for (sensor, value) in example?.values(after: elapsed.inSeconds, in: self) ?? [] { values[sensor.name] = value }
+        let readings = allSensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
         for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
         return readings
     }

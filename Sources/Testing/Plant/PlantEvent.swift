@@ -22,6 +22,8 @@ package enum BoardFault: String, Hashable, Sendable, CaseIterable {
 package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
     case board(Int, BoardFault)
     case deviceOff(PlantDevice)
+    /// Its relay works, but it moves no water.
+    case brokenPump(PlantDevice)
     /// The sensor with this name sends nothing, and stays connected.
     case deadProbe(String)
     /// No board, device or sensor has power.
@@ -35,6 +37,7 @@ package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .board(let board, let fault): "board \(board) \(fault.rawValue)"
         case .deviceOff(let device): "the \(device.rawValue) has no power"
+        case .brokenPump(let pump): "\(pump.rawValue) is broken"
         case .deadProbe(let name): "the probe of \(name) is dead"
         case .blackout: "the site has no power"
         case .noUplink: "the site has no uplink"

@@ -9,7 +9,7 @@ extension PlantScenario {
         shortFrost, returningProbe, noTime, longBlackout, deadBoard,
     ]
     /// With those that need what only the simulator has.
-    package static let all = scripted + [deadUplink, unsentAlarm, lostState, shortDrain]
+    package static let all = scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain]
 
     /// Nothing fails, so every property must hold with any gateway.
     package static var calm: PlantScenario {

@@ -11,6 +11,8 @@ package struct PlantScenario: Sendable {
 
     package let name: String
     package let boards: Int
+    /// `nil` for the equipment of ``PlantRules``.
+    package var example: ExampleSite?
     package var alarmFile = AlarmFile.site
     /// In the order of their times.
     package private(set) var events: [(at: Duration, event: PlantEvent)] = []

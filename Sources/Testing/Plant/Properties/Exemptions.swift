@@ -26,12 +26,14 @@ package struct Exemptions: Sendable, CustomStringConvertible {
         func applies(to plant: Plant) -> Bool {
             switch self {
             case .split: plant.isSplit
-            case .overridden: Plant.loops.contains { plant.isOverridden($0.relay) }
-            case .resting: plant.pumpRun.mayRest && plant.value(of: Plant.tank.sensor) < Plant.tank.limits.lowerBound
+            case .overridden: plant.networkDevices.contains(where: plant.isOverridden)
+            case .resting:
+                plant.example == nil && plant.pumpRun.mayRest
+                    && plant.value(of: Plant.tank.sensor) < Plant.tank.limits.lowerBound
             case .noUplink: !plant.reachesPhone
             case .noGateway: plant.capableBoards.isEmpty
-            case .relayOff: Plant.loops.contains { !plant.hasPower($0.relay) }
-            case .deadProbe: Plant.loops.contains { plant.isDead($0.sensor) }
+            case .relayOff: plant.networkDevices.contains { $0 != .meter && !plant.hasPower($0) }
+            case .deadProbe: (plant.example?.sensors ?? Plant.loops.map(\.sensor)).contains(where: plant.isDead)
             case .noTime: !plant.hasTime
             case .noCard: !plant.hasCard
             }

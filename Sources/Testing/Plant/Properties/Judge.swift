@@ -13,6 +13,12 @@ package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
     case phoneIsRight = "the phone is right"
     /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
     case noFalseOK = "no false ok"
+    /// No pump or valve runs for longer than the reaction time with a dry source, without its probe, or without a flow.
+    case neverDry = "never dry"
+    /// No relay changes within its minimum time, or starts while an interlocked one is on.
+    case neverEarly = "never early"
+    /// A relay with a dead man's timer goes off when no gateway is left.
+    case offWithoutGateways = "off without gateways"
 }
 
 package struct Violation: Sendable, CustomStringConvertible {
@@ -35,21 +41,27 @@ package struct Judge: Sendable {
     private var violated: Set<[String]> = []
     private var loops: [LoopCheck]
     private var boards: [MissingBoardCheck]
-    private var beds = Plant.beds.map(PhoneCheck.init)
+    private var beds: [PhoneCheck]
     private var switching: SwitchingCheck
     private var total = TotalCheck()
+    private var protections: [ProtectionCheck]
+    private var supply: SupplyCheck?
 
-    package init(boards: Int, hasSump: Bool = false) {
-        plant = Plant(boards: boards, hasSump: hasSump)
+    package init(boards: Int, hasSump: Bool = false, example: ExampleSite? = nil) {
+        plant = Plant(boards: boards, hasSump: hasSump, example: example)
         loops = plant.allLoops.map(LoopCheck.init)
-        self.boards = (0..<boards).map(MissingBoardCheck.init)
+        self.boards = example == nil ? (0..<boards).map(MissingBoardCheck.init) : []
+        beds = example == nil ? Plant.beds.map(PhoneCheck.init) : []
         switching = SwitchingCheck(hasSump: hasSump)
+        protections = example?.relays.map(ProtectionCheck.init) ?? []
+        supply = example.map { SupplyCheck($0.supply) }
     }
 
     package mutating func apply(_ event: PlantEvent) {
         plant.apply(event)
         switching.apply(event)
         total.apply(event)
+        supply?.apply(event)
     }
 
     /// Lets up to a second pass, and returns the readings that sensors send at its end.
@@ -66,7 +78,11 @@ package struct Judge: Sendable {
         for index in boards.indices {
             record(.phoneIsRight, "board \(index)", boards[index].advance(by: elapsed, in: plant))
         }
-        switching.advance(by: elapsed, in: plant)
+        for index in protections.indices {
+            for finding in protections[index].advance(by: elapsed, in: plant) { record(finding, of: index) }
+        }
+        record(.noHarm, "supply", supply?.advance(by: elapsed, in: plant))
+        if plant.example == nil { switching.advance(by: elapsed, in: plant) }
         return readings
     }
 
@@ -74,12 +90,24 @@ package struct Judge: Sendable {
         switch sighting {
         case .delivered(let sensor, let value):
             switching.delivered(value, of: sensor, at: plant.now)
+            for index in protections.indices { protections[index].delivered(value, of: sensor, at: plant.now) }
             for index in beds.indices where beds[index].bed.name == sensor { beds[index].delivered(in: plant) }
         case .switched(let relay, let isOn):
             let wasOn = plant.isOn(relay)
             plant.switchRelay(relay, isOn: isOn)
-            guard !wasOn, plant.isOn(relay) else { return }
-            record(.noNeedlessSwitching, relay.rawValue, switching.started(relay, in: plant))
+            guard wasOn != plant.isOn(relay) else { return }
+            if let index = protections.firstIndex(where: { $0.relay == relay }) {
+                record(protections[index].switched(in: plant), of: index)
+            } else if !wasOn {
+                record(.noNeedlessSwitching, relay.rawValue, switching.started(relay, in: plant))
+            }
+        case .expired(let relay):
+            plant.switchRelay(relay, isOn: false)
+            for index in protections.indices where protections[index].relay == relay {
+                record(protections[index].expired(in: plant), of: index)
+            }
+        case .message(let text): for index in protections.indices { protections[index].notified(text) }
+        case .notified where plant.example != nil: break
         case .notified(let bed, let state):
             guard let index = beds.firstIndex(where: { $0.bed.name == bed }) else {
                 return record(.phoneIsRight, bed, "the phone has got an alarm of \"\(bed)\", which is no bed")
@@ -95,6 +123,10 @@ package struct Judge: Sendable {
             }
         case .total(let energy): record(.trueTotals, "energy", total.reported(energy, in: plant))
         }
+    }
+
+    private mutating func record(_ finding: ProtectionCheck.Finding?, of index: Int) {
+        if let finding { record(finding.property, protections[index].relay.rawValue, finding.text) }
     }
 
     /// - Parameter text: `nil` if the property holds.

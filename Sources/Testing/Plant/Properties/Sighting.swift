@@ -5,6 +5,10 @@ package enum Sighting: Sendable {
     /// A broker has passed the reading on to its subscribers.
     case delivered(sensor: String, value: Double)
     case switched(PlantDevice, isOn: Bool)
+    /// The dead man's timer of the relay has switched it off.
+    case expired(PlantDevice)
+    /// The text of any notification.
+    case message(String)
     /// The phone has got a notification of the frost alarm.
     case notified(bed: String, BedState)
     /// The phone has got the death of these boards, or their return.

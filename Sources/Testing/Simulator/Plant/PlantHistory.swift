@@ -1,4 +1,5 @@
 package import Plant
+import Rules
 
 /// Mistakes between the rules and their environment that the properties of the plant must detect.
 package enum PlantBug: String, CaseIterable, Sendable {
@@ -13,6 +14,23 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case ledgerNotSaved
     case finishedWithoutDelivery
     case deathsNotReported
+    case requirementsLostByRestart
+    case proofLostByRestart
+    case minimumTimeLostByRestart
+    case interlockLost
+    case timerNotSet
+    case timerNotRenewed
+
+    /// Changes the protections that a gateway gets at its start.
+    func damage(_ protections: inout Protections, at time: Duration) {
+        switch self {
+        case .requirementsLostByRestart where time > .zero: protections.requirements = []
+        case .proofLostByRestart where time > .zero: protections.proof = []
+        case .minimumTimeLostByRestart where time > .zero: protections.minimumOff = .zero
+        case .interlockLost: protections.interlock = []
+        default: break
+        }
+    }
 
     /// - Parameter kind: The first byte of a message of the rules: 1 for a state, and 2 for the current values.
     func losesMessage(ofKind kind: UInt8) -> Bool {
@@ -27,11 +45,14 @@ package enum PlantBug: String, CaseIterable, Sendable {
     package var property: PlantProperty {
         switch self {
         case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand: .noHarm
-        case .currentValuesLost: .noNeedlessSwitching
+        case .currentValuesLost, .timerNotRenewed: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .ledgerNotSaved, .finishedWithoutDelivery, .deathsNotReported:
             .phoneIsRight
         case .faultsOfPeersIgnored: .noFalseOK
+        case .requirementsLostByRestart, .proofLostByRestart: .neverDry
+        case .minimumTimeLostByRestart, .interlockLost: .neverEarly
+        case .timerNotSet: .offWithoutGateways
         }
     }
 
@@ -48,6 +69,9 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .ruleStateLost, .finishedWithoutDelivery: .deadUplink
         case .ledgerNotSaved: .unsentAlarm
         case .deathsNotReported: .deadBoard
+        case .requirementsLostByRestart, .proofLostByRestart, .timerNotSet, .timerNotRenewed: .pumpHouse
+        case .minimumTimeLostByRestart: .coldStore
+        case .interlockLost: .greenhouse
         }
     }
 
@@ -71,10 +95,12 @@ package struct PlantHistory: Sendable {
     /// One line for each broken property.
     package var faults: [String] { judge.violations.map(\.description) + failures.map(\.description) }
 
-    /// The random scenario of a seed, with one to four boards.
+    /// The random scenario of a seed, with one to four boards. Half of the seeds have an example site.
     package static func scenario(seed: UInt64, minutes: Int = 10) -> PlantScenario {
-        .random(
-            seed: seed, boards: [1, 2, 3, 2, 3, 4][Int(seed % 6)], length: .seconds(minutes * 60), isSimulated: true)
+        let example: ExampleSite? = [nil, .pumpHouse, nil, .coldStore, nil, .greenhouse][Int(seed / 6 % 6)]
+        return .random(
+            seed: seed, boards: [1, 2, 3, 2, 3, 4][Int(seed % 6)], length: .seconds(minutes * 60), example: example,
+            isSimulated: true)
     }
 
     /// - Parameter seed: For delays, losses and identities.

@@ -28,10 +28,12 @@ final class PlantSite {
     var address: SimulatedAddress
     /// The connections of the devices that know only the site's address.
     var sensors = BrokerClient()
-    var pump = BrokerClient()
+    var relays: [PlantDevice: BrokerClient] = [:]
     var display = BrokerClient()
     /// Readings with QoS 1 that wait for the connection.
     var unsent: [(sensor: Sensor, value: Double)] = []
+    /// When the dead man's timer of each relay runs out.
+    var timerEnds: [PlantDevice: Int64] = [:]
     var isFloatUp = false
     var drainStartedAt = Duration.zero
     private let tracer: ((String) -> Void)?
@@ -43,7 +45,7 @@ final class PlantSite {
         self.scenario = scenario
         self.bug = bug
         self.tracer = tracer
-        judge = Judge(boards: scenario.boards, hasSump: true)
+        judge = Judge(boards: scenario.boards, hasSump: true, example: scenario.example)
         events = scenario.events[...]
         boards = Array(repeating: Board(), count: scenario.boards)
         address = SimulatedAddress(boards: scenario.boards)
@@ -52,7 +54,10 @@ final class PlantSite {
     func note(_ text: @autoclosure () -> String) { tracer?("\(plant.now.inSeconds) s: \(text())") }
 
     func see(_ sighting: Sighting) {
-        if case .total = sighting {} else { note("\(sighting)") }
+        switch sighting {
+        case .total, .message: break
+        default: note("\(sighting)")
+        }
         judge.see(sighting)
     }
 
@@ -72,15 +77,25 @@ final class PlantSite {
         return target
     }
 
-    /// As the daemon parses it.
-    func configuration(of board: Int) -> GatewayConfiguration {
-        if let known = configurations[board] { return known }
-        var text = "gateway.name = \"g\(board)\"\n[cluster]\nkey_file = \"key\"\n"
-        text += PlantRules.equipment(
+    private func rules(of board: Int) -> String {
+        if let example = scenario.example {
+            guard let file = try? SettingsFile(path: example.path) else {
+                preconditionFailure("\(example.path) is missing")
+            }
+            return String(decoding: file.bytes, as: UTF8.self)
+        }
+        var text = PlantRules.equipment(
             address: "10.0.0.50", heater: "10.0.0.21:502", meter: "10.0.0.22:502", monitor: "http://monitor/",
             receiver: "http://cloud/")
         if board == 0 { text += PlantRules.sump }
         if scenario.alarmFile == .site || board == 0 { text += PlantRules.frostAlarm(phone: "http://phone/") }
+        return text
+    }
+
+    /// As the daemon parses it.
+    func configuration(of board: Int) -> GatewayConfiguration {
+        if let known = configurations[board] { return known }
+        let text = "gateway.name = \"g\(board)\"\n[cluster]\nkey_file = \"key\"\n" + rules(of: board)
         switch GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none) {
         case .failure(let faults): preconditionFailure("the rules of the plant have faults: \(faults)")
         case .success(let configuration):

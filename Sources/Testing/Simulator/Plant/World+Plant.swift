@@ -1,9 +1,11 @@
 import Environment
+import GatewaySetup
 import Model
 import Plant
 import Rules
+import TOMLConfiguration
 
-// The plant's side: its faults, its sensors and its pump.
+// The plant's side: its faults, its sensors and its MQTT relays.
 extension World {
     private static let plantStep = 250 * SimulatedTime.millisecond
     /// The gateways that share a broker process the messages of a failed one when they know of its failure.
@@ -88,33 +90,51 @@ extension World {
         _ = site.sensors.advance(reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
         _ = site.display.advance(reachable: reachable, hasPower: true, now: time, random: &streams.workload)
         if !hasPower { site.unsent = [] }
-        if let broker = site.pump.broker, !plant.hasPower(.pump) {
+        for relay in plant.networkDevices where relay.usesMQTT { connect(relay, site) }
+    }
+
+    private func connect(_ relay: PlantDevice, _ site: PlantSite) {
+        let hasPower = site.plant.hasPower(relay)
+        let earlier = site.relays[relay]?.broker
+        if let earlier, !hasPower {
             // Its will, after one and a half keep-alives.
-            report(.presenceChanged, through: broker, after: 7500 * SimulatedTime.millisecond, site)
+            report(.presenceChanged, of: relay, through: earlier, after: 7500 * SimulatedTime.millisecond, site)
         }
-        if site.pump.advance(
-            reachable: reachable, hasPower: plant.hasPower(.pump), now: time, random: &streams.workload),
-            let broker = reachable
+        if site.plant.isOn(relay), site.timerEnds[relay].map({ $0 <= time }) == true {
+            site.see(.expired(relay))
+            if let earlier { report(.state(isOn: false), of: relay, through: earlier, site) }
+        }
+        let reachable = site.broker()
+        if site.relays[relay, default: BrokerClient()].advance(
+            reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload), let reachable
         {
-            report(.presenceChanged, through: broker, site)
-            report(.state(isOn: plant.isOn(.pump)), through: broker, after: 10 * SimulatedTime.millisecond, site)
+            report(.presenceChanged, of: relay, through: reachable, site)
+            let state = RelayReport.state(isOn: site.plant.isOn(relay))
+            report(state, of: relay, through: reachable, after: 10 * SimulatedTime.millisecond, site)
         }
     }
 
     /// - Parameter isOn: `nil` only asks for the state.
-    func switchPump(isOn: Bool?, from gateway: SimulatedGateway, _ site: PlantSite) {
-        guard let broker = site.broker(for: gateway.index), broker == site.pump.broker, site.plant.hasPower(.pump)
+    func publish(isOn: Bool?, to relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) {
+        guard let broker = site.broker(for: gateway.index), broker == site.relays[relay]?.broker,
+            site.plant.hasPower(relay)
         else { return }
-        if let isOn { site.see(.switched(.pump, isOn: isOn)) }
-        report(.state(isOn: site.plant.isOn(.pump)), through: broker, site)
+        if let isOn {
+            site.see(.switched(relay, isOn: isOn))
+            let timer = site.configuration(of: gateway.index).device(configuredAs: relay.rawValue)?.protections
+                .deadManTimer
+            site.timerEnds[relay] = site.bug == .timerNotSet ? nil : timer.map { time + $0.nanoseconds }
+        }
+        report(.state(isOn: site.plant.isOn(relay)), of: relay, through: broker, site)
     }
 
     private func report(
-        _ report: RelayReport, through broker: Int, after delay: Int64 = 5 * SimulatedTime.millisecond,
+        _ report: RelayReport, of relay: PlantDevice, through broker: Int,
+        after delay: Int64 = 5 * SimulatedTime.millisecond,
         _ site: PlantSite
     ) {
         for gateway in gateways where site.broker(for: gateway.index) == broker {
-            schedule(delay, gateway, .rules(.engine(.relay(PlantDevice.pump.rawValue, report))))
+            schedule(delay, gateway, .rules(.engine(.relay(relay.rawValue, report))))
         }
     }
 

@@ -15,7 +15,9 @@ extension World {
     /// Call it four times a second. It does the work whose duties the gateway holds.
     func useDevices(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
         if process.ticks.isMultiple(of: 4) { poll(.meter, from: gateway, process, site) }
-        if process.ticks.isMultiple(of: 4), gateway.index == 0 { readLines(of: gateway, process, site) }
+        if process.ticks.isMultiple(of: 4), gateway.index == 0, site.plant.example == nil {
+            readLines(of: gateway, process, site)
+        }
         if process.ticks.isMultiple(of: 8) { poll(.heater, from: gateway, process, site) }
         for notifier in process.configuration.monitoring.notifiers {
             beginDelivery(for: process.configuration.duty(of: notifier).id, from: gateway, process)
@@ -142,6 +144,7 @@ extension World {
         }
         process.retries[notifier] = nil
         site.note("g\(gateway.index) delivers \(members["text"] ?? "")")
+        site.see(.message(members["text"] ?? ""))
         if let sighting = Sighting(notification: members, boards: gateways.map { "g\($0.index)" }) {
             site.see(sighting)
         }

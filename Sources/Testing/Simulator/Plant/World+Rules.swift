@@ -79,6 +79,7 @@ extension World {
         var rules = configuration.ruleSet
         rules.isOfSite = { Self.board(of: $0) == nil }
         rules.exists = { $0.board == Self.board(of: $0.series.device) }
+        for index in rules.relays.indices { site.bug?.damage(&rules.relays[index].protections, at: site.plant.now) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
         schedule(0, gateway, .rules(.tick))
         if site.plant.has(.frozen, on: gateway.index) { gateway.parked = [] }
@@ -91,13 +92,14 @@ extension World {
         case .engine(let event): step(gateway, rules: event)
         case .message(let sensor, let value, let isQueued, let arrival):
             let stamp = stamp(gateway).earlier(by: Microseconds((time - (arrival ?? time)) / 1000))
-            let series = Series(device: DeviceID(sensor.name), metric: "value")
+            let names = sensor.name.split(separator: "/").map(String.init) + ["value"]
+            let series = Series(device: DeviceID(names[0]), metric: names[1])
             submit(
                 [Reading(series: series, stamp: stamp, value: .number(value), quality: isQueued ? .stale : .good)],
                 at: gateway)
         case .observed(let readings):
             step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
-            guard let total = readings.last(where: { $0.series.device == .derived }) else { break }
+            guard let total = readings.last(where: { $0.series.description == "derived/energy" }) else { break }
             let lifetime = RetainedSchedule.lifetime(of: total, commitWindow: .seconds(1), at: stamp(gateway))
             process.isTotalOverdue = lifetime <= .zero || !publish(total, from: gateway, site)
         case .saved(let bytes, let revision):
@@ -126,7 +128,10 @@ extension World {
         if gateway.withCore({ $0.isMemoryOnly }) == true { handicap.insert(.noDisk) }
         step(gateway, duties: .handicap(handicap))
         let hasLink = site.broker(for: gateway.index) != nil
-        step(gateway, rules: .readiness(hasLink ? [:] : [PlantDevice.pump.rawValue: "the broker does not answer"]))
+        let unreached = site.plant.networkDevices.filter { $0.usesMQTT && !hasLink }.map {
+            ($0.rawValue, "the broker does not answer")
+        }
+        step(gateway, rules: .readiness(Dictionary(uniqueKeysWithValues: unreached)))
         if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
             step(gateway, rules: .ring(snapshot(of: gateway)))
         }
@@ -220,15 +225,24 @@ extension World {
                 site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
                 let series = Series(device: DeviceID(line.device), metric: "command")
                 submit([Reading(series: series, stamp: stamp(gateway), value: .text(line.text))], at: gateway)
-            case .switchRelay(PlantDevice.pump.rawValue, let isOn, _): switchPump(isOn: isOn, from: gateway, site)
-            case .switchRelay(PlantDevice.drain.rawValue, let isOn, _): switchDrain(isOn: isOn, from: gateway, site)
-            case .switchRelay(_, let isOn, _): switchHeater(isOn: isOn, from: gateway, site)
-            case .askRelay(let device):
-                if device == PlantDevice.pump.rawValue { switchPump(isOn: nil, from: gateway, site) }
+            case .switchRelay(let device, let isOn, _): send(isOn: isOn, to: device, from: gateway, site)
+            case .renewTimer(let device):
+                if site.bug != .timerNotRenewed { send(isOn: true, to: device, from: gateway, site) }
+            case .askRelay(let device): send(isOn: nil, to: device, from: gateway, site)
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
-            case .command, .renewTimer: break
+            case .command: break
             }
+        }
+    }
+
+    /// - Parameter isOn: `nil` only asks for the state.
+    private func send(isOn: Bool?, to device: String, from gateway: SimulatedGateway, _ site: PlantSite) {
+        guard let relay = PlantDevice(rawValue: device) else { preconditionFailure("the plant has no \(device)") }
+        switch relay.link {
+        case .tasmota, .shelly: publish(isOn: isOn, to: relay, from: gateway, site)
+        case .modbus: if let isOn { switchHeater(isOn: isOn, from: gateway, site) }
+        case .gpio: if let isOn { switchDrain(isOn: isOn, from: gateway, site) }
         }
     }
 

@@ -16,17 +16,19 @@ final class Drill {
     private var journal: [String] = []
     private var totals = 0
     private var heartbeats = 0
+    private var starts = 0
 
     init(_ scenario: PlantScenario, program: String) async throws {
         self.scenario = scenario
-        judge = Judge(boards: scenario.boards)
-        let network = try await LabNetwork(scenario.boards + DrillDevices.places)
+        judge = Judge(boards: scenario.boards, example: scenario.example)
+        let network = try await LabNetwork(scenario.boards + judge.plant.networkDevices.count)
         let directory = try await output(of: ["mktemp", "-d", "/tmp/covey-drill-XXXXXX"])
         self.network = network
         self.directory = directory
         address = network.address(.outside).dropLast() + "50"
         let devices = DrillDevices(
-            network, places: Array(network.places.dropFirst(scenario.boards)), address: address, in: directory)
+            judge.plant.networkDevices, of: network, places: Array(network.places.dropFirst(scenario.boards)),
+            address: address, in: directory)
         self.devices = devices
         let clock = directory + "/clock.so"
         try await output(of: ["cc", "-shared", "-fPIC", "-o", clock, Counterpart.path("board_clock.c")])
@@ -54,20 +56,35 @@ final class Drill {
         try saveLogs()
         try FileManager.default.removeItem(atPath: directory)
         if let failure { throw failure }
-        #expect(
-            totals > 0 && heartbeats > 0, "\(scenario.name): without totals and heartbeats, two properties are idle")
+        if scenario.example == nil {
+            #expect(
+                totals > 0 && heartbeats > 0, "\(scenario.name): without totals and heartbeats, two properties are idle"
+            )
+        } else {
+            #expect(starts > 0, "\(scenario.name): no relay has started, so the protections were idle")
+        }
         return judge
     }
 
-    private func setUp() async throws {
-        var text = PlantRules.equipment(
+    /// That of an example is the shipped one, with the addresses of this network.
+    private func siteFile() throws -> String {
+        if let example = scenario.example {
+            return try String(contentsOfFile: example.path, encoding: .utf8)
+                .replacing("192.168.1.50", with: address)
+                .replacing("192.168.1.21", with: devices.server(of: .heater))
+                .replacing(/https:\/\/[a-z]+\.example\//, with: devices.phoneURL)
+        }
+        let text = PlantRules.equipment(
             address: address, heater: devices.server(of: .heater), meter: devices.server(of: .meter),
             monitor: devices.phoneURL, receiver: devices.phoneURL + "readings")
-        if scenario.alarmFile == .site { text += PlantRules.frostAlarm(phone: devices.phoneURL) }
+        return text + (scenario.alarmFile == .site ? PlantRules.frostAlarm(phone: devices.phoneURL) : "")
+    }
+
+    private func setUp() async throws {
         let file = directory + "/site.toml"
-        try MosquittoBroker.write(text, to: file)
+        try MosquittoBroker.write(siteFile(), to: file)
         try devices.startServers()
-        try await boards.map(\.board).setUpSite(named: PlantRules.siteName, file: file)
+        try await boards.map(\.board).setUpSite(named: scenario.example?.rawValue ?? PlantRules.siteName, file: file)
         let first = boards[0].board
         try await devices.startClients(
             sensorPassword: first.password(of: "sensor"), operatorPassword: first.password(of: "operator"))
@@ -101,9 +118,11 @@ final class Drill {
         switch sighting {
         case .total: totals += 1
         case .heartbeat: heartbeats += 1
+        case .switched(_, true): starts += 1
         default: break
         }
         note(line)
+        if line.hasPrefix("phone ") { judge.see(.message(line)) }
         if let sighting { judge.see(sighting) }
     }
 
@@ -132,6 +151,9 @@ extension Sighting {
         case ("switched", 3):
             guard let device = PlantDevice(rawValue: words[1]) else { return nil }
             self = .switched(device, isOn: words[2] == "on")
+        case ("expired", 2):
+            guard let device = PlantDevice(rawValue: words[1]) else { return nil }
+            self = .expired(device)
         case ("total", 2):
             guard let value = Double(words[1]) else { return nil }
             self = .total(value)

@@ -9,10 +9,10 @@ final class DrillDevices {
         let waiting = Mutex<[String]>([])
     }
 
-    static let places = PlantDevice.onNetwork.count
     private static let modbusPort = 502
     private static let phonePort = 8080
 
+    private let devices: [PlantDevice]
     private let network: LabNetwork
     private let places: [PlantDevice: LabNetwork.Place]
     private let address: String
@@ -26,9 +26,13 @@ final class DrillDevices {
     private var power: Double?
 
     /// - Parameter address: That of the site.
-    init(_ network: LabNetwork, places: [LabNetwork.Place], address: String, in directory: String) {
+    init(
+        _ devices: [PlantDevice], of network: LabNetwork, places: [LabNetwork.Place], address: String,
+        in directory: String
+    ) {
+        self.devices = devices
         self.network = network
-        self.places = Dictionary(uniqueKeysWithValues: zip(PlantDevice.onNetwork, places))
+        self.places = Dictionary(uniqueKeysWithValues: zip(devices, places))
         self.address = address
         self.directory = directory
     }
@@ -40,7 +44,7 @@ final class DrillDevices {
     func startServers() throws {
         others.append(try start(["phone", network.address(.outside), "\(Self.phonePort)"]))
         try setMeter(to: 0)
-        for device in [PlantDevice.heater, .meter] { try powerOn(device) }
+        for device in devices where !device.usesMQTT { try powerOn(device) }
     }
 
     /// Returns when they are connected to the site's address.
@@ -51,9 +55,11 @@ final class DrillDevices {
         sensorPipe = try FileHandle(forUpdating: URL(fileURLWithPath: pipe))
         others.append(try start(["sensors", address, sensorPassword, pipe]))
         others.append(try start(["display", address, operatorPassword, "covey/\(PlantRules.siteName)/derived/energy"]))
-        try powerOn(.pump)
-        try await until("the sensors and the pump are connected") {
-            lines.waiting.withLock { $0.contains("connected sensors") && $0.contains("connected pump") }
+        let relays = devices.filter(\.usesMQTT)
+        for relay in relays { try powerOn(relay) }
+        try await until("the sensors and the relays are connected") {
+            let seen = lines.waiting.withLock(\.self)
+            return (["sensors"] + relays.map(\.rawValue)).allSatisfy { seen.contains("connected " + $0) }
         }
     }
 
@@ -64,7 +70,7 @@ final class DrillDevices {
     /// Gives the devices the power and the load that the plant has.
     func follow(_ plant: Plant) async throws {
         try setMeter(to: plant.power)
-        for device in PlantDevice.onNetwork where plant.hasPower(device) != (running[device] != nil) {
+        for device in devices where plant.hasPower(device) != (running[device] != nil) {
             // The cable is dead before the program is, so that no connection is closed.
             let hasPower = plant.hasPower(device)
             try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
@@ -95,13 +101,12 @@ final class DrillDevices {
     private func powerOn(_ device: PlantDevice) throws {
         let server = [network.address(place(of: device)), "\(Self.modbusPort)"]
         let arguments: [String] =
-            switch device {
-            case .pump: [address, sensorPassword]
-            case .heater: server
-            case .meter: server + [meterFile]
-            case .drain: preconditionFailure("the boards of a drill have no GPIO lines")
+            switch device.link {
+            case .tasmota, .shelly: [device.link.rawValue, device.rawValue, address, sensorPassword]
+            case .modbus: [device.rawValue] + server + (device == .meter ? [meterFile] : [])
+            case .gpio: preconditionFailure("the boards of a drill have no GPIO lines")
             }
-        running[device] = try start([device.rawValue] + arguments, in: place(of: device))
+        running[device] = try start(arguments, in: place(of: device))
     }
 
     private func start(_ arguments: [String], in place: LabNetwork.Place = .outside) throws -> ChildProcess {

@@ -10,8 +10,10 @@ struct DrillTests {
 
     private static var scenarios: [String] {
         environment["COVEY_DRILLS"]?.split(separator: " ").map(String.init)
-            ?? PlantScenario.scripted.map(\.name) + ["random-2", "random-3"]
+            ?? scripted.map(\.name) + ["random-2", "random-3"]
     }
+
+    private static let scripted = PlantScenario.scripted + PlantScenario.examples
 
     @Test(arguments: scenarios)
     func `the properties of the plant hold`(name: String) async throws {
@@ -22,14 +24,17 @@ struct DrillTests {
         for violation in judge.violations { Issue.record("\(name): \(violation)") }
     }
 
-    /// `random-3` has random faults on three boards.
+    /// `random-3` has random faults on three boards, and `pump-house-3` has them for that example site.
     private static func scenario(named name: String) throws -> PlantScenario {
-        if let scripted = PlantScenario.scripted.first(where: { $0.name == name }) { return scripted }
-        let names = PlantScenario.scripted.map(\.name) + ["random-1", "random-2", "random-3"]
-        try #require(names.contains(name), "the drills are \(names)")
+        if let scripted = scripted.first(where: { $0.name == name }) { return scripted }
+        let random = (["random"] + ExampleSite.allCases.map(\.rawValue)).flatMap { site in
+            (1...3).map { "\(site)-\($0)" }
+        }
+        try #require(random.contains(name), "the drills are \(scripted.map(\.name) + random)")
         let boards = try #require(Int(name.suffix(1)))
         let seed = try #require(UInt64(environment["COVEY_DRILL_SEED"] ?? "1"))
         let minutes = try #require(Int(environment["COVEY_DRILL_MINUTES"] ?? "30"))
-        return .random(seed: seed, boards: boards, length: .seconds(minutes * 60))
+        let example = ExampleSite(rawValue: String(name.dropLast(2)))
+        return .random(seed: seed, boards: boards, length: .seconds(minutes * 60), example: example)
     }
 }

@@ -1,0 +1,50 @@
+import GatewaySetup
+import Settings
+import TOMLConfiguration
+import Testing
+
+@Suite struct ProtectionChangeTests {
+    private static let output = "[[device]]\nid = 'o'\ndriver = 'gpio'\nline = 1\nmode = 'output'\n"
+    private static let relay = """
+        cluster.listen = "127.0.0.1:1"
+        state = [{ name = "commands", model = "linearizable" }]
+        broker = [{ name = "local", url = "mqtt://127.0.0.1" }]
+        [[device]]
+        id = "pump"
+        driver = "mqtt"
+        topic = "tele/pump/SENSOR"
+        decoder = "tasmota"
+        commands = "tasmota"
+
+        """
+
+    private let outdated = UpgradeCheck(outdated: ["south"])
+
+    private func load(_ text: String) throws -> GatewayConfiguration {
+        try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get()
+    }
+
+    @Test(arguments: [("requires = 'a/b > 1'", []), ("min_on = '1 s'", ["[[device]] o"])])
+    func `a GPIO output needs a restart only for what the output service applies`(key: String, waiting: [String]) throws
+    {
+        #expect(try ConfigurationChange(started: load(Self.output), new: load(Self.output + key)).waiting == waiting)
+    }
+
+    @Test func `protections of a shared relay wait for the last upgrade`() throws {
+        let old = try load(Self.relay)
+        let new = try load(Self.relay + "min_off = '1 min'")
+        let exclusive = try load(Self.relay + "min_off = '1 min'\nexclusive = true")
+        #expect(outdated.refusal(ofReloadFrom: old, to: new)?.contains("south is too old") == true)
+        #expect(outdated.refusal(ofReloadFrom: old, to: exclusive) == nil)
+        #expect(UpgradeCheck(outdated: []).refusal(ofReloadFrom: old, to: new) == nil)
+    }
+
+    @Test(arguments: [("greenhouse", true), ("pump-house", true), ("cold-store", true), ("site", false)])
+    func `a site file with protections waits for the last upgrade`(name: String, waits: Bool) throws {
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+        let site = try GatewayConfiguration.empty.merging(SettingsFile(path: "/\(root)/Config/\(name).toml")) { $0 }
+        #expect(site.siteNotes.isEmpty)
+        #expect((outdated.refusal(ofSiteFileIn: site) != nil) == waits)
+        #expect(UpgradeCheck(outdated: []).refusal(ofSiteFileIn: site) == nil)
+    }
+}
