@@ -28,7 +28,7 @@ extension GatewayConfiguration {
 
     /// `true` if the gateway has a part in alarms, notifications or relays.
     package var needsRules: Bool {
-        site != nil || monitoring.hasRules || !monitoring.notifiers.isEmpty || !relays.isEmpty
+        site != nil || monitoring.hasRules || !monitoring.notifiers.isEmpty || !relayElements.isEmpty
     }
 
     package func duty(of device: DeviceConfiguration) -> Duty? {

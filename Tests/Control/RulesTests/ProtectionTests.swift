@@ -51,6 +51,26 @@ import Testing
         #expect(rules.switchings == ["100 heater on", "110 heater off", "210 heater on"])
     }
 
+    @Test func `min_off also follows an off that the relay does not answer`() {
+        var rules = heater { $0.minimumOff = .seconds(10) }
+        rules.run(50, at: 10)
+        rules.deadRelays = ["heater"]
+        rules.run(1, at: 30)
+        rules.run(10, at: 10)
+        #expect(!rules.isOn)
+        rules.run(10, at: 10)
+        #expect(rules.isOn)
+    }
+
+    @Test func `a relay with min_off that is on gets no second on`() {
+        var rules = heater { $0.minimumOff = .seconds(10) }
+        rules.run(50, at: 10)
+        rules.step(.relay("heater", .presenceChanged))
+        rules.answer("heater", isOn: true)
+        rules.run(5, at: 10)
+        #expect(rules.sent.count(where: \.self) == 1 && rules.machine.relayStates[0].state.obstacle == nil)
+    }
+
     @Test func `a relay of unknown state is asked before it is stopped`() {
         var rules = heater { $0.minimumOn = .seconds(50) }
         rules.run(5, at: 30)

@@ -115,6 +115,8 @@ struct RelayGuard: Sendable {
     /// Call it at each step while this gateway switches the relay, before the questions below.
     mutating func update(_ values: CurrentValues, _ step: inout Step) {
         noticeSuspension(now: step.now)
+        // It has answered neither an `off` nor a question, so it may be off by now.
+        if times.level == true, times.unanswered?.isOn == false, isQuestionOverdue(now: step.now) { loseSight(now: step.now) }
         times.record(relay, &step)
         requirements = Evaluation(
             protections.requirements, maximumAge: protections.maximumAge, for: relay, values, step)
@@ -153,10 +155,10 @@ struct RelayGuard: Sendable {
 
     /// Returns why the state must not be sent now; `nil` if it may.
     func hold(isOn: Bool, partners: [RelayGuard], _ step: Step) -> Hold? {
-        guard times.level != isOn else { return nil }
+        guard !times.stays(isOn) else { return nil }
         guard isOn else { return holdOfStop(step) }
         if let hold = Self.wait("off", for: protections.minimumOff - times.timeOff(relay, step)) {
-            guard times.level == nil else { return hold }
+            guard times.level != false else { return hold }
             return Hold(
                 obstacle: "it has not reported its state, and waits for min_off", refusal: hold.refusal,
                 isWaiting: false)
@@ -173,8 +175,9 @@ struct RelayGuard: Sendable {
         if let time = times.timeOn(relay, step), let hold = Self.wait("on", for: protections.minimumOn - time) {
             return hold
         }
-        // A peer may have just started it, while this gateway had no network.
-        guard protections.minimumOn > .zero, times.level == nil, !isQuestionOverdue(now: step.now) else { return nil }
+        // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered yet.
+        let isStarting = times.unanswered.map { $0.isOn && step.now - $0.sentAt < relay.timeout } == true
+        guard protections.minimumOn > .zero, isStarting || times.level == nil && !isQuestionOverdue(now: step.now) else { return nil }
         return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)
     }
 

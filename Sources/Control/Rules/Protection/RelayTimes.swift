@@ -31,6 +31,9 @@ struct RelayTimes: Sendable {
     /// `true` if it is off, and no `on` can still reach it.
     var isConfirmedOff: Bool { level == false && unanswered == nil }
 
+    /// `true` if it has this level, and the other one is not on its way.
+    func stays(_ isOn: Bool) -> Bool { level == isOn && unanswered?.isOn != !isOn }
+
     // MARK: Events
 
     /// - Parameter timeout: A report before that may have crossed the last state that was sent.
@@ -105,6 +108,7 @@ struct RelayTimes: Sendable {
 
     /// The least time for which the relay has been off, if it is.
     func timeOff(_ relay: Relay, _ step: Step) -> Duration {
+        guard level != true else { return .zero }
         let own = [lastOnAt, unwatchedUntil].compactMap { $0.map { step.now - $0 } }
         return (own + [recordedTimeOff(relay, step)].compactMap(\.self)).min() ?? .zero
     }

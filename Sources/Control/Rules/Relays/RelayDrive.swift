@@ -4,7 +4,7 @@ import Model
 ///
 /// | situation | action |
 /// |---|---|
-/// | a new demand | send it, whatever the relay has reported before |
+/// | a new demand | send it, whatever the relay has reported before, unless it is on and has a `min_off` |
 /// | a run from before the start, of a relay that has not reported yet | ask it, and wait one timeout for its report |
 /// | no report of that state | send it again after the timeout, which doubles up to 30 s |
 /// | a protection holds the state back | send it when that ends |
@@ -29,6 +29,8 @@ struct RelayDrive: Sendable {
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
         var hold: RelayGuard.Hold?
+        /// `true` if the last report is enough. An `on` that crosses the `off` of a peer would cut `min_off` short.
+        var trustsReport = false
     }
 
     enum Action {
@@ -175,7 +177,7 @@ struct RelayDrive: Sendable {
         if notReadyReason == nil, goal.hold?.isWaiting == true { pursuit?.since = now }
         pursuit?.hold = goal.hold
         guard var current = pursuit else { return actions }
-        if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 {
+        if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 || goal.trustsReport {
             pursuit = nil
             reached = goal.isOn
             return actions + (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]

@@ -183,6 +183,7 @@ struct RelayMachine: Sendable {
         var goal = decision.goal
         if let wanted = goal, !wanted.isForced {
             goal?.hold = guards[place].hold(isOn: wanted.isOn, partners: partners, step)
+            goal?.trustsReport = wanted.isOn && relay.protections.minimumOff > .zero && guards[place].times.stays(true)
         }
         guards[place].isWantedOff = goal?.isOn == false
         let actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
