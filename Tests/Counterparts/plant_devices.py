@@ -188,8 +188,10 @@ def phone(host, port):
             body = self.rfile.read(int(self.headers["Content-Length"]))
             if self.path != "/readings":
                 report("phone", body.decode())
-            self.send_response(204)
+            # The receipt of ntfy, which other senders ignore.
+            self.send_response(200)
             self.end_headers()
+            self.wfile.write(b'{"id":"1","event":"message"}')
 
         def log_message(self, *_):
             pass

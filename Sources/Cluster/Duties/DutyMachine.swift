@@ -15,7 +15,7 @@ import Model
 /// | holds | a present peer is fitter | gives it up |
 /// | holds | an equally fit peer holds too, with a higher term or rank | gives it up |
 /// | holds | it is cut off from its network | has the term 0, so that it yields to those that did the work meanwhile |
-/// | either | the duty has a leader, whose holder offers it | holds it while it holds the leader, and its attempts count for that |
+/// | either | the duty has a leader, whose holder offers it | holds it while it holds the leader, and is unable for that while it is for this one |
 ///
 /// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
@@ -148,7 +148,11 @@ package struct DutyMachine: Sendable {
             learnsUntil = nil
         }
         let isTick = if case .tick = event { true } else { false }
-        for place in own.indices { decide(place, isTick: isTick, now: now, &directives) }
+        let failingLeaders = own.filter { $0.failures >= Self.failureLimit }.compactMap(\.duty.leader)
+        for place in own.indices {
+            let hasFailingFollower = failingLeaders.contains(own[place].duty.id)
+            decide(place, hasFailingFollower: hasFailingFollower, isTick: isTick, now: now, &directives)
+        }
         report(now: now, &directives)
         return directives
     }
@@ -232,15 +236,16 @@ package struct DutyMachine: Sendable {
     }
 
     private mutating func recordAttempt(_ id: DutyID, hasReached: Bool, now: Duration) {
-        guard let named = places[id], own[named].offer.term != nil else { return }
-        let place = placeOfLeader(of: own[named].duty) ?? named
+        guard let place = places[id], own[place].offer.term != nil else { return }
         own[place].failures = hasReached ? 0 : own[place].failures + 1
         own[place].failedAt = now
     }
 
     // MARK: Decisions
 
-    private mutating func decide(_ place: Int, isTick: Bool, now: Duration, _ directives: inout [Directive]) {
+    private mutating func decide(
+        _ place: Int, hasFailingFollower: Bool, isTick: Bool, now: Duration, _ directives: inout [Directive]
+    ) {
         let before = own[place].offer
         let duty = own[place].duty
         let others = peers.compactMap { peer in
@@ -249,7 +254,7 @@ package struct DutyMachine: Sendable {
         let wouldDisplace = others.contains { $0.offer.term != nil && $0.offer.isAble && handicap < $0.handicap }
         let unableTime = wouldDisplace ? Self.unableTimeBesideHolder : Self.unableTime
         if before.term == nil, now - own[place].failedAt >= unableTime { own[place].failures = 0 }
-        own[place].offer.isAble = own[place].failures < Self.failureLimit
+        own[place].offer.isAble = own[place].failures < Self.failureLimit && !hasFailingFollower
         if let term = others.compactMap(\.offer.term).max() {
             own[place].highestTerm = max(term, own[place].highestTerm ?? 0)
         }

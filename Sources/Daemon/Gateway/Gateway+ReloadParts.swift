@@ -27,7 +27,7 @@ extension Gateway {
         }
         for broker in new.publishingBrokers {
             if let link = old[broker.name], (link.presence != nil) == broker.publish {
-                if link.replace(broker.settings(commitWindow: new.storage.commitWindow, publishes: true)) {
+                if link.replace(new.publishingSettings(of: broker)) {
                     changed.insert(broker.name)
                 }
             } else {
@@ -116,7 +116,7 @@ extension PublishLink {
     /// The connection by which a gateway publishes at a broker.
     convenience init(_ broker: BrokerConfiguration, in configuration: GatewayConfiguration, log: LimitedLog) {
         self.init(
-            settings: broker.settings(commitWindow: configuration.storage.commitWindow, publishes: true),
+            settings: configuration.publishingSettings(of: broker),
             presence: broker.publish ? LocalTopics.presence(configuration.gateway.name) : nil,
             seed: .random(in: .min ... .max),
             events: log.linkEvents(broker.name + "/publish"))

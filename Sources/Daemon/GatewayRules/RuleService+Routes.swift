@@ -40,9 +40,7 @@ extension RuleService {
         case "override":
             let values = try take("device", "verb", "for")
             try await perform(["override"] + values.dropFirst().filter { !$0.isEmpty }, for: values[0])
-            if values[1] != "reset" {
-                await waitForRelay(values[0], isOn: SwitchState(rawValue: values[1]).map { $0 == .on })
-            }
+            await waitForRelay(values[0]) { $0.hasCarriedOut(values[1]) }
         case "notify/test": return try await test(try take("name")[0])
         default: _ = try take()
         }
@@ -75,18 +73,12 @@ extension RuleService {
         }
     }
 
-    /// - Parameter isOn: `nil` for the end of an override.
-    private func waitForRelay(_ device: String, isOn: Bool?) async {
+    private func waitForRelay(_ device: String, until isDone: (RelayState) -> Bool) async {
         let clock = site.surroundings.clock
         let end = clock.now.advanced(by: Self.confirmationWait)
         for await _ in site.duties.updates() {
             let states = await runner.engine.relayStates.map(\.state).filter { $0.device == device }
-            let isDone = states.contains { state in
-                guard state.obstacle == nil else { return false }
-                return state.protection != nil
-                    || state.isOverridden == (isOn != nil) && (isOn ?? state.wanted) == state.wanted
-            }
-            if isDone || clock.now > end { return }
+            if states.contains(where: isDone) || clock.now > end { return }
         }
     }
 
@@ -113,6 +105,16 @@ extension RuleService {
                 }
             }
         }
+    }
+}
+
+extension RelayState {
+    /// - Parameter verb: That of an override.
+    fileprivate func hasCarriedOut(_ verb: String) -> Bool {
+        if verb == "reset" { return !isStoppedByProof }
+        guard obstacle == nil else { return false }
+        guard protection == nil else { return true }
+        return SwitchState(rawValue: verb).map { isOverridden && wanted == ($0 == .on) } ?? !isOverridden
     }
 }
 

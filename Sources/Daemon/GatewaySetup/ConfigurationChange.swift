@@ -1,6 +1,7 @@
 // Pure.
 import ConnectorKit
 import Drivers
+package import MQTTLink
 import Model
 import Rules
 package import TOMLConfiguration
@@ -107,6 +108,15 @@ extension GatewayConfiguration {
         return broker.publish || monitoring.notifiers.contains { $0.target.broker == broker.name }
             || sources(at: broker.name).contains { $0.commands != nil }
             || uploads.contains { $0.target.brokerUse?.broker == broker.name && $0.target.sessionBroker == nil }
+    }
+
+    /// A gateway that has silently lost the broker keeps its relays until it notices that, and a pump may run dry meanwhile.
+    package func publishingSettings(of broker: BrokerConfiguration) -> BrokerSettings {
+        var settings = broker.settings(commitWindow: storage.commitWindow, publishes: true)
+        if devices.contains(where: { $0.mqtt?.broker == broker.name && !$0.protections.isEmpty && isShared($0) }) {
+            settings.keepAlive = min(settings.keepAlive, .seconds(5))
+        }
+        return settings
     }
 
     /// The element with this id, which may contain `{device}`.

@@ -96,7 +96,9 @@ private struct Gateways {
         site.run(for: .seconds(10))
         let first = site.holders
         #expect(first != [earlier] && site.machines[earlier]?.holders(of: group[1].id) == first)
-        for _ in 1...2 { site.step(first[0], .attempt(group[1].id, hasReached: false)) }
+        for _ in 1...2 {
+            for duty in group { site.step(first[0], .attempt(duty.id, hasReached: duty == Gateways.meter)) }
+        }
         site.run(for: .seconds(10))
         #expect(
             ![first, [earlier]].contains(site.holders)

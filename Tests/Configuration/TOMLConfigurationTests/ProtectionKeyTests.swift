@@ -31,6 +31,13 @@ private let cluster =
 
     private static let mistakes: [(String, String)] = [
         (output("o", "safe = 'on'\nrequires = 'a/b > 1'"), "cannot be combined"),
+        (output("o", "requires = 'o/switched == on'"), "own state"),
+        (
+            output(
+                "o",
+                "requires = 'a/b > 1'\n[[control]]\nname = 'c'\ndevice = 'o'\nschedule = '06:00-07:00'\nsafe = 'on'"),
+            "cannot be combined"
+        ),
         (output("o", "proof_within = '5 s'"), "with proof"),
         (local + relay("p", "safe = 'on'\ndead_man_timer = '1 min'"), "cannot be combined"),
         (local + relay("p", "dead_man_timer = '1 min'", commands: "zigbee2mqtt"), "{timer}"),

@@ -18,7 +18,7 @@ struct LoneRules {
     private(set) var renewals: [Int64] = []
     /// `true` if the last state that was sent outranks `min_on`.
     private(set) var isForced = false
-    private var levels: [String: Bool] = [:]
+    var levels: [String: Bool] = [:]
     /// How often the relay was asked for its state.
     private(set) var questions = 0
     private(set) var refusals: [String] = []

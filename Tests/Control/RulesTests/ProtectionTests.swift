@@ -90,7 +90,7 @@ import Testing
         }
         for level in [10.0, 30] {
             rules.run(2, ["well": level])
-            rules.order(.command(device: "heater", isOn: true))
+            rules.order(.command(device: "heater", isOn: level == 10 ? nil : true))
         }
         rules.run(6, ["well": 30])
         rules.order(.command(device: "heater", isOn: true))
@@ -156,6 +156,45 @@ import Testing
         #expect(rules.switchings == ["11 heater on", "41 heater off"])
     }
 
+    @Test func `a relay that keeps reconnecting fails its proof`() throws {
+        var rules = try heater { $0.proof = [try Comparison("flow/t > 5")] }
+        for _ in 1...8 {
+            rules.run(5, ["air": 10, "flow": 0])
+            rules.step(.relay("heater", .presenceChanged))
+        }
+        #expect(rules.switchings == ["1 heater on", "31 heater off"] && rules.conditions.contains("relay-unproven"))
+    }
+
+    @Test func `a relay that answers no question is stopped without its proof, and is not locked out`() throws {
+        var rules = try heater(hasControl: false) { $0.proof = [try Comparison("flow/t > 5")] }
+        rules.answer("heater", isOn: true)
+        rules.answersQuestions = false
+        rules.run(5, ["flow": 30])
+        rules.cutPower(for: 5)
+        rules.run(40, ["flow": 0])
+        #expect(rules.switchings == ["0 heater on", "40 heater off"] && rules.conditions.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `a restart ends no fault`(isDead: Bool) throws {
+        var rules = try heater { ($0.maximumAge, $0.requirements) = (.seconds(100), [try Comparison("well/t > 20")]) }
+        rules.deadRelays = isDead ? ["heater"] : []
+        rules.run(200, isDead ? ["air": 10, "well": 30] : ["air": 10])
+        rules.cutPower(for: 5)
+        rules.run(200, isDead ? ["air": 10, "well": 30] : ["air": 10])
+        #expect(rules.states() == ["active"])
+    }
+
+    @Test func `a failure just after a reset is notified again`() throws {
+        var rules = try heater {
+            ($0.proof, $0.proofTime, $0.retryDelay) = ([try Comparison("flow/t > 5")], .seconds(5), nil)
+        }
+        rules.run(100, ["air": 10, "flow": 0])
+        rules.order(.reset(device: "heater"))
+        rules.run(100, ["air": 10, "flow": 0])
+        #expect(rules.states() == ["active", "cleared", "active"])
+    }
+
     @Test func `a lockout outlasts a power cut, until a person resets it`() throws {
         var rules = try heater { ($0.proof, $0.retryDelay) = ([try Comparison("flow/t > 5")], nil) }
         rules.run(40, ["air": 10, "flow": 0])
@@ -213,10 +252,11 @@ import Testing
         rules.run(1, at: 10)
         rules.run(60, at: 30)
         #expect(rules.renewals == [11, 21])
+        // A relay that does not answer gets each a second later.
         rules.run(5, at: 10)
         rules.deadRelays = ["heater"]
         rules.run(100, at: 30)
-        #expect(rules.renewals == [11, 21, 72, 82])
+        #expect(rules.renewals == [11, 21, 73, 84])
     }
 
     @Test func `no renewal undoes a plain off, or starts a relay whose timer may have run out`() {
@@ -231,6 +271,36 @@ import Testing
         rules.freeze(for: 10)
         rules.run(10)
         #expect(rules.renewals == [0, 1])
+    }
+
+    @Test func `no renewal starts a relay whose report of off was lost`() {
+        var rules = heater(hasControl: false) { $0.deadManTimer = .seconds(40) }
+        rules.answer("heater", isOn: true)
+        rules.levels["heater"] = false
+        rules.run(30)
+        #expect(rules.renewals == [0])
+    }
+
+    @Test(arguments: [(5, false), (45, true)])
+    func `an alarm restores a relay that its timer has stopped, and not one that a person has`(
+        seconds: Int, isRestored: Bool
+    ) {
+        var rules = LoneRules(
+            alarms: [LoneRules.frost], relays: ["heater": protections { $0.deadManTimer = .seconds(40) }])
+        rules.run(1, at: 0)
+        rules.freeze(for: seconds)
+        rules.answer("heater", isOn: false)
+        rules.run(5, at: 0)
+        #expect(rules.levels["heater"] == isRestored)
+    }
+
+    @Test func `an alarm restores a relay that went off while its broker was down`() {
+        var rules = LoneRules(alarms: [LoneRules.frost])
+        rules.run(1, at: 0)
+        rules.step(.readiness(["heater": "the broker does not answer"]))
+        rules.step(.readiness([:]))
+        rules.answer("heater", isOn: false)
+        #expect(rules.levels["heater"] == true)
     }
 
     @Test func `the series of a relay stays current while the relay is in reach`() throws {

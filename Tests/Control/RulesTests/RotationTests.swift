@@ -43,6 +43,15 @@ import Testing
         #expect(rules.switchings == ["33 b on", "42 b off", "82 a on"] && rules.conditions.isEmpty)
     }
 
+    @Test func `a pump that is out of sight loses its turn`() throws {
+        var rules = try pumps()
+        rules.run(1, ["air": 30])
+        rules.deadRelays = ["a"]
+        rules.step(.relay("a", .presenceChanged))
+        rules.run(1, ["air": 10])
+        #expect(rules.switchings == ["2 b on"])
+    }
+
     @Test func `a pump that a person holds off leaves all runs to the other`() throws {
         var rules = try pumps()
         rules.order(.override(device: "a", isOn: false, length: .seconds(100)))

@@ -64,6 +64,9 @@ struct CommandChecks {
                         ? "give its [[device]] mode = \"output\", or `commands`"
                         : "have: " + relays.map(\.device).joined(separator: ", "))
             }
+            for device in configuration.relayElements where control.value.devices.contains(device.id) {
+                check(control, against: device)
+            }
             if let shared = own.first(where: \.isShared), let local = own.first(where: { !$0.isShared }) {
                 reportSplit(shared.device, local.device, "take turns", at: control.position)
             }
@@ -89,6 +92,24 @@ struct CommandChecks {
                     suggestion: Suggestion.nearest(to: device, among: devices).map { "did you mean \(quoted($0))?" }
                         ?? "give its [[device]] mode = \"output\", or `commands`")
             }
+        }
+    }
+
+    private func check(_ control: Located<ControlRule>, against relay: DeviceConfiguration) {
+        let protections = relay.protections
+        if control.value.safeLevel == true, !protections.comparisons.isEmpty {
+            findings.fault(
+                at: control.position,
+                "safe = \"on\" cannot be combined with `requires` or `proof` of \(quoted(relay.id))")
+        }
+        guard let longest = control.value.longestRun else { return }
+        if protections.minimumOn > longest {
+            findings.note(
+                at: control.position, "`max_on` is shorter than `min_on` of \(quoted(relay.id)), which outranks it")
+        }
+        if !protections.proof.isEmpty, protections.proofTime >= longest {
+            findings.note(
+                at: control.position, "`max_on` ends each run before the proof of \(quoted(relay.id)) can fail")
         }
     }
 

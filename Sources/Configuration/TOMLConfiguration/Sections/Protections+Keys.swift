@@ -41,6 +41,10 @@ extension Protections {
         if source?.safeRelayLevel == true {
             table.reject("requires", "proof", because: "cannot be combined with safe = \"on\", as it switches off")
         }
+        let own = "\(table.peek("id") ?? "")/\(RelaySeries.metric)"
+        if requirements.contains(where: { $0.series == own }) {
+            table.fault("requires", "must not name the relay's own state")
+        }
         table.suggest(["require": "did you mean `requires`?", "max_on": "it belongs to the [[control]]"])
     }
 }

@@ -64,6 +64,11 @@ extension MQTTOutput {
             "The device switches off by itself this long after the last `on`, which Covey repeats. `{timer}` in `verbs` is its seconds."
         )
         guard let dialect else { return nil }
+        if !table.has("dead_man_timer"), output.customVerbs.values.contains(where: { $0.payload.contains("{timer}") }) {
+            table.findings.toleratedFault(
+                at: table.keyPosition("verbs"), "`verbs` has {timer}, which would be sent as it stands",
+                suggestion: "add `dead_man_timer`")
+        }
         if output.deadManTimer != nil, topic != nil { output.checkTimer(table) }
         let needed = [
             (topic == nil, "command_topic", "\"cmnd/pump/POWER\""),

@@ -244,7 +244,9 @@ struct AlarmMachine: Sendable {
         let thresholds = rule.limitKeys.map(Threshold.state) + rule.unless.map(\.threshold)
         let cause =
             thresholds.lazy.compactMap { $0.fault(in: step.setpoints) }.first
-            ?? watch.conditions.fault(isEarly: step.now - watch.since <= rule.maximumAge)
+            ?? watch.conditions.fault(
+                isEarly: step.awaitsFirstReading(
+                    since: watch.since, for: rule.maximumAge, unless: .alarmUnable, rule.name))
         return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
     }
 

@@ -162,7 +162,8 @@ struct DerivationMachine: Sendable {
                 "derived \(rule.name) has no result, as its inputs have the units \(units.joined(separator: " and "))"
             return Condition(.inputMissing, rule.name, text)
         }
-        let isEarly = step.now - derivations[index].since <= rule.maximumAge
+        let isEarly = step.awaitsFirstReading(
+            since: derivations[index].since, for: rule.maximumAge, unless: .inputMissing, rule.name)
         let missing = found.filter { name, sources in
             sources.first?.number == nil && !(isEarly && values[name].allSatisfy { $0.current == nil })
         }

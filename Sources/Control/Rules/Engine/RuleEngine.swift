@@ -188,7 +188,7 @@ package struct RuleEngine: Sendable {
             return Demands.override(device, isOn: isOn, for: length, &step).map(invalid)
         case .endOverride(let device): return Demands.endOverride(of: device, &step).map(invalid)
         case .reset(let device): return Demands.reset(device, &step).map(invalid)
-        case .command(let device, let isOn): return relays.permit(device, isOn: isOn, step).map(OrderRefusal.protected)
+        case .command(let device, let isOn): return relays.permit(device, level: isOn, step).map(OrderRefusal.protected)
         }
     }
 

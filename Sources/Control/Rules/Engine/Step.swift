@@ -49,6 +49,14 @@ struct Step {
         return max(seen, .milliseconds(wall.rawValue &- entry.time.rawValue))
     }
 
+    /// `true` while a series that has not been seen is no fault yet. A restart does not end one that it was before.
+    func awaitsFirstReading(
+        since start: Duration, for maximumAge: Duration, unless kind: ConditionKind, _ subject: String
+    ) -> Bool {
+        now - start <= maximumAge
+            && !index.faults.contains { $0.content.code == kind.code && $0.content.subject == subject }
+    }
+
     /// Adds a line to the history of alarms.
     mutating func record(_ state: String, alarm: String, series: String, text: String) {
         add(.event(AlarmEvent(state: state, alarm: alarm, series: series, text: text)))

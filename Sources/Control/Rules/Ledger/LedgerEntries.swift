@@ -134,9 +134,12 @@ package struct RelayState: Hashable, Sendable {
 
     static let overrideReason = "an override"
     static let protectionPrefix = "protection, as "
+    static let proofPrefix = "its proof "
     static let doubt = "it waits for a peer or a newer value"
 
     package var isOverridden: Bool { reason == Self.overrideReason }
+
+    package var isStoppedByProof: Bool { protection?.hasPrefix(Self.proofPrefix) == true }
 
     /// Why a protection keeps it off; `nil` if none does.
     package var protection: String? {

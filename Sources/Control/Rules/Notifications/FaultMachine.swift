@@ -12,12 +12,11 @@ struct FaultMachine: Sendable {
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
         .segmentRetired,
-        .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree,
+        .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree, .protectionMissing,
     ]
     /// These pass to the next holder, if their relay is shared.
     private static let relayKinds: [ConditionKind] = [
         .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun, .relayUnproven, .requirementUnknown,
-        .protectionMissing,
     ]
     static let codes = (commonKinds + ownKinds + relayKinds).map(\.code)
 
@@ -74,7 +73,9 @@ struct FaultMachine: Sendable {
         let own = step.index.faults.filter { $0.entry.author == step.name }
         var seen: [RuleLedger.EntryID: Duration] = [:]
         for (entry, fault) in own {
-            let time = faults.contains(where: fault.isSame) ? step.now : lastSeen[entry.id] ?? step.now
+            // After a restart, a relay has to try for a while before it has its fault again.
+            let grace = fault.code == ConditionKind.relayNotFollowing.code ? Self.handOverTime - Self.endTime : .zero
+            let time = faults.contains(where: fault.isSame) ? step.now : lastSeen[entry.id] ?? step.now + grace
             if step.now - time >= Self.endTime { step.remove([entry]) } else { seen[entry.id] = time }
         }
         for fault in faults where !own.contains(where: { $0.content.isSame(as: fault) }) {

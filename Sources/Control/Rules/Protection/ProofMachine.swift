@@ -5,62 +5,112 @@ import Model
 /// | the relay is | its proof | next |
 /// |---|---|---|
 /// | on | holds, by values that are not older than the start | any earlier failure is over |
-/// | on | has not held for `proof_within` | it is stopped, and locked out |
+/// | on | has not held for `proof_within`, also with gaps in which the relay was out of sight | it is stopped, and locked out |
+/// | out of sight, and was on | has not held for that time | it is stopped. It may only have lost its power, so it is not locked out |
 /// | locked out | | it may start after `retry_after`, or after a person's reset |
-/// | off, or out of sight | | the time counts anew |
+/// | off | | the time counts anew |
 struct ProofMachine: Sendable {
-    private var unprovenSince: Duration?
+    /// The time without a proof in this run of the relay.
+    private struct Count: Sendable {
+        var whileOn = Duration.zero
+        var whileUnseen = Duration.zero
+        var countedAt: Duration
+        /// The level at that time.
+        var wasSeen: Bool
+    }
 
-    /// Call it while a peer switches the relay.
-    mutating func stopCounting() { unprovenSince = nil }
+    /// A gateway that was suspended has yet to read what the sensor has sent meanwhile.
+    private static let longestStep = Duration.seconds(2)
 
-    /// Returns `true` if the relay must be off.
-    mutating func step(_ relay: Relay, _ times: RelayTimes, _ values: CurrentValues, _ step: inout Step) -> Bool {
+    private var count: Count?
+    private var evaluation = Evaluation()
+
+    /// Call it while a peer switches the relay. The duty of a pump whose partner is dead moves faster than a proof can fail.
+    ///
+    /// - Parameter level: As this gateway or that peer has it.
+    mutating func follow(_ relay: Relay, _ times: RelayTimes, level: Bool?, _ values: CurrentValues, _ step: Step) {
+        guard !relay.protections.proof.isEmpty else { return }
+        evaluate(relay, values, step)
+        if level == false || isProven(relay, times, step) {
+            count = nil
+        } else {
+            _ = advanceCount(level: level, times, isReady: false, now: step.now)
+        }
+    }
+
+    /// Returns why the relay must be off; `nil` if it need not.
+    ///
+    /// - Parameter isReady: `false` while the gateway has no link to the relay, and so perhaps none to the sensor.
+    mutating func step(_ relay: Relay, _ times: RelayTimes, isReady: Bool, _ values: CurrentValues, _ step: inout Step)
+        -> String?
+    {
         let protections = relay.protections
         let failures = step.records(.unproven, of: relay).map(\.entry)
         guard !protections.proof.isEmpty else {
             step.remove(failures)
-            return false
+            return nil
         }
+        evaluate(relay, values, step)
+        let failed = Self.text(of: relay) + " has failed"
+        let lockout =
+            failed + (protections.retryDelay.map { " less than \($0.text) ago" } ?? ", and nobody has reset it")
         if failures.contains(where: { entry in protections.retryDelay.map { step.age(of: entry) < $0 } != false }) {
-            unprovenSince = nil
-            return true
+            count = nil
+            return lockout
         }
-        if times.level == true, isProven(relay, times, values, step) {
-            unprovenSince = nil
-            step.remove(failures)
-            return false
+        if times.level != false, isProven(relay, times, step) {
+            count = nil
+            if times.level == true { step.remove(failures) }
+            return nil
         }
-        let isOverdue = times.level != nil && unprovenSince.map { step.now - $0 >= protections.proofTime } == true
-        unprovenSince = times.level == true ? unprovenSince ?? step.now : nil
+        let counted = advanceCount(level: times.level, times, isReady: isReady, now: step.now)
+        guard let level = times.level else {
+            return counted.whileOn + counted.whileUnseen >= protections.proofTime ? failed : nil
+        }
+        guard counted.whileOn >= protections.proofTime else { return nil }
         // A gateway without a network gets no proof of a pump that works. It has one if the relay follows its `off`.
-        if isOverdue, !relay.isShared || step.contact.isCurrent(now: step.now) || times.level == false {
-            step.addRecord(.unproven, of: relay)
-        }
-        return isOverdue
+        guard !relay.isShared || step.contact.isCurrent(now: step.now) || !level else { return failed }
+        step.addRecord(.unproven, of: relay)
+        return lockout
     }
 
-    private func isProven(_ relay: Relay, _ times: RelayTimes, _ values: CurrentValues, _ step: Step) -> Bool {
-        let proof = Evaluation(
+    private mutating func evaluate(_ relay: Relay, _ values: CurrentValues, _ step: Step) {
+        evaluation = Evaluation(
             relay.protections.proof, maximumAge: relay.protections.maximumAge, for: relay, values, step)
+    }
+
+    private mutating func advanceCount(level: Bool?, _ times: RelayTimes, isReady: Bool, now: Duration) -> Count {
+        var counted = count ?? Count(countedAt: now, wasSeen: false)
+        let elapsed = min(now - exchange(&counted.countedAt, with: now), Self.longestStep)
+        if exchange(&counted.wasSeen, with: level == true), level != nil {
+            counted.whileOn += elapsed
+        } else if isReady {
+            counted.whileUnseen += elapsed
+        }
+        count = times.mayBeOn ? counted : nil
+        return counted
+    }
+
+    private func isProven(_ relay: Relay, _ times: RelayTimes, _ step: Step) -> Bool {
         // The sensor may have been faster than the relay's report.
         let start = step.now - (times.timeOn(relay, step) ?? .zero) - relay.timeout
-        return proof.isTrue && proof.oldest ?? start >= start
+        return evaluation.isTrue && evaluation.oldest ?? start >= start
     }
 
     /// The fault lasts through further attempts, so that people get one message.
-    static func condition(of relay: Relay, _ step: Step) -> Condition? {
+    func condition(of relay: Relay, _ step: Step) -> Condition? {
         guard !relay.protections.proof.isEmpty, !step.records(.unproven, of: relay).isEmpty else { return nil }
         let next =
             relay.protections.retryDelay.map { "it may start again after \($0.text)" }
             ?? "it stays off until covey override \(relay.device) reset"
         let text =
-            "relay \(relay.device) was stopped, as \(text(of: relay)) did not hold for \(relay.protections.proofTime.text)"
-        return Condition(.relayUnproven, relay.device, "\(text); \(next)")
+            "relay \(relay.device) was stopped, as \(Self.text(of: relay)) did not hold for \(relay.protections.proofTime.text)"
+        return Condition(
+            .relayUnproven, relay.device, text + (evaluation.unknown.map { " (\($0.cause))" } ?? "") + "; " + next)
     }
 
     /// `its proof flow/rate > 2`
-    static func text(of relay: Relay) -> String {
-        "its proof " + relay.protections.proof.map(\.description).joined(separator: " and ")
+    private static func text(of relay: Relay) -> String {
+        RelayState.proofPrefix + relay.protections.proof.map(\.description).joined(separator: " and ")
     }
 }

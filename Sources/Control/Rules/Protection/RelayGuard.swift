@@ -27,8 +27,6 @@ struct RelayGuard: Sendable {
     private static let questionInterval = Duration.seconds(30)
     /// A longer gap between two steps means that the process was suspended.
     private static let suspensionTime = Duration.seconds(4)
-    /// Within one period of the timer. Two may be lost, and a takeover needs time.
-    private static let renewals = 4
 
     var relay: Relay
     private(set) var times: RelayTimes
@@ -45,7 +43,8 @@ struct RelayGuard: Sendable {
     private var lastStep: Duration
     /// The first and the last question since the relay's state has become uncertain.
     private var questions: ClosedRange<Duration>?
-    private var renewedAt: Duration?
+    private var renewal = TimerRenewal()
+    private var hasExpired = false
 
     init(_ relay: Relay, now: Duration) {
         self.relay = relay
@@ -62,7 +61,8 @@ struct RelayGuard: Sendable {
         noticeSuspension(now: now)
         switch report {
         case .state(let isOn):
-            if isOn, times.level != true, times.unanswered?.isOn != true { renewedAt = nil }
+            if isOn, times.level != true, times.unanswered?.isOn != true { renewal.setRenewed(at: nil) }
+            if renewal.report(isOn: isOn, timer: protections.deadManTimer, now: now) { hasExpired = true }
             times.report(isOn: isOn, timeout: relay.timeout, now: now)
             if times.unanswered == nil { questions = nil }
         case .notReadyReason(let reason):
@@ -79,18 +79,27 @@ struct RelayGuard: Sendable {
     /// A state is on its way to the relay.
     mutating func send(isOn: Bool, now: Duration) {
         times.send(isOn: isOn, now: now)
-        if isOn { renewedAt = now }
+        if isOn { renewal.setRenewed(at: now) }
     }
 
     /// Returns why a plain command must not be sent; `nil` if it may, and is on its way from now on.
-    mutating func permit(isOn: Bool, partners: [RelayGuard], _ step: Step) -> String? {
+    ///
+    /// - Parameter level: `nil` for a verb whose effect is not known. It counts as a change.
+    mutating func permit(_ level: Bool?, partners: [RelayGuard], _ step: Step) -> String? {
+        let isOn = level ?? (times.level != true)
         if isOn, let stopCause { return "it stays off, as " + stopCause }
         if stopCause == nil, let hold = hold(isOn: isOn, partners: partners, step) {
             return hold.refusal ?? hold.obstacle
         }
-        if times.level != isOn || times.unanswered != nil { send(isOn: isOn, now: step.now) }
+        guard level != nil, times.level != isOn || times.unanswered != nil else { return nil }
+        times.send(isOn: isOn, now: step.now)
+        // A verb of the user's own may lack the timer.
+        renewal.setRenewed(at: nil)
         return nil
     }
+
+    /// Returns `true` once after the dead man's timer has switched the relay off.
+    mutating func takeExpiry() -> Bool { exchange(&hasExpired, with: false) }
 
     private mutating func loseSight(now: Duration) {
         times.loseSight(now: now)
@@ -105,23 +114,27 @@ struct RelayGuard: Sendable {
     }
 
     /// Call it at each step while a peer switches the relay.
-    mutating func follow(_ states: [RelayState], _ step: Step) {
+    mutating func follow(_ states: [RelayState], _ values: CurrentValues, _ step: Step) {
         noticeSuspension(now: step.now)
-        times.follow(relay, shown: states.count == 1 ? states[0].reported : nil, step)
-        proof.stopCounting()
-        renewedAt = nil
+        let shown = states.count == 1 ? states[0].reported : nil
+        times.follow(relay, shown: shown, step)
+        proof.follow(relay, times, level: relay.isPolled ? shown : times.level, values, step)
+        renewal.setRenewed(at: nil)
+        hasExpired = false
     }
 
     /// Call it at each step while this gateway switches the relay, before the questions below.
     mutating func update(_ values: CurrentValues, _ step: inout Step) {
         noticeSuspension(now: step.now)
         // It has answered neither an `off` nor a question, so it may be off by now.
-        if times.level == true, times.unanswered?.isOn == false, isQuestionOverdue(now: step.now) { loseSight(now: step.now) }
+        if times.level == true, times.unanswered?.isOn == false, isQuestionOverdue(now: step.now) {
+            loseSight(now: step.now)
+        }
         times.record(relay, &step)
         requirements = Evaluation(
             protections.requirements, maximumAge: protections.maximumAge, for: relay, values, step)
-        if proof.step(relay, times, values, &step) {
-            stopCause = ProofMachine.text(of: relay) + " has failed"
+        if let cause = proof.step(relay, times, isReady: isReady, values, &step) {
+            stopCause = cause
         } else if let failed = requirements.failed {
             stopCause = "it requires \(failed)"
         } else {
@@ -177,7 +190,8 @@ struct RelayGuard: Sendable {
         }
         // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered yet.
         let isStarting = times.unanswered.map { $0.isOn && step.now - $0.sentAt < relay.timeout } == true
-        guard protections.minimumOn > .zero, isStarting || times.level == nil && !isQuestionOverdue(now: step.now) else { return nil }
+        guard protections.minimumOn > .zero, isStarting || times.level == nil && !isQuestionOverdue(now: step.now)
+        else { return nil }
         return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)
     }
 
@@ -198,7 +212,9 @@ struct RelayGuard: Sendable {
             let isOn = partner?.times.level == true || partner?.times.unanswered?.isOn == true
             let text = isOn ? Self.conflict(with: name) : "\(name) has not confirmed off, and the two are interlocked"
             // A partner that does not go off has a fault of its own.
-            return Hold(obstacle: text, isWaiting: isOn && partner?.isWantedOff == true, isInterlock: true)
+            return Hold(
+                obstacle: text, refusal: isOn ? nil : "\(text): send it off first",
+                isWaiting: isOn && partner?.isWantedOff == true, isInterlock: true)
         }
         let pause = max(protections.interlockPause, partner.protections.interlockPause)
         let rest = pause - partner.times.timeOff(partner.relay, step)
@@ -220,29 +236,36 @@ struct RelayGuard: Sendable {
         return isDue
     }
 
-    /// Returns `true` if the timer must be renewed now. Call it only while the relay may stay on.
-    mutating func takeRenewal(now: Duration) -> Bool {
+    /// Call it only while the relay may stay on.
+    mutating func renewTimer(now: Duration) -> TimerRenewal.Action? {
         guard let timer = protections.deadManTimer, isReady, times.level == true,
-            times.unanswered.map({ $0.isOn || now - $0.sentAt >= relay.timeout }) != false,
-            renewedAt.map({ now - $0 >= timer / Self.renewals }) != false
-        else { return false }
-        renewedAt = now
-        return true
+            times.unanswered.map({ $0.isOn || now - $0.sentAt >= relay.timeout }) != false
+        else { return nil }
+        return renewal.step(timer: timer, now: now)
     }
 
     func conditions(_ step: Step) -> [Condition] {
-        var conditions = [ProofMachine.condition(of: relay, step)].compactMap(\.self)
-        if let unknown = requirements.unknown, !unknown.isUnseen || step.now - startedAt > protections.maximumAge {
+        var conditions = [proof.condition(of: relay, step)].compactMap(\.self)
+        if let unknown = requirements.unknown,
+            !unknown.isUnseen
+                || !step.awaitsFirstReading(
+                    since: startedAt, for: protections.maximumAge, unless: .requirementUnknown, relay.device)
+        {
             let text = "relay \(relay.device) stays off: it requires \(unknown.comparison), and \(unknown.cause)"
             conditions.append(Condition(.requirementUnknown, relay.device, text))
         }
-        if let duty = relay.protectionDuty {
-            let aware = step.duties.offerers(of: duty)
-            let others = step.offerers(of: relay.device).filter { !aware.contains($0) }.joined(separator: ", ")
-            let text = "\(others) would switch relay \(relay.device) without its protections if this gateway failed"
-            if !others.isEmpty { conditions.append(Condition(.protectionMissing, relay.device, text)) }
-        }
         return conditions
+    }
+
+    /// Each gateway that knows the protections has it, so that it outlasts them in the ledger.
+    func conditionOfPeers(_ step: Step) -> Condition? {
+        guard let duty = relay.protectionDuty else { return nil }
+        let aware = step.duties.offerers(of: duty)
+        let others = step.offerers(of: relay.device).filter { !aware.contains($0) }
+        guard !others.isEmpty else { return nil }
+        let text =
+            "\(others.joined(separator: ", ")) can switch relay \(relay.device), and does not know its protections"
+        return Condition(.protectionMissing, relay.device, text)
     }
 }
 

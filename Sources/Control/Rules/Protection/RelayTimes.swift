@@ -19,7 +19,7 @@ struct RelayTimes: Sendable {
     /// The last state that was sent, until the relay has answered it.
     private(set) var unanswered: (isOn: Bool, sentAt: Duration)?
     /// `true` until a report shows that it is off.
-    private var mayBeOn = false
+    private(set) var mayBeOn = false
     private var lastOnAt: Duration?
     /// When the level was last known; `nil` if it never was.
     private var watchedAt: Duration?

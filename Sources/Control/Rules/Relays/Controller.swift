@@ -48,7 +48,9 @@ struct Controller: Sendable {
         let sign: Double = limits.raisesValue ? 1 : -1
         guard sign * on <= sign * off else { return .noInput("its limits are the wrong way round") }
         switch Input(series, maximumAge: rule.maximumAge, for: relay, values, step) {
-        case .unseen where step.now - since <= rule.maximumAge: return .awaitingInput("\(series) has not been seen yet")
+        case .unseen
+        where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):
+            return .awaitingInput("\(series) has not been seen yet")
         case .unseen: return .noInput(Input.silence(of: series, rule.maximumAge))
         case .unusable(let cause): return .noInput(cause)
         case .value(let value, let time):

@@ -106,6 +106,12 @@ enum Demands {
         }
         guard !failures.isEmpty else { return "relay \"\(device)\" has no failure to reset" }
         step.remove(failures.map(\.entry))
+        // The fault ends at once, so that the next failure is notified again.
+        let faults = step.index.faults.filter { entry, fault in
+            fault.code == ConditionKind.relayUnproven.code && fault.subject == device
+                && (!isOwn || entry.author == step.name)
+        }
+        step.remove(faults.map(\.entry))
         step.record("overridden", alarm: "", series: device, text: "the failure of \(device) is reset")
         return nil
     }

@@ -43,8 +43,6 @@ struct RelayDecision {
         if let forced {
             enforce(forced, against: override ?? winner?.isOn ?? releases.last?.content.isOn, &step)
         } else if let override {
-            let text = "relay \(relay.device) is held \(override ? "on" : "off") by an override"
-            conditions.append(Condition(.relayOverridden, relay.device, text))
             goal = RelayDrive.Goal(isOn: override, reason: RelayState.overrideReason, maintains: true, isOverride: true)
         } else if let winner {
             // Otherwise they would wait for the end of the control.

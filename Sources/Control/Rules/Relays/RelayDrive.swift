@@ -108,6 +108,7 @@ struct RelayDrive: Sendable {
             }
         case .notReadyReason(let reason):
             if reason != nil {
+                position.loseLink(lastReport: reported)
                 isFresh = false
                 askedAt = nil
             }

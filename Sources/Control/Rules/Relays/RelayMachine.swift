@@ -90,19 +90,19 @@ struct RelayMachine: Sendable {
     mutating func setReadiness(_ obstacles: [String: String], _ step: inout Step) {
         for relay in step.rules.relays {
             receive(.notReadyReason(obstacles[relay.device]), of: relay.device, &step)
-            if relay.isShared, !relay.isPolled {
+            if relay.isShared {
                 step.directives.append(.duties(.attempt(relay.duty, hasReached: obstacles[relay.device] == nil)))
             }
         }
     }
 
     /// Returns why a plain command must not be sent; `nil` if it may.
-    mutating func permit(_ device: String, isOn: Bool, _ step: Step) -> String? {
+    mutating func permit(_ device: String, level: Bool?, _ step: Step) -> String? {
         guard let place = place(of: device) else { return "its protections are not loaded yet" }
         guard step.isInformed, switches(drives[place].relay, step) else {
             return "its protections are passing to another gateway; try again"
         }
-        return guards[place].permit(isOn: isOn, partners: partners(of: place, step), step)
+        return guards[place].permit(level, partners: partners(of: place, step), step)
     }
 
     // MARK: Steering
@@ -114,15 +114,17 @@ struct RelayMachine: Sendable {
         conditions = []
         presentPeers = step.duties.presentPeers
         let own = drives.indices.filter { switches(drives[$0].relay, step) }
-        for place in drives.indices where !own.contains(place) { follow(place, &step) }
+        for place in drives.indices where !own.contains(place) { follow(place, values, &step) }
         for place in own { guards[place].update(values, &step) }
         let runs = runs(among: own, values, &step)
         var waiting: [String: String] = [:]
-        for place in own {
+        // A pump that has failed stops before its partner starts.
+        for place in own.filter({ guards[$0].stopCause != nil }) + own.filter({ guards[$0].stopCause == nil }) {
             guard steer(place, runs, values, &step)?.isInterlock == true else { continue }
             for partner in drives[place].relay.protections.interlock { waiting[partner] = drives[place].relay.device }
         }
         for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
+        conditions += guards.compactMap { $0.conditionOfPeers(step) }
         conditions += unserved.serve(&step)
         conditions += controllers.compactMap { controller in
             controller.rule.devices.lazy.compactMap { [step] in Self.idleness(of: controller.rule, on: $0, step) }.first
@@ -156,9 +158,9 @@ struct RelayMachine: Sendable {
         }
     }
 
-    private mutating func follow(_ place: Int, _ step: inout Step) {
+    private mutating func follow(_ place: Int, _ values: CurrentValues, _ step: inout Step) {
         let states = stateAtPeers(of: drives[place].relay, step)
-        guards[place].follow(states, step)
+        guards[place].follow(states, values, step)
         series[place].leaveToPeer()
         perform(drives[place].follow(states, now: step.now), at: place, for: nil, &step)
         if let condition = drives[place].condition(now: step.now) { conditions.append(condition) }
@@ -171,8 +173,9 @@ struct RelayMachine: Sendable {
     {
         let relay = drives[place].relay
         switchings.reconcile(&drives[place], &step)
-        // An alarm that does not maintain its state leaves the relay to people, but not to a power cut.
-        if let level = drives[place].position.takeLostLevel() {
+        // An alarm that does not maintain its state leaves the relay to people, but not to a power cut or a timer.
+        let hasExpired = guards[place].takeExpiry()
+        if let level = drives[place].position.takeLostLevel() ?? (hasExpired ? true : nil) {
             Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
             step.ledger.commit()
         }
@@ -192,10 +195,17 @@ struct RelayMachine: Sendable {
             step.directives.append(.askRelay(relay.device))
         }
         let drive = drives[place]
-        if !drive.isStopping, guards[place].takeRenewal(now: step.now) {
-            step.directives.append(.renewTimer(relay.device))
+        switch drive.isStopping ? nil : guards[place].renewTimer(now: step.now) {
+        case .ask: step.directives.append(.askRelay(relay.device))
+        case .renew: step.directives.append(.renewTimer(relay.device))
+        case nil: break
         }
-        let replacement = Rotation.condition(of: relay, isOn: guards[place].times.level == true, &step)
+        if let goal, goal.isOverride {
+            let text = "relay \(relay.device) is held \(goal.isOn ? "on" : "off") by an override"
+            conditions.append(
+                Condition(.relayOverridden, relay.device, text + (drive.obstacle.map { ", but " + $0 } ?? "")))
+        }
+        let replacement = Rotation.condition(of: relay, level: guards[place].times.level, &step)
         conditions += decision.conditions + guards[place].conditions(step)
         if let condition = drive.condition(now: step.now) ?? replacement { conditions.append(condition) }
         let state = RelayState(
@@ -273,11 +283,9 @@ struct RelayMachine: Sendable {
     private func candidate(_ place: Int, _ step: Step) -> Rotation.Candidate {
         let relay = drives[place].relay
         let override = step.index.overrides.last { Demands.applies($0.content.demand, to: relay, step) }
-        if guards[place].stopCause != nil || override?.content.demand.isOn == false {
-            return Rotation.Candidate(relay: relay, state: .keptOff)
-        }
-        return Rotation.Candidate(
-            relay: relay, state: drives[place].isFaulty(now: step.now) ? .notFollowing : .available)
+        var state: Rotation.Candidate.State = drives[place].isFaulty(now: step.now) ? .notFollowing : .available
+        if guards[place].stopCause != nil || override?.content.demand.isOn == false { state = .keptOff }
+        return Rotation.Candidate(relay: relay, state: state, level: guards[place].times.level)
     }
 
     /// A relay must not stay on because its control was removed while no gateway ran.

@@ -51,8 +51,11 @@ struct RelayPosition: Sendable {
         }
     }
 
+    /// The gateway has lost its link, and the relay may have lost its level meanwhile.
+    mutating func loseLink(lastReport: Bool?) { levelBeforeGap = lastReport ?? levelBeforeGap }
+
     mutating func beginGap(lastReport: Bool?, now: Duration) {
-        levelBeforeGap = lastReport ?? levelBeforeGap
+        loseLink(lastReport: lastReport)
         guard case .on = state else { return }
         state = .unknown(since: now)
         lostAt = now

@@ -4,7 +4,7 @@ import Model
 ///
 /// | the control has | relay |
 /// |---|---|
-/// | no run | the next available one after that of the last run |
+/// | no run | the next available one after that of the last run; if possible, one that is in sight |
 /// | a run on an available relay | that one |
 /// | a run on another | the next available one, which continues the run; or the same, if there is none |
 enum Rotation {
@@ -18,6 +18,8 @@ enum Rotation {
 
         let relay: Relay
         let state: State
+        /// `nil` while it is out of sight.
+        let level: Bool?
     }
 
     /// - Parameter candidates: At least one, in the order of the configuration.
@@ -27,7 +29,8 @@ enum Rotation {
         let turns = candidates.flatMap { step.records(.lastRun, of: $0.relay) }.sorted { $0.entry.id < $1.entry.id }
         func place(of device: String?) -> Int? { candidates.firstIndex { $0.relay.device == device } }
         func successor(of place: Int) -> Relay? {
-            (candidates[(place + 1)...] + candidates[...place]).first { $0.state == .available }?.relay
+            let available = (candidates[(place + 1)...] + candidates[...place]).filter { $0.state == .available }
+            return (available.first { $0.level != nil } ?? available.first)?.relay
         }
         guard let run = ControlRun.strictest(of: entries), let current = place(of: run.content.device) else {
             return successor(of: place(of: turns.last?.content.device) ?? candidates.count - 1) ?? candidates[0].relay
@@ -38,6 +41,8 @@ enum Rotation {
             step.addRecord(.lastRun, of: relay)
         }
         guard candidates[current].state != .available, let next = successor(of: current) else { return relay }
+        // The other could not start either.
+        if candidates[current].level == nil, next.protections.interlock.contains(relay.device) { return relay }
         if candidates[current].state == .notFollowing { step.addRecord(.replaced, of: relay) }
         step.remove(entries.map(\.entry))
         step.add(.phase(run.content.moved(to: next.device, after: step.age(of: run.entry))))
@@ -46,16 +51,18 @@ enum Rotation {
     }
 
     /// A relay that follows its `off` would otherwise look well, and nobody would know that one pump is left.
-    static func condition(of relay: Relay, isOn: Bool, _ step: inout Step) -> Condition? {
+    static func condition(of relay: Relay, level: Bool?, _ step: inout Step) -> Condition? {
         let records = step.records(.replaced, of: relay).map(\.entry)
         guard !records.isEmpty else { return nil }
-        guard !isOn, step.rules.controls.contains(where: { $0.devices.count > 1 && $0.devices.contains(relay.device) })
+        guard level != true,
+            step.rules.controls.contains(where: { $0.devices.count > 1 && $0.devices.contains(relay.device) })
         else {
             step.remove(records)
             return nil
         }
+        let text = "relay \(relay.device) did not follow in its last run, and was replaced"
         return Condition(
-            .relayNotFollowing, relay.device, "relay \(relay.device) did not follow in its last run, and was replaced")
+            .relayNotFollowing, relay.device, text + (level == nil ? "; it does not answer, and may still be on" : ""))
     }
 }
 

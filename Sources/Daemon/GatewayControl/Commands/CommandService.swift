@@ -176,9 +176,10 @@ final class CommandService: Sendable {
                 }
             case .perform(let ticket, let command, let before):
                 let deadline = MonotonicInstant(nanoseconds: before.nanoseconds)
-                guard state.protected.contains(command.device),
-                    let isOn = state.targets[command.device]?.actuator.level(after: command)
-                else {
+                let actuator = state.targets[command.device]?.actuator
+                let isOn = actuator?.level(after: command)
+                // Any verb of an MQTT device may switch it, as `toggle` does.
+                guard state.protected.contains(command.device), isOn != nil || actuator is MQTTActuator else {
                     send(command, ticket: ticket, before: deadline, &state)
                     continue
                 }
@@ -188,7 +189,7 @@ final class CommandService: Sendable {
         state.alarm.set(state.machine.nextTick) { [weak self] in self?.handle(.tick) }
     }
 
-    private func sendIfPermitted(_ command: Command, isOn: Bool, ticket: UInt64, before: MonotonicInstant) async {
+    private func sendIfPermitted(_ command: Command, isOn: Bool?, ticket: UInt64, before: MonotonicInstant) async {
         let refusal = await orderHandler(.command(device: command.device, isOn: isOn))
         state.withLock { state in
             guard let refusal else { return send(command, ticket: ticket, before: before, &state) }

@@ -158,7 +158,7 @@ package final class SiteFiles: Sendable {
                 .conflict, "the site has the name of the gateway \(name)", hint: "give the site another `name`")
         }
         if let refusal = upgrades.refusal(ofSiteFileIn: new) {
-            throw ControlError(.conflict, refusal, hint: "covey cluster forget NAME removes one that is gone for good")
+            throw ControlError(.conflict, refusal, hint: "covey forget NAME removes one that is gone for good")
         }
         if !isForced, let interruption = change.interruption {
             throw ControlError(.conflict, interruption, hint: "--force applies it anyway")

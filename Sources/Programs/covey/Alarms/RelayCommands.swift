@@ -16,10 +16,13 @@ struct RelaysCommand: ParsableCommand {
             .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("FOR", least: 16),
         ])
         for relay in relays {
-            let preposition = relay["protection"]?.string == nil ? ", until " : "; an override lasts until "
+            let protection = relay["protection"]?.string
+            let preposition = protection == nil ? ", until " : "; an override lasts until "
             let until = relay["override_until_t"]?.integer.map { preposition + LocalTime(Milliseconds($0)).full } ?? ""
             let cells = ["device", "gateway", "reported", "wanted"].map { relay[$0]?.string ?? "–" }
-            table.rows.append((cells + [relay.text("reason") + until]).map { Cell($0) })
+            table.rows.append(
+                (cells + [(protection == nil ? relay.text("reason") : "a protection") + until]).map { Cell($0) })
+            table.note(protection)
             table.note(relay["obstacle"]?.string)
             for input in relay["inputs"]?.elements ?? [] { table.note(text(ofInput: input), .dim) }
         }
