@@ -637,12 +637,12 @@ components:
       type: object
       required: [alarms, controls, commands]
       properties:
-        alarms: { type: array, items: { type: object, required: [name, series, above, below, silent_s, aggregate, severity] } }
+        alarms: { type: array, items: { type: object, required: [name, series, except, above, below, silent_s, aggregate, severity] } }
         controls:
           type: array
           items:
             type: object
-            required: [name, device, series, scheduled, limits]
+            required: [name, device, devices, series, scheduled, limits]
             properties:
               limits: { type: array, items: { type: object, required: [name, value, bucket, key] } }
         commands: { type: array, items: { type: string } }

@@ -1,4 +1,5 @@
-"""A drain pump runs for as long as its float switch is up, although a steady line gives no readings. It uses the kernel's simulated chip."""
+"""A drain pump runs for as long as its float switch is up, although a steady line gives no readings. A second pump requires the float,
+and stops with it despite its min_on. It uses the kernel's simulated chip."""
 
 import os
 import pathlib
@@ -22,6 +23,13 @@ id = "pump"
 driver = "gpio"
 line = 1
 mode = "output"
+[[device]]
+id = "booster"
+driver = "gpio"
+line = 2
+mode = "output"
+min_on = "1 h"
+requires = "float/level == on"
 [[control]]
 name = "drain"
 device = "pump"
@@ -48,7 +56,7 @@ def make_chip():
     """Returns the folder of its lines."""
     chip = pathlib.Path("/sys/kernel/config/gpio-sim/chip")
     (chip / "bank").mkdir(parents=True)
-    (chip / "bank/num_lines").write_text("2")
+    (chip / "bank/num_lines").write_text("3")
     (chip / "live").write_text("1")
     return pathlib.Path("/sys/devices/platform", (chip / "dev_name").read_text().strip(), "gpiochip0")
 
@@ -60,18 +68,25 @@ def in_guest():
     for command in "outputs", "run":
         subprocess.Popen([program, command, "--config", "/run/covey.toml"])
 
-    def pump_runs():
-        return (lines / "sim_gpio1/value").read_text().strip() == "1"
+    def pump_runs(line=1):
+        return (lines / f"sim_gpio{line}/value").read_text().strip() == "1"
+
+    def covey(*words):
+        command = [program, *words, "--socket", "/run/covey/covey.sock"]
+        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
 
     def is_silent():
-        return "no-pulse" in subprocess.run([program, "alarms", "--socket", "/run/covey/covey.sock"], capture_output=True, text=True).stdout
+        return "no-pulse" in covey("alarms")
 
     (lines / "sim_gpio0/pull").write_text("pull-up")
     until("the pump starts", pump_runs)
     until("the line has had no edge for twice max_age", is_silent)
     assert pump_runs(), "the pump has stopped while the float is up"
+    assert "done" in covey("command", "booster", "on") and pump_runs(2)
+    assert "(min_on)" in covey("command", "booster", "off")
     (lines / "sim_gpio0/pull").write_text("pull-down")
-    until("the pump stops", lambda: not pump_runs())
+    until("both pumps stop", lambda: not pump_runs() and not pump_runs(2))
+    assert "requires float/level == on" in covey("command", "booster", "pulse", "2h")
     print("passed")
 
 

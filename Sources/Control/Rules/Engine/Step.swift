@@ -84,6 +84,8 @@ struct Step {
 
     func decides(_ duty: DutyID) -> Bool { duties.holds(duty) && !awaitsPeer }
 
+    func switches(_ relay: Relay) -> Bool { !relay.isShared || decides(relay.duty) }
+
     func isPresent(_ gateway: String) -> Bool { gateway == name || duties.presentPeers.contains(gateway) }
 
     /// `true` if this gateway looks after an entry of `author`: it is the author, or the first present gateway if that is away.

@@ -62,7 +62,8 @@ struct RelayGuard: Sendable {
         switch report {
         case .state(let isOn):
             if isOn, times.level != true, times.unanswered?.isOn != true { renewal.setRenewed(at: nil) }
-            if renewal.report(isOn: isOn, timer: protections.deadManTimer, now: now) { hasExpired = true }
+            let isUnrenewed = renewal.report(isOn: isOn, timer: protections.deadManTimer, now: now)
+            if isUnrenewed, times.unanswered?.isOn != false { hasExpired = true }
             times.report(isOn: isOn, timeout: relay.timeout, now: now)
             if times.unanswered == nil { questions = nil }
         case .notReadyReason(let reason):

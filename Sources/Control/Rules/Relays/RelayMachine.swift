@@ -16,7 +16,7 @@ struct RelayMachine: Sendable {
     private var drives: [RelayDrive] = []
     private var guards: [RelayGuard] = []
     private var series: [RelaySeries] = []
-    private var controllers: [Controller] = []
+    private var controls = Controls()
     private var switchings = Switchings()
     private var unserved = UnservedDemands()
 
@@ -31,18 +31,7 @@ struct RelayMachine: Sendable {
 
     mutating func setRules(after old: RuleSet, _ step: inout Step) {
         let new = step.rules
-        let orphans = step.index.phases.filter { entry, phase in
-            entry.author == step.name && !new.relays.contains { $0.device == phase.device }
-        }
-        step.remove(orphans.map(\.entry))
-        // A relay must not stay on because its control is gone.
-        for relay in new.relays where switches(relay, step) {
-            guard let control = old.controls.last(where: { $0.devices.contains(relay.device) }),
-                !new.controls.contains(where: { $0.devices.contains(relay.device) })
-            else { continue }
-            step.remove(phases(of: relay, step).map(\.entry))
-            release(relay, to: control.safeLevel ?? relay.safeLevel, after: control.name, &step)
-        }
+        controls.setRules(after: old, &step)
         guards = new.relays.map { relay in
             var kept = guards.first { $0.relay.device == relay.device } ?? RelayGuard(relay, now: step.now)
             kept.relay = relay
@@ -60,9 +49,6 @@ struct RelayMachine: Sendable {
                 ?? RelayDrive(relay, lastReport: last?.content.reported, now: step.now)
             drive.relay = relay
             return drive
-        }
-        controllers = new.controls.map { rule in
-            Controller(rule, after: controllers.first { $0.rule.id == rule.id }, now: step.now)
         }
     }
 
@@ -99,7 +85,7 @@ struct RelayMachine: Sendable {
     /// Returns why a plain command must not be sent; `nil` if it may.
     mutating func permit(_ device: String, level: Bool?, _ step: Step) -> String? {
         guard let place = place(of: device) else { return "its protections are not loaded yet" }
-        guard step.isInformed, switches(drives[place].relay, step) else {
+        guard step.isInformed, step.switches(drives[place].relay) else {
             return "its protections are passing to another gateway; try again"
         }
         return guards[place].permit(level, partners: partners(of: place, step), step)
@@ -113,10 +99,10 @@ struct RelayMachine: Sendable {
         guard step.isInformed else { return [] }
         conditions = []
         presentPeers = step.duties.presentPeers
-        let own = drives.indices.filter { switches(drives[$0].relay, step) }
+        let own = drives.indices.filter { step.switches(drives[$0].relay) }
         for place in drives.indices where !own.contains(place) { follow(place, values, &step) }
         for place in own { guards[place].update(values, &step) }
-        let runs = runs(among: own, values, &step)
+        let runs = controls.runs(among: own.map { candidate($0, step) }, values, &step)
         var waiting: [String: String] = [:]
         // A pump that has failed stops before its partner starts.
         for place in own.filter({ guards[$0].stopCause != nil }) + own.filter({ guards[$0].stopCause == nil }) {
@@ -126,9 +112,7 @@ struct RelayMachine: Sendable {
         for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
         conditions += guards.compactMap { $0.conditionOfPeers(step) }
         conditions += unserved.serve(&step)
-        conditions += controllers.compactMap { controller in
-            controller.rule.devices.lazy.compactMap { [step] in Self.idleness(of: controller.rule, on: $0, step) }.first
-        }
+        conditions += controls.conditions(step)
         removeStaleEntries(&step)
         return own.compactMap { series[$0].step(level: guards[$0].times.level, &step) }
     }
@@ -149,12 +133,10 @@ struct RelayMachine: Sendable {
 
     private func place(of device: String) -> Int? { drives.firstIndex { $0.relay.device == device } }
 
-    private func switches(_ relay: Relay, _ step: Step) -> Bool { !relay.isShared || step.decides(relay.duty) }
-
     /// The guards of the interlocked relays that this gateway switches.
     private func partners(of place: Int, _ step: Step) -> [RelayGuard] {
         drives[place].relay.protections.interlock.compactMap { self.place(of: $0) }.map { guards[$0] }.filter {
-            switches($0.relay, step)
+            step.switches($0.relay)
         }
     }
 
@@ -222,7 +204,9 @@ struct RelayMachine: Sendable {
         for action in actions {
             switch action {
             case .send(let isOn):
-                if let goal, drives[place].position.offSince == nil { resumeRuns(of: goal.controls, on: relay, &step) }
+                if let goal, drives[place].position.offSince == nil {
+                    Controls.resumeRuns(of: goal.controls, on: relay, &step)
+                }
                 switchings.record(relay, to: goal, isConfirmed: false, &step)
                 guards[place].send(isOn: isOn, now: step.now)
                 step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn, isForced: goal?.isForced == true))
@@ -249,74 +233,13 @@ struct RelayMachine: Sendable {
         }.map(\.content)
     }
 
-    // MARK: Controls
-
-    private func phases(of relay: Relay, _ step: Step) -> [LedgerIndex.Item<ControlPhase>] {
-        step.index.phases.filter { $0.content.concerns(relay, step) }
-    }
-
-    private func resumeRuns(of controls: [String], on relay: Relay, _ step: inout Step) {
-        guard !controls.isEmpty else { return }
-        step.ledger.commit()
-        for run in phases(of: relay, step) where controls.contains(run.content.control) {
-            ControlRun.resume(run, &step)
-        }
-    }
-
-    /// One for each control of these relays.
-    private func runs(among places: [Int], _ values: CurrentValues, _ step: inout Step) -> [ControlRun] {
-        for place in places { endFormerRuns(on: drives[place].relay, &step) }
-        return controllers.compactMap { controller in
-            let own = controller.rule.devices.compactMap { place(of: $0) }.filter(places.contains)
-            // The duties of its relays move together, but not in one step.
-            guard !own.isEmpty, own.count == controller.rule.devices.count(where: { place(of: $0) != nil }) else {
-                return nil
-            }
-            let relay = Rotation.choose(for: controller.rule, among: own.map { candidate($0, step) }, &step)
-            return ControlRun(
-                controller.rule, of: relay, at: drives[place(of: relay.device) ?? own[0]].position,
-                verdict: controller.verdict(for: relay, values, step),
-                entries: ControlRun.entries(of: controller.rule, on: own.map { drives[$0].relay }, step), step)
-        }
-    }
-
     private func candidate(_ place: Int, _ step: Step) -> Rotation.Candidate {
         let relay = drives[place].relay
         let override = step.index.overrides.last { Demands.applies($0.content.demand, to: relay, step) }
         var state: Rotation.Candidate.State = drives[place].isFaulty(now: step.now) ? .notFollowing : .available
         if guards[place].stopCause != nil || override?.content.demand.isOn == false { state = .keptOff }
-        return Rotation.Candidate(relay: relay, state: state, level: guards[place].times.level)
-    }
-
-    /// A relay must not stay on because its control was removed while no gateway ran.
-    private func endFormerRuns(on relay: Relay, _ step: inout Step) {
-        let names = step.rules.controls.filter { $0.devices.contains(relay.device) }.map(\.name)
-        for (entry, phase) in phases(of: relay, step) where !names.contains(phase.control) {
-            step.remove([entry])
-            if names.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
-        }
-    }
-
-    private func release(_ relay: Relay, to isOn: Bool, after control: String, _ step: inout Step) {
-        Demands.release(
-            Demand(device: relay.device, board: step.name, isOn: isOn, source: "the end of control \(control)"), &step)
-    }
-
-    /// The condition of a control whose relay is missing, or is switched by a gateway that lacks the control.
-    private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> Condition? {
-        let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
-        let cause: String
-        if step.offerers(of: device).isEmpty, !step.rules.relays.contains(where: { $0.device == device }) {
-            cause = "no living gateway has the relay \(device)"
-        } else if let gateway = states.first?.entry.author,
-            states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
-        {
-            cause = "\(gateway) switches \(device), and does not have this control"
-        } else {
-            return nil
-        }
-        let effect = rule.devices.count == 1 ? "does nothing" : "lacks a relay"
-        return Condition(.controlUnable, rule.name, "control \(rule.name) \(effect): \(cause)")
+        return Rotation.Candidate(
+            relay: relay, state: state, level: guards[place].times.level, position: drives[place].position)
     }
 }
 

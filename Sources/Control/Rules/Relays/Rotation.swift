@@ -20,32 +20,34 @@ enum Rotation {
         let state: State
         /// `nil` while it is out of sight.
         let level: Bool?
+        let position: RelayPosition
     }
 
     /// - Parameter candidates: At least one, in the order of the configuration.
-    static func choose(for rule: ControlRule, among candidates: [Candidate], _ step: inout Step) -> Relay {
-        guard candidates.count > 1 else { return candidates[0].relay }
+    static func choose(for rule: ControlRule, among candidates: [Candidate], _ step: inout Step) -> Candidate {
+        guard candidates.count > 1 else { return candidates[0] }
         let entries = ControlRun.entries(of: rule, on: candidates.map(\.relay), step)
         let turns = candidates.flatMap { step.records(.lastRun, of: $0.relay) }.sorted { $0.entry.id < $1.entry.id }
         func place(of device: String?) -> Int? { candidates.firstIndex { $0.relay.device == device } }
-        func successor(of place: Int) -> Relay? {
+        func successor(of place: Int) -> Candidate? {
             let available = (candidates[(place + 1)...] + candidates[...place]).filter { $0.state == .available }
-            return (available.first { $0.level != nil } ?? available.first)?.relay
+            return available.first { $0.level != nil } ?? available.first
         }
         guard let run = ControlRun.strictest(of: entries), let current = place(of: run.content.device) else {
-            return successor(of: place(of: turns.last?.content.device) ?? candidates.count - 1) ?? candidates[0].relay
+            return successor(of: place(of: turns.last?.content.device) ?? candidates.count - 1) ?? candidates[0]
         }
-        let relay = candidates[current].relay
+        let running = candidates[current]
+        let relay = running.relay
         if turns.last.map({ $0.content.device != relay.device && $0.entry.id < run.entry.id }) != false {
             step.remove(turns.map(\.entry))
             step.addRecord(.lastRun, of: relay)
         }
-        guard candidates[current].state != .available, let next = successor(of: current) else { return relay }
+        guard running.state != .available, let next = successor(of: current) else { return running }
         // The other could not start either.
-        if candidates[current].level == nil, next.protections.interlock.contains(relay.device) { return relay }
-        if candidates[current].state == .notFollowing { step.addRecord(.replaced, of: relay) }
+        if running.level == nil, next.relay.protections.interlock.contains(relay.device) { return running }
+        if running.state == .notFollowing { step.addRecord(.replaced, of: relay) }
         step.remove(entries.map(\.entry))
-        step.add(.phase(run.content.moved(to: next.device, after: step.age(of: run.entry))))
+        step.add(.phase(run.content.moved(to: next.relay.device, after: step.age(of: run.entry))))
         step.ledger.commit()
         return next
     }

@@ -1,0 +1,95 @@
+import Model
+
+/// The controls of a gateway: it finds the relay and the ``ControlRun`` of each, and ends the runs of those that are removed.
+struct Controls: Sendable {
+    private var controllers: [Controller] = []
+
+    mutating func setRules(after old: RuleSet, _ step: inout Step) {
+        let new = step.rules
+        let orphans = step.index.phases.filter { entry, phase in
+            entry.author == step.name && !new.relays.contains { $0.device == phase.device }
+        }
+        step.remove(orphans.map(\.entry))
+        // A relay must not stay on because its control is gone.
+        for relay in new.relays where step.switches(relay) {
+            guard let control = old.controls.last(where: { $0.devices.contains(relay.device) }),
+                !new.controls.contains(where: { $0.devices.contains(relay.device) })
+            else { continue }
+            step.remove(Self.phases(of: relay, step).map(\.entry))
+            Self.release(relay, to: control.safeLevel ?? relay.safeLevel, after: control.name, &step)
+        }
+        controllers = new.controls.map { rule in
+            Controller(rule, after: controllers.first { $0.rule.id == rule.id }, now: step.now)
+        }
+    }
+
+    /// - Parameter candidates: The relays that this gateway switches.
+    /// - Returns: One run for each of their controls.
+    func runs(among candidates: [Rotation.Candidate], _ values: CurrentValues, _ step: inout Step) -> [ControlRun] {
+        for candidate in candidates { Self.endFormerRuns(on: candidate.relay, &step) }
+        return controllers.compactMap { controller in
+            let rule = controller.rule
+            let own = rule.devices.compactMap { device in candidates.first { $0.relay.device == device } }
+            // The duties of its relays move together, but not in one step.
+            guard !own.isEmpty, own.count == step.rules.relays.count(where: { rule.devices.contains($0.device) }) else {
+                return nil
+            }
+            let chosen = Rotation.choose(for: rule, among: own, &step)
+            return ControlRun(
+                rule, of: chosen.relay, at: chosen.position,
+                verdict: controller.verdict(for: chosen.relay, values, step),
+                entries: ControlRun.entries(of: rule, on: own.map(\.relay), step), step)
+        }
+    }
+
+    /// Call it before the relay gets an `on` for these controls.
+    static func resumeRuns(of controls: [String], on relay: Relay, _ step: inout Step) {
+        guard !controls.isEmpty else { return }
+        step.ledger.commit()
+        for run in phases(of: relay, step) where controls.contains(run.content.control) {
+            ControlRun.resume(run, &step)
+        }
+    }
+
+    /// Those of the controls that cannot reach a relay.
+    func conditions(_ step: Step) -> [Condition] {
+        controllers.compactMap { controller in
+            controller.rule.devices.lazy.compactMap { Self.idleness(of: controller.rule, on: $0, step) }.first
+        }
+    }
+
+    private static func phases(of relay: Relay, _ step: Step) -> [LedgerIndex.Item<ControlPhase>] {
+        step.index.phases.filter { $0.content.concerns(relay, step) }
+    }
+
+    /// A relay must not stay on because its control was removed while no gateway ran.
+    private static func endFormerRuns(on relay: Relay, _ step: inout Step) {
+        let names = step.rules.controls.filter { $0.devices.contains(relay.device) }.map(\.name)
+        for (entry, phase) in phases(of: relay, step) where !names.contains(phase.control) {
+            step.remove([entry])
+            if names.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
+        }
+    }
+
+    private static func release(_ relay: Relay, to isOn: Bool, after control: String, _ step: inout Step) {
+        Demands.release(
+            Demand(device: relay.device, board: step.name, isOn: isOn, source: "the end of control \(control)"), &step)
+    }
+
+    /// The condition of a control whose relay is missing, or is switched by a gateway that lacks the control.
+    private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> Condition? {
+        let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
+        let cause: String
+        if step.offerers(of: device).isEmpty, !step.rules.relays.contains(where: { $0.device == device }) {
+            cause = "no living gateway has the relay \(device)"
+        } else if let gateway = states.first?.entry.author,
+            states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
+        {
+            cause = "\(gateway) switches \(device), and does not have this control"
+        } else {
+            return nil
+        }
+        let effect = rule.devices.count == 1 ? "does nothing" : "lacks a relay"
+        return Condition(.controlUnable, rule.name, "control \(rule.name) \(effect): \(cause)")
+    }
+}
