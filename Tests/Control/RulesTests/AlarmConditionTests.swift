@@ -56,10 +56,23 @@ import Testing
         #expect(rules.log == ["31 ALARM warm: air/t is 9 °C, above 8"])
     }
 
-    @Test func `an unknown unless hides nothing`() throws {
+    @Test func `an unknown unless hides nothing, except for its first value after a start`() throws {
         var rules = try alarm { $0.unless = $1 }
-        rules.run(1, ["air": 9])
-        #expect(rules.states() == ["active"])
+        rules.run(20, ["air": 9])
+        #expect(rules.log == ["15 ALARM warm: air/t is 9 °C, above 8"])
+    }
+
+    @Test func `a window begins when the alarm is armed`() throws {
+        var rules = try alarm { ($0.when, $0.window, $0.aggregate) = ($1, .seconds(10), .max) }
+        rules.run(10, ["air": 9, "gate": 0])
+        rules.run(10, ["air": 0, "gate": 1])
+        #expect(rules.log.isEmpty)
+    }
+
+    @Test func `the alarm of a sensor that has never reported ends with when`() throws {
+        var rules = try alarm { ($0.when, $0.silence) = ($1, .seconds(5)) }
+        for gate in [1.0, 0] { rules.run(10, ["gate": gate]) }
+        #expect(rules.states() == ["active", "cleared"])
     }
 
     @Test(arguments: [(true, ["60", "120"]), (false, ["1"])])

@@ -38,6 +38,34 @@ import Testing
         #expect(rules.machine.conditions.first?.text == "derived mean has no current value of a/t")
     }
 
+    @Test func `after a start, a mean waits a minute for all inputs`() {
+        var rules = LoneRules(derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])])
+        rules.run(59, ["a": 10])
+        #expect(rules.derived.isEmpty)
+        rules.run(1, ["a": 10])
+        #expect(rules.derived == [10])
+    }
+
+    @Test func `without a site, a mean stays with its gateway when a peer has the first input`() {
+        var rules = LoneRules(
+            derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])], isSite: false)
+        rules.copy(rules.reading(10, of: "a"))
+        rules.run(10, ["b": 20])
+        #expect(rules.derived == [15])
+    }
+
+    @Test func `an alarm that ends as its probe has died says so`() {
+        var rule = AlarmRule(name: "warm", series: "derived/m")
+        rule.above = 8
+        var rules = LoneRules(
+            alarms: [rule], derived: [DerivedSeries(name: "m", function: .max, inputs: ["a/t", "b/t"])])
+        rules.run(10, ["a": 12, "b": 3])
+        rules.store(rules.stored[0], rules.reading(0, of: "a", quality: .bad))
+        rules.run(10, ["b": 3])
+        rules.store(rules.stored[rules.stored.count - 1])
+        #expect(rules.log.last == "20 cleared warm: derived/m is 3 °C, and lacks an input")
+    }
+
     @Test func `a mean of different units has no result`() {
         var rules = LoneRules(derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])])
         rules.store(rules.reading(20, of: "a"), rules.reading(68, of: "b", unit: "°F"))
@@ -54,7 +82,7 @@ import Testing
         rules.run(10, at: 10)
         rules.store(rules.stored.filter { $0.series.device == .derived }[0], rules.reading(0, quality: .bad))
         rules.run(20)
-        #expect(rules.switchings == ["10 heater on", "20 heater off"])
+        #expect(rules.switchings == ["10 heater on", "11 heater off"])
     }
 
     @Test func `a gateway without peers adds no energy for the time in which it is frozen`() {

@@ -67,6 +67,15 @@ struct CommandChecks {
             for device in configuration.relayElements where control.value.devices.contains(device.id) {
                 check(control, against: device)
             }
+            let source = configuration.monitoring.derived.first { "derived/\($0.name)" == control.value.series }
+            if let source, source.function.toleratesGaps,
+                max(source.maximumAge, source.interval) > control.value.maximumAge
+            {
+                findings.note(
+                    at: control.position,
+                    "`max_age` is shorter than `max_age` or `interval` of [[derived]] \(quoted(source.name))",
+                    suggestion: "shorten those: the control notices dead probes only when the derived series does")
+            }
             if let shared = own.first(where: \.isShared), let local = own.first(where: { !$0.isShared }) {
                 reportSplit(shared.device, local.device, "take turns", at: control.position)
             }

@@ -13,6 +13,10 @@ extension AlarmRule {
         table.noteForeignSyntax(in: [series.pattern], key: "series")
         let patterns = table.optional("except", .list(), "Patterns of series that have no alarm.") ?? []
         table.noteForeignSyntax(in: patterns, key: "except")
+        for pattern in patterns where !pattern.contains(where: "/*".contains) {
+            table.note(
+                "except", "has \(quoted(pattern)), which matches no series", suggestion: "write \"\(pattern)/*\"")
+        }
         except = patterns.map(Glob.init)
         readLimits(table)
         readConditions(table)
@@ -59,6 +63,11 @@ extension AlarmRule {
         clearCommand = table.optional("clear_command", Self.commandWords, "Sent when the alarm ends.") ?? []
         maintains = table.value(
             "maintain", .flag, default: false, "Restores the `on` or `off` of `command` while the alarm lasts.")
+        if let relay = command.first, when.contains(where: { $0.series == "\(relay)/\(RelaySeries.metric)" }) {
+            table.note(
+                "when", "names the relay that `command` switches, so the alarm ends itself and the relay may cycle",
+                suggestion: "give the relay a `proof`, which also keeps it off")
+        }
         if maintains, command.count != 2 || SwitchState(rawValue: command[1]) == nil {
             table.fault("maintain", "needs a `command` with the verb on or off")
         }
@@ -156,6 +165,9 @@ extension DerivedSeries {
             "max_age", .ruleTime, default: maximumAge, "An older input counts as unknown.")
         if inputs.contains(where: { !$0.contains("/") || $0.contains("*") }) {
             table.fault("series", "must name each input as DEVICE/METRIC, without patterns")
+        }
+        if function.toleratesGaps, inputs.contains("\(DeviceID.derived)/\(name)") {
+            table.fault("series", "must not name its own result, which would stay current for ever")
         }
     }
 }

@@ -7,7 +7,7 @@ import Model
 /// | `when` is false, or it is outside the schedule | none; `hold` and `silent` count from the end of that | ends |
 /// | `when` is unknown | none, and that is a fault | stays |
 /// | `unless` is true, or was within `unless_after` | waits, at most for `unless_for` | stays |
-/// | `unless` is unknown, or the time is | begins | stays |
+/// | `unless` is unknown, or the time is | begins; after a start, `unless` has 15 s for its first value | stays |
 struct AlarmConditions: Sendable {
     private enum State {
         case armed
@@ -15,16 +15,21 @@ struct AlarmConditions: Sendable {
         case unknown(Evaluation.Unknown)
     }
 
+    /// After a start, a defrost relay has reported within this time.
+    private static let reportTime = Duration.seconds(15)
+
     private var state = State.armed
     /// The end of the last time in which it was disarmed. An unknown condition must not restart `hold` again and again.
     private var armedAt: Duration?
     /// The last time in which `unless` was true, until the update that has found it false.
     private var suppression: ClosedRange<Duration>?
     private var isUnlessTrue = false
+    private var awaitsUnless = false
     /// `true` if an unknown condition has held an alarm back since the last update.
     private var isHiding = false
 
-    mutating func update(_ rule: AlarmRule, _ values: CurrentValues, _ step: Step) {
+    /// - Parameter age: For how long this gateway has had the rule.
+    mutating func update(_ rule: AlarmRule, age: Duration, _ values: CurrentValues, _ step: Step) {
         let when = Evaluation(rule.when, maximumAge: rule.maximumAge, for: nil, values, step)
         isHiding = false
         if disarmingCause != nil { armedAt = step.now }
@@ -36,8 +41,11 @@ struct AlarmConditions: Sendable {
             state = when.unknown.map(State.unknown) ?? .armed
         }
         let wasTrue = isUnlessTrue
-        isUnlessTrue =
-            !rule.unless.isEmpty && Evaluation(rule.unless, maximumAge: rule.maximumAge, for: nil, values, step).isTrue
+        let unless = Evaluation(rule.unless, maximumAge: rule.maximumAge, for: nil, values, step)
+        isUnlessTrue = !rule.unless.isEmpty && unless.isTrue
+        awaitsUnless =
+            age < min(Self.reportTime, rule.longestSuppression) && unless.failed == nil
+            && unless.unknown?.isUnseen == true
         if wasTrue, let start = suppression?.lowerBound {
             suppression = start...step.now
         } else if isUnlessTrue {
@@ -58,6 +66,7 @@ struct AlarmConditions: Sendable {
         case .unknown:
             isHiding = true
             return false
+        case .armed where awaitsUnless: return false
         case .armed:
             guard let suppression, isUnlessTrue || time - suppression.upperBound < rule.suppressionAfter else {
                 return true

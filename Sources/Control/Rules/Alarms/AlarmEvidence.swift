@@ -104,11 +104,14 @@ struct AlarmEvidence: Sendable {
 
     /// Compares the last value with the limits of a rule that has replaced `old`.
     mutating func adapt(to rule: AlarmRule, from old: AlarmRule, now: Duration) {
-        if rule.window != old.window || rule.aggregate != old.aggregate {
-            window = Window()
-            value = nil
-        }
+        if rule.window != old.window || rule.aggregate != old.aggregate { clearWindow() }
         violatedSince = isViolated(rule) ? violatedSince ?? now : nil
+    }
+
+    mutating func clearWindow() {
+        window = Window()
+        value = nil
+        violatedSince = nil
     }
 
     private func isViolated(_ rule: AlarmRule, isActive: Bool = false) -> Bool {

@@ -36,6 +36,8 @@ struct AlarmMachine: Sendable {
     private(set) var conditions: [Condition] = []
     /// Without a site: the metrics of the alarms that peers have stored as active.
     var peerAlarms: Set<String> = []
+    /// The names of the derived series that lack an input. It may be the probe that has raised an alarm.
+    var incompleteResults: Set<String> = []
     private var watches: [Watch] = []
     private var announcer = AlarmAnnouncer()
     /// Alarms that this gateway has raised without its peers, from readings of the time before.
@@ -223,10 +225,7 @@ struct AlarmMachine: Sendable {
     private func owns(_ watch: Int, _ step: Step) -> Bool { !step.rules.isSite || step.decides(watches[watch].duty) }
 
     mutating func tick(_ values: CurrentValues, _ step: inout Step) {
-        for index in watches.indices where watches[index].rule.hasConditions {
-            let rule = watches[index].rule
-            watches[index].conditions.update(rule, values, step)
-        }
+        for index in watches.indices where watches[index].rule.hasConditions { updateConditions(index, values, step) }
         guard step.isInformed || !step.rules.isSite else { return }
         for (entry, alarm) in step.index.alarms { checkSubject(of: alarm, raisedBy: entry.author, &step) }
         for watch in watches.indices where owns(watch, step) {
@@ -237,6 +236,16 @@ struct AlarmMachine: Sendable {
         let missing = watches.flatMap { $0.alarms.lazy.filter { $0.missingSince != nil }.map(\.metric) }
         announcer.endStoredAlarms(except: missing, &step)
         conditions = watches.indices.filter { owns($0, step) }.compactMap { condition(of: watches[$0], step) }
+    }
+
+    private mutating func updateConditions(_ watch: Int, _ values: CurrentValues, _ step: Step) {
+        let rule = watches[watch].rule
+        let wasDisarmed = watches[watch].conditions.disarmingCause != nil
+        let age = step.now - watches[watch].since
+        watches[watch].conditions.update(rule, age: age, values, step)
+        // What a pump has drawn is no leak.
+        guard wasDisarmed, rule.window != nil else { return }
+        for place in watches[watch].alarms.indices { watches[watch].alarms[place].evidence.clearWindow() }
     }
 
     private func condition(of watch: Watch, _ step: Step) -> Condition? {
@@ -281,10 +290,13 @@ struct AlarmMachine: Sendable {
         let verdict = verdict(place, in: watch, announced: announced, at: time, step)
         guard verdict != announced || reader == .successor else { return }
         let evidence = watches[watch].alarms[place].evidence
-        let detail =
+        var detail =
             verdict == .silent
             ? "is silent for \(rule.silence?.text ?? "")"
             : watches[watch].conditions.disarmingCause ?? evidence.detail(rule, isBeyond: verdict == .beyondLimit)
+        if source.series.device == .derived, incompleteResults.contains(source.series.metric) {
+            detail += ", and lacks an input"
+        }
         let change = AlarmChange(
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
             measurement: verdict == .silent ? nil : evidence.measurement)
@@ -372,11 +384,16 @@ struct AlarmMachine: Sendable {
         guard owns(watch, step), watches[watch].places[key.subject] == nil else { return }
         let rule = watches[watch].rule
         if key.subject == rule.absence {
-            guard !watches[watch].alarms.isEmpty || rule.silence == nil else { return }
-            let detail =
-                rule.silence == nil
-                ? "\(rule.series.pattern) is not watched for silence any more"
-                : "a sensor matching \(rule.series.pattern) now reports"
+            let detail: String
+            if rule.silence == nil {
+                detail = "\(rule.series.pattern) is not watched for silence any more"
+            } else if !watches[watch].alarms.isEmpty {
+                detail = "a sensor matching \(rule.series.pattern) now reports"
+            } else if let cause = watches[watch].conditions.disarmingCause {
+                detail = "\(rule.series.pattern) \(cause)"
+            } else {
+                return
+            }
             announcer.clear(AlarmChange(rule: rule, series: key.subject, isActive: false, detail: detail), key, &step)
         } else if let source = alarm.source, matches(source, watch, step), step.rules.exists(source) {
             _ = place(of: source, in: watch, step)

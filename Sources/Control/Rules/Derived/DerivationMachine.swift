@@ -2,7 +2,8 @@ import Duties
 import Model
 
 /// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where another has
-/// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does.
+/// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does, and
+/// each gateway has its own mean, minimum and maximum.
 ///
 /// Invariant: energy from the network joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess, which a peer's total replaces.
 struct DerivationMachine: Sendable {
@@ -21,6 +22,8 @@ struct DerivationMachine: Sendable {
 
     /// Stored totals are rounded, so smaller gains prove nothing.
     private static let roundingError = 1e-5
+    /// After a start, the first probe that reports must not count as the mean of all.
+    private static let gatherTime = Duration.seconds(60)
 
     /// Those of derived series with an input that they cannot use.
     private(set) var conditions: [Condition] = []
@@ -85,7 +88,7 @@ struct DerivationMachine: Sendable {
                 let known = known ?? EnergyTotal()
                 guard max(value - known.imported, -value - known.exported) > Self.roundingError else { continue }
                 setTotal(known.merged(with: EnergyTotal(value: value)), of: index, now: step.now)
-            } else if reading.origin == .peer ? firstInput(of: index, values, step)?.origin == .peer : known == nil {
+            } else if reading.origin == .peer ? firstInput(of: index, values)?.origin == .peer : known == nil {
                 // A copy is some seconds late, and the peer's total has grown since.
                 setTotal(EnergyTotal(value: value), of: index, now: reading.origin == .peer ? reading.time : step.now)
             }
@@ -121,19 +124,26 @@ struct DerivationMachine: Sendable {
     mutating func tick(_ values: CurrentValues, _ step: inout Step) -> [String] {
         conditions = derivations.indices.compactMap { condition(of: $0, values, step) }
         var ended: [String] = []
-        for index in derivations.indices where derivations[index].due <= step.now {
+        for index in derivations.indices where isTrusted(derivations[index].rule, values, step) {
             let rule = derivations[index].rule
-            guard isTrusted(rule, values, step) else { continue }
+            let inputs = awaitsInputs(index, values, step) ? nil : inputs(of: rule, at: step.now, values)
+            let isOwner = owns(index, values, step)
+            if isOwner, inputs == nil, rule.function != .energy { ended.append(rule.name) }
+            guard derivations[index].due <= step.now else { continue }
             derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)
-            guard owns(index, values, step) else { continue }
-            if let inputs = inputs(of: rule, at: step.now, values) {
-                store(index, from: inputs, &step)
-            } else if rule.function != .energy {
-                ended.append(rule.name)
-            }
+            if isOwner, let inputs { store(index, from: inputs, &step) }
         }
         return ended
+    }
+
+    private func awaitsInputs(_ index: Int, _ values: CurrentValues, _ step: Step) -> Bool {
+        let rule = derivations[index].rule
+        // A result that a peer has computed until now must not end.
+        guard rule.function.toleratesGaps, step.now - derivations[index].since < min(Self.gatherTime, rule.maximumAge),
+            values["\(DeviceID.derived)/\(rule.name)"].allSatisfy({ $0.current?.number == nil })
+        else { return false }
+        return rule.inputs.contains { values[$0].allSatisfy { $0.current == nil } }
     }
 
     /// `false` while a peer may know more of the inputs.
@@ -143,8 +153,8 @@ struct DerivationMachine: Sendable {
     }
 
     private func owns(_ index: Int, _ values: CurrentValues, _ step: Step) -> Bool {
-        step.rules.isSite
-            ? step.decides(derivations[index].duty) : firstInput(of: index, values, step)?.origin == .thisGateway
+        if step.rules.isSite { return step.decides(derivations[index].duty) }
+        return derivations[index].rule.function.toleratesGaps || firstInput(of: index, values)?.origin == .thisGateway
     }
 
     private func condition(of index: Int, _ values: CurrentValues, _ step: Step) -> Condition? {
@@ -225,10 +235,7 @@ struct DerivationMachine: Sendable {
         }
     }
 
-    private func firstInput(of index: Int, _ values: CurrentValues, _ step: Step) -> Observation? {
-        let rule = derivations[index].rule
-        guard rule.function.toleratesGaps else { return values[rule.inputs[0]].first?.newest }
-        return inputs(of: rule, at: step.now, values)?.first
-            ?? rule.inputs.lazy.compactMap { values[$0].first?.newest }.first
+    private func firstInput(of index: Int, _ values: CurrentValues) -> Observation? {
+        values[derivations[index].rule.inputs[0]].first?.newest
     }
 }

@@ -163,6 +163,7 @@ package struct RuleEngine: Sendable {
         for change in history { AlarmHandling.notifyHistory(change, &step) }
         observeAndForward(current, &step)
         let ended = derivation.tick(values, &step)
+        alarms.incompleteResults = Set(derivation.conditions.map(\.subject))
         receive(ended.map { .ended(ValueEnd(of: .derived, metric: $0, at: step.stamp)) }, &step)
         clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
         if isCutOff == step.contact.isCurrent(now: step.now) {
