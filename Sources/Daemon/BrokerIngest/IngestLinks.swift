@@ -309,6 +309,6 @@ extension GatewayConfiguration {
             guard let source = device.mqtt, source.broker == broker.feed else { return nil }
             return device.commitWindow
         }
-        return broker.settings(commitWindow: windows.min() ?? storage.commitWindow)
+        return settings(of: broker, commitWindow: windows.min() ?? storage.commitWindow)
     }
 }

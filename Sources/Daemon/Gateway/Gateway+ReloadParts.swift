@@ -27,7 +27,7 @@ extension Gateway {
         }
         for broker in new.publishingBrokers {
             if let link = old[broker.name], (link.presence != nil) == broker.publish {
-                if link.replace(new.publishingSettings(of: broker)) {
+                if link.replace(new.settings(of: broker, commitWindow: new.storage.commitWindow, publishes: true)) {
                     changed.insert(broker.name)
                 }
             } else {
@@ -116,7 +116,8 @@ extension PublishLink {
     /// The connection by which a gateway publishes at a broker.
     convenience init(_ broker: BrokerConfiguration, in configuration: GatewayConfiguration, log: LimitedLog) {
         self.init(
-            settings: configuration.publishingSettings(of: broker),
+            settings: configuration.settings(
+                of: broker, commitWindow: configuration.storage.commitWindow, publishes: true),
             presence: broker.publish ? LocalTopics.presence(configuration.gateway.name) : nil,
             seed: .random(in: .min ... .max),
             events: log.linkEvents(broker.name + "/publish"))

@@ -110,11 +110,14 @@ extension GatewayConfiguration {
             || uploads.contains { $0.target.brokerUse?.broker == broker.name && $0.target.sessionBroker == nil }
     }
 
-    /// A gateway that has silently lost the broker keeps its relays until it notices that, and a pump may run dry meanwhile.
-    package func publishingSettings(of broker: BrokerConfiguration) -> BrokerSettings {
-        var settings = broker.settings(commitWindow: storage.commitWindow, publishes: true)
+    /// A gateway that has silently lost the broker keeps its relays and its topics until it notices that, and a pump may run dry
+    /// meanwhile. So a broker with protected relays is watched as closely as that of a site.
+    package func settings(of broker: BrokerConfiguration, commitWindow: Duration, publishes: Bool = false)
+        -> BrokerSettings
+    {
+        var settings = broker.settings(commitWindow: commitWindow, publishes: publishes)
         if devices.contains(where: { $0.mqtt?.broker == broker.name && !$0.protections.isEmpty && isShared($0) }) {
-            settings.keepAlive = min(settings.keepAlive, .seconds(5))
+            settings.keepAlive = min(settings.keepAlive, .seconds(publishes ? 5 : 10))
         }
         return settings
     }

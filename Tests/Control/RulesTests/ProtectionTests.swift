@@ -185,6 +185,18 @@ import Testing
         #expect(rules.states() == ["active"])
     }
 
+    @Test func `a relay that loses its power is not locked out, also if its will is late`() throws {
+        var rules = try heater { ($0.proof, $0.retryDelay) = ([try Comparison("flow/t > 5")], nil) }
+        rules.run(10, ["air": 10, "flow": 30])
+        rules.deadRelays = ["heater"]
+        rules.run(45, ["air": 10, "flow": 0])
+        rules.deadRelays = []
+        rules.levels["heater"] = false
+        rules.step(.relay("heater", .presenceChanged))
+        rules.run(5, ["air": 10, "flow": 30])
+        #expect(rules.switchings == ["1 heater on", "55 heater on"] && rules.conditions.isEmpty)
+    }
+
     @Test func `a failure just after a reset is notified again`() throws {
         var rules = try heater {
             ($0.proof, $0.proofTime, $0.retryDelay) = ([try Comparison("flow/t > 5")], .seconds(5), nil)

@@ -1,4 +1,5 @@
 import GatewaySetup
+import MQTTLink
 import Settings
 import TOMLConfiguration
 import Testing
@@ -28,6 +29,13 @@ import Testing
     func `a GPIO output needs a restart only for what the output service applies`(key: String, waiting: [String]) throws
     {
         #expect(try ConfigurationChange(started: load(Self.output), new: load(Self.output + key)).waiting == waiting)
+    }
+
+    @Test(arguments: [("", 60), ("min_off = '1 min'", 10)])
+    func `the broker of a protected relay has a short keep-alive`(key: String, seconds: Int) throws {
+        let configuration = try load(Self.relay + key)
+        #expect(
+            configuration.settings(of: configuration.brokers[0], commitWindow: .zero).keepAlive == .seconds(seconds))
     }
 
     @Test func `protections of a shared relay wait for the last upgrade`() throws {

@@ -5,18 +5,20 @@ import Model
 /// | the relay is | its proof | next |
 /// |---|---|---|
 /// | on | holds, by values that are not older than the start | any earlier failure is over |
-/// | on | has not held for `proof_within`, also with gaps in which the relay was out of sight | it is stopped, and locked out |
-/// | out of sight, and was on | has not held for that time | it is stopped. It may only have lost its power, so it is not locked out |
+/// | on, or out of sight since it was | has not held for `proof_within` | it is stopped |
+/// | stopped, and goes from on to off | has not held for that time while it was seen on | it is locked out |
 /// | locked out | | it may start after `retry_after`, or after a person's reset |
 /// | off | | the time counts anew |
+///
+/// Only a relay that follows its `off` is locked out. Any other may have lost its power, or this gateway its network.
 struct ProofMachine: Sendable {
     /// The time without a proof in this run of the relay.
     private struct Count: Sendable {
         var whileOn = Duration.zero
         var whileUnseen = Duration.zero
         var countedAt: Duration
-        /// The level at that time.
-        var wasSeen: Bool
+        /// `true` if the relay was known to be on at that time.
+        var wasOn: Bool
     }
 
     /// A gateway that was suspended has yet to read what the sensor has sent meanwhile.
@@ -51,25 +53,26 @@ struct ProofMachine: Sendable {
             return nil
         }
         evaluate(relay, values, step)
-        let failed = Self.text(of: relay) + " has failed"
         let lockout =
-            failed + (protections.retryDelay.map { " less than \($0.text) ago" } ?? ", and nobody has reset it")
+            Self.text(of: relay) + " has failed"
+            + (protections.retryDelay.map { " less than \($0.text) ago" } ?? ", and nobody has reset it")
         if failures.contains(where: { entry in protections.retryDelay.map { step.age(of: entry) < $0 } != false }) {
             count = nil
             return lockout
         }
-        if times.level != false, isProven(relay, times, step) {
+        // The flow of the pump that replaces it proves nothing.
+        let isStopping = times.unanswered?.isOn == false && count?.whileOn ?? .zero >= protections.proofTime
+        if times.level != false, !isStopping, isProven(relay, times, step) {
             count = nil
             if times.level == true { step.remove(failures) }
             return nil
         }
+        let wasOn = count?.wasOn == true
         let counted = advanceCount(level: times.level, times, isReady: isReady, now: step.now)
-        guard let level = times.level else {
-            return counted.whileOn + counted.whileUnseen >= protections.proofTime ? failed : nil
-        }
-        guard counted.whileOn >= protections.proofTime else { return nil }
-        // A gateway without a network gets no proof of a pump that works. It has one if the relay follows its `off`.
-        guard !relay.isShared || step.contact.isCurrent(now: step.now) || !level else { return failed }
+        let time = counted.whileOn + (times.level == nil ? counted.whileUnseen : .zero)
+        guard time >= protections.proofTime else { return nil }
+        guard times.level == false else { return Self.text(of: relay) + " does not hold" }
+        guard wasOn else { return nil }
         step.addRecord(.unproven, of: relay)
         return lockout
     }
@@ -80,9 +83,9 @@ struct ProofMachine: Sendable {
     }
 
     private mutating func advanceCount(level: Bool?, _ times: RelayTimes, isReady: Bool, now: Duration) -> Count {
-        var counted = count ?? Count(countedAt: now, wasSeen: false)
+        var counted = count ?? Count(countedAt: now, wasOn: false)
         let elapsed = min(now - exchange(&counted.countedAt, with: now), Self.longestStep)
-        if exchange(&counted.wasSeen, with: level == true), level != nil {
+        if exchange(&counted.wasOn, with: level == true), level != nil {
             counted.whileOn += elapsed
         } else if isReady {
             counted.whileUnseen += elapsed
