@@ -15,7 +15,7 @@ import Model
 /// | holds | a present peer is fitter | gives it up |
 /// | holds | an equally fit peer holds too, with a higher term or rank | gives it up |
 /// | holds | it is cut off from its network | has the term 0, so that it yields to those that did the work meanwhile |
-/// | either | the duty has a leader, whose holder offers it | holds it while it holds the leader, and is unable for that while it is for this one |
+/// | either | the duty has a leader, whose holder offers it | holds it while it holds the leader; failures at it count for the leader too |
 ///
 /// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
@@ -285,7 +285,7 @@ package struct DutyMachine: Sendable {
     }
 
     /// A peer of an earlier version treats the duty like any other, and yields to a higher term. While site files differ,
-    /// a peer may have another leader for it. Then the newest file wins, and terms rise only with ticks, and not with each report.
+    /// a peer may have another leader for it. Then the newest file wins. Terms rise only with ticks, or the two would answer each other without end.
     private mutating func follow(
         _ leader: DutyReport.Offer, with place: Int, against others: [Contender], isTick: Bool,
         _ directives: inout [Directive]

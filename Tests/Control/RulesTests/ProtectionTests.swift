@@ -84,6 +84,18 @@ import Testing
         #expect(rules.switchings == ["6 heater on", "56 heater off"])
     }
 
+    @Test func `a gateway without a network stops a polled relay only after a poll`() {
+        var rules = heater { $0.minimumOn = .seconds(50) }
+        rules.reload { $0.relays[0].isPolled = true }
+        rules.run(5, at: 30)
+        rules.losePeer()
+        rules.deadRelays = ["heater"]
+        rules.step(.relay("heater", .presenceChanged))
+        let count = rules.sent.count
+        rules.run(50)
+        #expect(rules.sent.count == count)
+    }
+
     @Test func `a refused command names its protection`() throws {
         var rules = try heater(hasControl: false) {
             ($0.minimumOff, $0.requirements) = (.seconds(10), [try Comparison("well/t > 20")])
