@@ -59,7 +59,7 @@ extension Gateway {
                         SiteMember(
                             name: $0.identity.name, host: $0.address.parts?.host ?? "", isAlive: $0.state.isPresent,
                             takesPart: $0.identity.features & ClusterFeature.site != 0,
-                            knowsProtections: $0.identity.features & ClusterFeature.protections != 0,
+                            supportsProtections: $0.identity.features & ClusterFeature.protections != 0,
                             start: $0.identity.start)
                     })
             }

@@ -20,16 +20,17 @@ package struct SiteMember: Hashable, Sendable {
     package let isAlive: Bool
     /// `false` for a version of Covey without sites.
     package let takesPart: Bool
-    let knowsProtections: Bool
+    let supportsProtections: Bool
     /// Changes with each of its starts.
     let start: StartID
 
-    package init(name: String, host: String, isAlive: Bool, takesPart: Bool, knowsProtections: Bool, start: StartID) {
+    package init(name: String, host: String, isAlive: Bool, takesPart: Bool, supportsProtections: Bool, start: StartID)
+    {
         self.name = name
         self.host = host
         self.isAlive = isAlive
         self.takesPart = takesPart
-        self.knowsProtections = knowsProtections
+        self.supportsProtections = supportsProtections
         self.start = start
     }
 }
@@ -165,7 +166,7 @@ package final class SiteService: Sendable {
     package var members: [SiteMember] { state.withLock { $0.members ?? [] } }
 
     package var upgradeCheck: UpgradeCheck {
-        UpgradeCheck(outdated: members.filter { !$0.knowsProtections }.map(\.name))
+        UpgradeCheck(outdated: members.filter { !$0.supportsProtections }.map(\.name))
     }
 
     /// Call it after the link has got the same members.

@@ -43,7 +43,7 @@ import Testing
         #expect(rules.switchings == ["33 b on", "42 b off", "82 a on"] && rules.conditions.isEmpty)
     }
 
-    @Test func `a pump that is out of sight loses its turn`() throws {
+    @Test func `a pump of unknown state loses its turn`() throws {
         var rules = try pumps()
         rules.run(1, ["air": 30])
         rules.deadRelays = ["a"]

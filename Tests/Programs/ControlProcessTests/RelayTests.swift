@@ -118,23 +118,23 @@ import Testing
                 return try await fleet.members[0].run("relays", "--json").contains(text)
             }
         }
-        func expectAll(say text: String, to order: (Member) async throws -> String) async throws {
+        func expectAnswers(containing text: String, to order: (Member) async throws -> String) async throws {
             for member in fleet.members {
                 try await until("the answer has \(text)") { try await order(member).contains(text) }
             }
         }
         try await waitFor(level: 10, until: #""protection":"it requires pump/Level > 20""#)
-        try await expectAll(say: "failed: it stays off, as it requires pump/Level > 20") {
+        try await expectAnswers(containing: "failed: it stays off, as it requires pump/Level > 20") {
             try await $0.run("command", "pump", "on")
         }
-        try await expectAll(say: "stays off, as it requires pump/Level > 20") {
+        try await expectAnswers(containing: "stays off, as it requires pump/Level > 20") {
             try await $0.run("override", "pump", "on", "--for", "1h")
         }
         #expect(!subscriber.log.contains("cmnd/p/POWER ON"))
 
         try await waitFor(level: 30, until: #""protection":null"#)
         #expect(try await fleet.members[1].run("command", "pump", "on").hasPrefix("0: done"))
-        try await expectAll(say: "(min_on)") { try await $0.run("command", "pump", "off") }
+        try await expectAnswers(containing: "(min_on)") { try await $0.run("command", "pump", "off") }
         try await until("the timer is renewed") { subscriber.log.count { $0 == "cmnd/p/PulseTime1 40" } >= 3 }
         try await waitFor(level: 10, until: #""reported":"off""#)
         try await until("the series has it") {

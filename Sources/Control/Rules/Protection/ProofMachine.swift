@@ -5,7 +5,7 @@ import Model
 /// | the relay is | its proof | next |
 /// |---|---|---|
 /// | on | holds, by values that are not older than the start | any earlier failure is over |
-/// | on, or out of sight since it was | has not held for `proof_within` | it is stopped |
+/// | on, or was when it last reported | has not held for `proof_within` | it is stopped |
 /// | stopped, and goes from on to off | has not held for that time while it was seen on | it is locked out |
 /// | locked out | | it may start after `retry_after`, or after a person's reset |
 /// | off | | the time counts anew |

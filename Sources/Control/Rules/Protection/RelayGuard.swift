@@ -68,8 +68,8 @@ struct RelayGuard: Sendable {
             if times.unanswered == nil { questions = nil }
         case .notReadyReason(let reason):
             isReady = reason == nil
-            if !isReady { loseSight(now: now) }
-        case .presenceChanged: loseSight(now: now)
+            if !isReady { markLevelUnknown(now: now) }
+        case .presenceChanged: markLevelUnknown(now: now)
         case .postponed: times.cancelSending()
         case .commanded:
             if let sent = times.unanswered { times.report(isOn: sent.isOn, timeout: relay.timeout, now: now) }
@@ -100,10 +100,10 @@ struct RelayGuard: Sendable {
     }
 
     /// Returns `true` once after the dead man's timer has switched the relay off.
-    mutating func takeExpiry() -> Bool { exchange(&hasExpired, with: false) }
+    mutating func consumeExpiry() -> Bool { exchange(&hasExpired, with: false) }
 
-    private mutating func loseSight(now: Duration) {
-        times.loseSight(now: now)
+    private mutating func markLevelUnknown(now: Duration) {
+        times.markLevelUnknown(now: now)
         questions = nil
     }
 
@@ -111,7 +111,7 @@ struct RelayGuard: Sendable {
     private mutating func noticeSuspension(now: Duration) {
         let earlier = exchange(&lastStep, with: now)
         guard now - earlier > Self.suspensionTime, relay.isShared || protections.deadManTimer != nil else { return }
-        loseSight(now: now)
+        markLevelUnknown(now: now)
     }
 
     /// Call it at each step while a peer switches the relay.
@@ -129,7 +129,7 @@ struct RelayGuard: Sendable {
         noticeSuspension(now: step.now)
         // It has answered neither an `off` nor a question, so it may be off by now.
         if times.level == true, times.unanswered?.isOn == false, isQuestionOverdue(now: step.now) {
-            loseSight(now: step.now)
+            markLevelUnknown(now: step.now)
         }
         times.record(relay, &step)
         requirements = Evaluation(
@@ -228,7 +228,7 @@ struct RelayGuard: Sendable {
     }
 
     /// Returns `true` if the relay must be asked for its state now.
-    mutating func takeQuestion(now: Duration) -> Bool {
+    mutating func scheduleQuestion(now: Duration) -> Bool {
         let isOverdue = !protections.isEmpty && times.unanswered.map { now - $0.sentAt >= relay.timeout } == true
         guard isReady, times.level == nil || isOverdue else { return false }
         let isDue =

@@ -14,7 +14,7 @@ struct RelayTimes: Sendable {
     /// A record is not renewed for less.
     private static let tolerance = Duration.seconds(1)
 
-    /// `nil` unless the relay has reported since it was last out of sight.
+    /// `nil` unless the relay has reported since it was last out of reach.
     private(set) var level: Bool?
     /// The last state that was sent, until the relay has answered it.
     private(set) var unanswered: (isOn: Bool, sentAt: Duration)?
@@ -54,7 +54,7 @@ struct RelayTimes: Sendable {
     /// The last state that was sent is known to have had no effect.
     mutating func cancelSending() { unanswered = nil }
 
-    mutating func loseSight(now: Duration) {
+    mutating func markLevelUnknown(now: Duration) {
         if unanswered?.isOn == true { mayBeOn = true }
         if mayBeOn { lastOnAt = now }
         level = nil

@@ -156,7 +156,7 @@ struct RelayMachine: Sendable {
         let relay = drives[place].relay
         switchings.reconcile(&drives[place], &step)
         // An alarm that does not maintain its state leaves the relay to people, but not to a power cut or a timer.
-        let hasExpired = guards[place].takeExpiry()
+        let hasExpired = guards[place].consumeExpiry()
         if let level = drives[place].position.takeLostLevel() ?? (hasExpired ? true : nil) {
             Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
             step.ledger.commit()
@@ -173,7 +173,7 @@ struct RelayMachine: Sendable {
         guards[place].isWantedOff = goal?.isOn == false
         let actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
         perform(actions, at: place, for: goal, &step)
-        if guards[place].takeQuestion(now: step.now), !actions.contains(where: \.reachesRelay) {
+        if guards[place].scheduleQuestion(now: step.now), !actions.contains(where: \.reachesRelay) {
             step.directives.append(.askRelay(relay.device))
         }
         let drive = drives[place]

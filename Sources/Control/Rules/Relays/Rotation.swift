@@ -4,7 +4,7 @@ import Model
 ///
 /// | the control has | relay |
 /// |---|---|
-/// | no run | the next available one after that of the last run; if possible, one that is in sight |
+/// | no run | the next available one after that of the last run; if possible, one whose level is known |
 /// | a run on an available relay | that one |
 /// | a run on another | the next available one, which continues the run; or the same, if there is none |
 enum Rotation {
@@ -18,7 +18,7 @@ enum Rotation {
 
         let relay: Relay
         let state: State
-        /// `nil` while it is out of sight.
+        /// `nil` while it is not known.
         let level: Bool?
         let position: RelayPosition
     }
