@@ -77,7 +77,7 @@ struct CommandChecks {
                     suggestion: "shorten those: the control notices dead probes only when the derived series does")
             }
             if let shared = own.first(where: \.isShared), let local = own.first(where: { !$0.isShared }) {
-                reportSplit(shared.device, local.device, "take turns", at: control.position)
+                reportSplit(shared: shared.device, local: local.device, "take turns", at: control.position)
             }
             for key in control.value.stateKeys
             where !configuration.buckets.contains(where: { key.hasPrefix($0.name + "/") }) {
@@ -133,13 +133,14 @@ struct CommandChecks {
         if device.value.source.safeRelayLevel == true || other.source.safeRelayLevel == true {
             findings.fault(
                 at: device.position, "\(quoted(id)) and \(quoted(name)) are interlocked, so both need safe = \"off\"")
-        } else if configuration.isShared(device.value) != configuration.isShared(other) {
-            let isShared = configuration.isShared(other)
-            reportSplit(isShared ? name : id, isShared ? id : name, "are interlocked", at: device.position)
+        } else if configuration.isShared(device.value), !configuration.isShared(other) {
+            reportSplit(shared: id, local: name, "are interlocked", at: device.position)
+        } else if configuration.isShared(other), !configuration.isShared(device.value) {
+            reportSplit(shared: name, local: id, "are interlocked", at: device.position)
         }
     }
 
-    private func reportSplit(_ shared: String, _ local: String, _ relation: String, at position: TextPosition) {
+    private func reportSplit(shared: String, local: String, _ relation: String, at position: TextPosition) {
         findings.fault(
             at: position,
             "\(quoted(shared)) and \(quoted(local)) \(relation), so one gateway must switch both, but other gateways may switch the first",

@@ -22,7 +22,7 @@ extension RuleOrder {
             throw Refusal(
                 isAlarms
                     ? "write ack ALARM, or silence DURATION ALARM"
-                    : "an override is on or off with a duration such as 2h, or end, or reset")
+                    : "an override is on or off with a duration such as 2h; end and reset have none")
         }
     }
 

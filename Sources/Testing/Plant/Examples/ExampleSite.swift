@@ -101,9 +101,11 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
             ]
         case .pumpHouse:
             let isPumping = relays.contains { plant.isOn($0) && !plant.faults.contains(.brokenPump($0)) }
-            return [changed(Self.tank, by: isPumping ? 0.5 : -0.25, within: 0...100), (Self.flow, isPumping ? 30 : 0)]
+            let tank = changed(Self.tank, by: isPumping ? 0.5 : -0.25, within: 0...100)
+            return [tank, (Self.flow, isPumping ? 30 : 0)]
         case .coldStore:
-            let rate = (plant.isOn(.compressor) ? -0.02 : 0.015) + (plant.isOn(.defrost) ? 0.01 : 0)
+            var rate = plant.isOn(.compressor) ? -0.02 : 0.015
+            if plant.isOn(.defrost) { rate += 0.01 }
             return Self.probes.map { changed($0, by: rate, within: -10...30) }
         }
     }
