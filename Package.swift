@@ -103,6 +103,7 @@ addFolder(
     [
         .target(name: "Model", swiftSettings: strict + fast, linkerSettings: [.linkedLibrary("m")]),
         module("Environment", ["Model"], fast),
+        module("Catalogue", ["Model"], fast),
         module("Threads"),
         module("Posix", ["CCovey", "Environment", "Model"], small),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
@@ -110,6 +111,7 @@ addFolder(
         module("SupervisionCore", ["Environment", "Model"], inlinable + small),
         module("Supervision", ["Environment", "Model", "SupervisionCore", "Threads"], small),
         tests("ModelTests", ["Environment", "Model"]),
+        tests("CatalogueTests", ["Catalogue", "Model"]),
         tests("ThreadsTests", ["TestKit", "Threads"]),
         tests("PosixTests", ["CCovey", "Environment", "Model", "Posix"]),
         tests("TLSTests", ["TLS", nioTLS, .product(name: "NIOEmbedded", package: "swift-nio")] + nio),
@@ -124,10 +126,20 @@ addFolder(
         module("RingLog", ["Environment", "LogFormat", "Model"], fast),
         module("History", ["Environment", "LogFormat", "Model", "RingLog"], fast),
         module("KeyValue", [], small),
+        // Its asynchronous functions block on the disk, so they must stay on the thread of their caller.
+        module(
+            "Statistics", ["Catalogue", "Environment", "History", "KeyValue", "LogFormat", "Model", "RingLog"],
+            fast + [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
         module("SQLiteStore", ["CSQLite", "KeyValue", "Threads"], small),
         tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
         tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
         tests("HistoryTests", ["Environment", "History", "LogFormat", "Model", "RingLog", "Simulator"]),
+        tests(
+            "StatisticsTests",
+            [
+                "Catalogue", "Environment", "History", "KeyValue", "LogFormat", "Model", "RingLog", "Simulator",
+                "Statistics",
+            ]),
         tests("KeyValueTests", ["KeyValue", "TestKit"]),
         .target(name: "CSQLiteTrace", path: "Tests/Storage/CSQLiteTrace", linkerSettings: [.linkedLibrary("sqlite3")]),
         tests("SQLiteStoreTests", ["CSQLite", "CSQLiteTrace", "KeyValue", "SQLiteStore", "TestKit"]),
@@ -163,14 +175,14 @@ addFolder(
 addFolder(
     "Ingest",
     [
-        module("Devices", ["CZlib", "Environment", "Model"]),
-        module("Modbus", ["Devices", "Model"], small),
+        module("Devices", ["CZlib", "Catalogue", "Environment", "Model"]),
+        module("Modbus", ["Catalogue", "Devices", "Model"], small),
         module("MQTTSession", ["Devices", "Environment"], fast),
         module(
             "MQTTLink",
             ["CMosquitto", "COpenSSL", "Devices", "Environment", "MQTTSession", "Model", "TLS", "Threads"]),
         module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
-        module("GPIOLines", ["CGPIOD", "Devices", "Environment", "Model", "Threads"]),
+        module("GPIOLines", ["CGPIOD", "Catalogue", "Devices", "Environment", "Model", "Threads"]),
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
         tests(
             "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
@@ -214,7 +226,7 @@ addFolder(
     "Control",
     [
         module("Commands", ["Model", "SharedState"], small),
-        module("Rules", ["Duties", "Model"], inlinable + small),
+        module("Rules", ["Catalogue", "Duties", "Model"], inlinable + small),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),
@@ -224,13 +236,13 @@ addFolder(
                 "ClusterLink", "CommandSimulator", "Commands", "Devices", "Environment", "GatewayControl", "Model",
                 "Outputs",
             ]),
-        tests("RulesTests", ["Duties", "Environment", "Model", "Rules", "Settings"]),
+        tests("RulesTests", ["Catalogue", "Duties", "Environment", "Model", "Rules", "Settings"]),
     ])
 
 addFolder(
     "Connectors",
     [
-        module("Decoders", ["Devices", "Environment", "Model"]),
+        module("Decoders", ["Catalogue", "Devices", "Environment", "Model"]),
         .target(
             name: "ModbusTemplates",
             resources: [
@@ -240,21 +252,24 @@ addFolder(
         module(
             "ConnectorKit",
             [
-                "Decoders", "Devices", "Environment", "HTTPClient", "MQTTLink", "Model", "Outputs", "Posix", "Settings",
+                "Catalogue", "Decoders", "Devices", "Environment", "HTTPClient", "MQTTLink", "Model", "Outputs",
+                "Posix", "Settings",
                 "Uploads",
             ],
             small),
         module(
             "Drivers",
             [
-                "CCovey", "COptional", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Environment", "GPIOLines",
+                "CCovey", "COptional", "Catalogue", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Environment",
+                "GPIOLines",
                 "HTTPClient", "Modbus", "ModbusTemplates", "Model", "Outputs", "Posix", "Settings", "Threads",
                 "Uploads",
             ], small),
         module(
             "Sinks",
             [
-                "COptional", "ConnectorKit", "Decoders", "Devices", "HTTPClient", "MQTTLink", "Model", "Posix",
+                "COptional", "Catalogue", "ConnectorKit", "Decoders", "Devices", "HTTPClient", "MQTTLink", "Model",
+                "Posix",
                 "Settings", "Supervision", "TLS", "Threads", "Uploads",
             ], small),
         module(
@@ -268,7 +283,8 @@ addFolder(
         tests(
             "SinksTests",
             [
-                "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Settings", "Sinks", "TOMLConfiguration",
+                "Catalogue", "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Settings", "Sinks",
+                "TOMLConfiguration",
                 "TestKit", "Uploads",
             ]),
     ])
@@ -279,8 +295,9 @@ addFolder(
         module(
             "TOMLConfiguration",
             [
-                "ConnectorKit", "Decoders", "Devices", "Drivers", "GPIOLines", "HTTPClient", "MQTTLink", "Model",
-                "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks",
+                "Catalogue", "ConnectorKit", "Decoders", "Devices", "Drivers", "GPIOLines", "HTTPClient", "MQTTLink",
+                "Model",
+                "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks", "Statistics",
             ], small),
         tests(
             "TOMLConfigurationTests",
@@ -309,7 +326,8 @@ addFolder(
         module(
             "GatewayStatus",
             [
-                "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore", "GatewaySetup",
+                "Catalogue", "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore",
+                "GatewaySetup",
                 "History", "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix",
                 "PrometheusMetrics",
                 "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
@@ -327,7 +345,8 @@ addFolder(
         module(
             "GatewayRuntime",
             [
-                "ConnectorKit", "Devices", "Environment", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
+                "Catalogue", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore", "GatewayLog",
+                "GatewaySetup", "GatewayStatus",
                 "HTTPClient", "History", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules",
                 "SQLiteStore",
                 "Sinks", "Supervision", "TOMLConfiguration", "Threads", "Uploads", logging,
@@ -368,22 +387,25 @@ addFolder(
         module(
             "GatewayTasks",
             [
-                "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties", "Environment",
+                "BrokerIngest", "Catalogue", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties",
+                "Environment",
                 "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime",
                 "GatewaySetup", "GatewaySite", "GatewayStatus", "HTTPClient", "History", "KeyValue", "LogFormat",
                 "MQTTLink",
-                "Model", "Posix", "RingLog", "Settings", "Supervision", "SupervisionCore", "TOMLConfiguration",
+                "Model", "Posix", "RingLog", "Settings", "SharedFeeds", "Statistics", "Supervision", "SupervisionCore",
+                "TOMLConfiguration",
                 "Uploads", logging,
             ]),
         module(
             "GatewayAPI",
             [
-                "BrokerIngest", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties", "Environment",
+                "BrokerIngest", "Catalogue", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties",
+                "Environment",
                 "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup",
                 "GatewaySite", "GatewayStatus", "GatewayTasks", "History", "LogFormat", "MQTTLink", "Membership",
                 "Model", "Posix",
-                "RingLog", "Rules", "Settings", "Supervision", "SupervisionCore", "TLS",
+                "RingLog", "Rules", "Settings", "Statistics", "Supervision", "SupervisionCore", "TLS",
                 "TOMLConfiguration", "Threads", "Uploads", logging,
             ]),
         module(
@@ -479,13 +501,15 @@ addFolder(
         program(
             "covey",
             [
-                "COptional", "Commissioning", "ConnectorKit", "Console", "ControlAPI", "ControlClient", "Devices",
+                "COptional", "Catalogue", "Commissioning", "ConnectorKit", "Console", "ControlAPI", "ControlClient",
+                "Devices",
                 "Doctor",
                 "Drivers", "Environment", "GPIOLines", "Gateway", "GatewayAPI", "GatewayCore", "GatewayLog",
                 "GatewayPeers",
                 "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "LogFormat", "MQTTLink", "Manual",
                 "Modbus", "ModbusTemplates", "Model", "OutputService", "Posix", "RingLog", "RingTools", "Settings",
-                "SharedState", "StateRuntime", "TOMLConfiguration", "Threads", "History", argumentParser, logging,
+                "SharedState", "StateRuntime", "Statistics", "TOMLConfiguration", "Threads", "History", argumentParser,
+                logging,
             ], small),
         program("covey-demo", ["Model", "Posix", "TestKit"]),
         program(

@@ -40,7 +40,7 @@ package protocol ControlBackend: Sendable {
 /// A request for stored readings.
 package struct QueryRequest: Hashable, Sendable {
     /// A reading matches if one of the globs matches its series. No globs means all readings.
-    package let globs: [Glob]
+    package var globs: [Glob]
     /// Unix milliseconds, inclusive; `nil` for the oldest held.
     package let since: Milliseconds?
     /// Unix milliseconds, exclusive; `nil` for the newest held.

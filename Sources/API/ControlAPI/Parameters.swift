@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The parameters of a target. Reading one removes it, so that ``finish()`` finds those that are unknown.
 package struct Parameters: Sendable {
@@ -17,7 +17,7 @@ package struct Parameters: Sendable {
         }
     }
 
-    mutating func globs() throws(ControlError) -> [Glob] {
+    package mutating func globs() throws(ControlError) -> [Glob] {
         let patterns = rest.filter { $0.name == "glob" }.map(\.value)
         rest.removeAll { $0.name == "glob" }
         guard patterns.count <= limits.globs else {
@@ -51,6 +51,14 @@ package struct Parameters: Sendable {
         guard let value = Int64(text), range.contains(value) else {
             let bounds = range.lowerBound == .min ? "" : " from \(range.lowerBound) to \(range.upperBound)"
             throw ControlError(.badRequest, "\(name)=\(shown(text)) is not a whole number\(bounds)")
+        }
+        return value
+    }
+
+    mutating func number(_ name: String) throws(ControlError) -> Double? {
+        guard let text = text(name) else { return nil }
+        guard let value = Double(text), value.isFinite else {
+            throw ControlError(.badRequest, "\(name)=\(shown(text)) is not a number")
         }
         return value
     }

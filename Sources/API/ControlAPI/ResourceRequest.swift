@@ -18,8 +18,9 @@ package struct ResourceRequest: Sendable {
         let levels = halves[0].split(separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false).map(
             Substring.init)
         guard
-            ["state", "site", "alarms", "relays", "override", "notify", "page"].contains(levels[0])
-                || levels.count == 1 && ["command", "messages", "rules", "gateways", "web"].contains(levels[0])
+            ["state", "site", "alarms", "relays", "override", "notify", "page", "retired"].contains(levels[0])
+                || levels.count == 1
+                    && ["command", "messages", "rules", "gateways", "web", "catalogue"].contains(levels[0])
                 || levels == ["devices"] && halves.count > 1
         else { return nil }
         path = levels.compactMap(percentDecoded)

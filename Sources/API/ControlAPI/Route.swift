@@ -37,7 +37,7 @@ enum Route: Hashable, Sendable {
             throw ControlError(
                 .notFound, "nothing is at \(shown(path))",
                 hint:
-                    "/v1/status, devices, uploads, peers, ring, latest, messages, query, series, tail, events, state, command, alarms, relays, rules, site, gateways, page, session, version; "
+                    "/v1/status, devices, uploads, peers, ring, latest, catalogue, retired, messages, query, series, tail, events, state, command, alarms, relays, rules, site, gateways, page, session, version; "
                     + "/healthz; /readyz; /metrics")
         }
         try parameters.finish()

@@ -1,11 +1,33 @@
 package import Model
 
 /// A query's answer is to have windows of time in place of readings.
-package enum WindowRequest: Hashable, Sendable {
-    /// As the client has written them: the length, the list of aggregates, and the name of a time zone.
-    case every(String, aggregates: String?, zone: String?)
-    /// Steps of this many milliseconds from the start of the range, for a chart. The series have no units.
-    case steps(Int64, series: [Series])
+package struct WindowRequest: Hashable, Sendable {
+    package enum Division: Hashable, Sendable {
+        /// As the client has written them: the length, and the name of a time zone.
+        case every(String, zone: String?)
+        /// Steps of this many milliseconds from the start of the range, for a chart. The series have no units.
+        case steps(Int64, series: [Series])
+    }
+
+    package let division: Division
+    /// As the client has written the list.
+    package let aggregates: String?
+    /// The limits of `time_above` and `time_below`.
+    package let above: Double?
+    package let below: Double?
+
+    package init(_ division: Division, aggregates: String?, above: Double? = nil, below: Double? = nil) {
+        self.division = division
+        self.aggregates = aggregates
+        self.above = above
+        self.below = below
+    }
+
+    fileprivate init(_ division: Division, _ parameters: inout Parameters) throws(ControlError) {
+        self.init(
+            division, aggregates: parameters.text("aggregate"), above: try parameters.number("above"),
+            below: try parameters.number("below"))
+    }
 }
 
 extension QueryRequest {
@@ -14,11 +36,13 @@ extension QueryRequest {
     /// `/v1/query`.
     init(_ parameters: inout Parameters, limits: ControlLimits) throws(ControlError) {
         let limit = try parameters.integer("limit", in: 1...Int64(limits.queryLimit))
-        let (every, aggregates, zone) = (
-            parameters.text("every"), parameters.text("aggregate"), parameters.text("time_zone")
-        )
-        guard every != nil || aggregates == nil && zone == nil else {
+        let (every, zone) = (parameters.text("every"), parameters.text("time_zone"))
+        let windows = try WindowRequest(.every(every ?? "", zone: zone), &parameters)
+        guard every != nil || windows.aggregates == nil && zone == nil else {
             throw ControlError(.badRequest, "aggregate= and time_zone= need every=")
+        }
+        guard every != nil || windows.above == nil && windows.below == nil else {
+            throw ControlError(.badRequest, "above= and below= need every=")
         }
         guard every == nil || limit == nil else {
             throw ControlError(
@@ -29,7 +53,7 @@ extension QueryRequest {
             since: try parameters.integer("since", in: .min ... .max).map(Milliseconds.init),
             until: try parameters.integer("until", in: .min ... .max).map(Milliseconds.init),
             limit: limit.map(Int.init), gateways: try parameters.texts("gateway", limit: limits.names),
-            windows: every.map { .every($0, aggregates: aggregates, zone: zone) })
+            windows: every == nil ? nil : windows)
     }
 
     /// `/v1/series`: series in equal steps of time, so that a chart of any range needs few bytes.
@@ -52,6 +76,6 @@ extension QueryRequest {
         self.init(
             globs: series.map { Glob($0.description) }, since: Milliseconds(since), until: Milliseconds(until),
             gateways: try parameters.texts("gateway", limit: 1),
-            windows: .steps((until - since + points - 1) / points, series: series))
+            windows: try WindowRequest(.steps((until - since + points - 1) / points, series: series), &parameters))
     }
 }

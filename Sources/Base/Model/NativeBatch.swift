@@ -5,7 +5,7 @@ package struct NativeBatch: Sendable {
     /// have corrected.
     package struct Item: Hashable, Sendable {
         package let offset: Offset
-        package let series: Series
+        package var series: Series
         package let time: Milliseconds
         package let value: Value
         package let quality: Quality

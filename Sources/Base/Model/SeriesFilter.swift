@@ -4,15 +4,44 @@ package struct SeriesFilter: Hashable, Sendable {
     package var only: [Glob]
     /// Has priority over ``only``.
     package var except: [Glob]
+    /// The endings of the windows that are sent in place of readings, such as `@15min.average`; empty for readings.
+    package var windows: [String] = []
 
     package init(only: [Glob] = [], except: [Glob] = []) {
         self.only = only
         self.except = except
     }
 
-    package var includesAll: Bool { only.isEmpty && except.isEmpty }
+    package var includesAll: Bool { only.isEmpty && except.isEmpty && windows.isEmpty }
 
     package func includes(_ series: Series) -> Bool {
+        guard series.isUploadWindow else { return (windows.isEmpty || series.device == .alarms) && selects(series) }
+        guard let ending = windows.first(where: series.metric.hasSuffix) else { return false }
+        let metric = series.asUploaded.metric.dropLast(ending.count)
+        return selects(Series(device: series.device, metric: String(metric)))
+    }
+
+    /// `true` if the patterns select the series, for its readings or for its windows.
+    package func selects(_ series: Series) -> Bool {
         (only.isEmpty || only.contains { $0.matches(series) }) && !except.contains { $0.matches(series) }
+    }
+}
+
+// The windows of an upload are stored as readings, so that any gateway delivers them once. A mark keeps them from other uploads.
+extension Series {
+    private static let windowMark = "(window) "
+
+    package var isUploadWindow: Bool { metric.utf8.first == UInt8(ascii: "(") && metric.hasPrefix(Self.windowMark) }
+
+    /// The series in which its windows are stored; `nil` if that name is too long.
+    package func uploadWindow(ending: String, unit: String?) -> Series? {
+        let name = Self.windowMark + metric + ending
+        return name.utf8.count <= Limits.metricNameBytes ? Series(device: device, metric: name, unit: unit) : nil
+    }
+
+    /// Without the mark of a window.
+    package var asUploaded: Series {
+        isUploadWindow
+            ? Series(device: device, metric: String(metric.dropFirst(Self.windowMark.count)), unit: unit) : self
     }
 }

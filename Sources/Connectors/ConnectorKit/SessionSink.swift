@@ -1,3 +1,4 @@
+package import Catalogue
 package import MQTTLink
 package import Model
 package import Uploads
@@ -21,13 +22,12 @@ package struct SessionContext: Sendable {
     package struct Traits: Sendable {
         /// `true` if another gateway may have published newer values than this one knows.
         package let hasPeers: Bool
-        /// The metrics of the derived series that are sums.
-        package let sums: Set<String>
-
-        package init(hasPeers: Bool = false, sums: Set<String> = []) {
-            self.hasPeers = hasPeers
-            self.sums = sums
+        /// Returns the catalogue's entry of a series.
+        package var meaning: @Sendable (Series, _ isNumber: Bool) -> SeriesMeaning = {
+            SeriesMeaning(of: $0, isNumber: $1)
         }
+
+        package init(hasPeers: Bool = false) { self.hasPeers = hasPeers }
     }
 
     package let gateway: String

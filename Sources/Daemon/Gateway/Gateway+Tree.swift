@@ -49,6 +49,10 @@ extension Gateway {
             ChildSpec("index", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
                 try await IndexTask(parts: parts).run()
             },
+            ChildSpec("statistics", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
+                var task = StatisticsTask(parts: parts)
+                try await task.run()
+            },
             ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", policy: SupervisorPolicy(maximumChildren: Self.linkLimit), children: uploadChildren),
@@ -59,6 +63,8 @@ extension Gateway {
             .supervisor("devices", policy: SupervisorPolicy(stopOrder: .together, maximumChildren: Limits.devices)) {
                 self.deviceChildren()
             },
+            taskChild("catalogue") { [parts] _ in try await CatalogueTask(parts: parts).run() },
+            taskChild("windows") { [parts] _ in try await UploadWindows(parts: parts).run() },
             ChildSpec("discovery") { [parts] context in
                 async let _ = self.followAnnouncements()
                 try await parts.discovery.run(context) { device in

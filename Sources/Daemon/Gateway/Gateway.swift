@@ -70,6 +70,7 @@ package final class Gateway: Sendable {
     /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor gives up.
     package func run() async throws {
         await restoreLatest()
+        await CatalogueTask(parts: parts).restore()
         await parts.rules.restore()
         // Counters of losses are stored. This look tells those of earlier processes from new ones.
         _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).document()
@@ -94,6 +95,7 @@ package final class Gateway: Sendable {
         _ = await within(.seconds(2)) {
             await self.parts.deferred.finish()
             await self.parts.store.close()
+            await self.parts.hours.file.close()
         }
         await transport.shutdown()
         parts.threads.retire()
@@ -143,7 +145,6 @@ package final class Gateway: Sendable {
     }
 
     var housekeeper: PeriodicTasks {
-        PeriodicTasks(
-            parts: parts, clock: parts.clock, logger: logger, retention: configuration.storage.keep)
+        PeriodicTasks(parts: parts, clock: parts.clock, logger: logger)
     }
 }

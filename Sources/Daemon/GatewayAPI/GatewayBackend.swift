@@ -1,4 +1,5 @@
 import BrokerIngest
+import Catalogue
 package import ControlAPI
 import Devices
 import Environment
@@ -66,10 +67,10 @@ package struct GatewayBackend: ControlBackend {
 
     package func ring() async throws -> [UInt8] {
         let core = await parts.gateway.read { $0 }
-        let owners = core.owners(node: parts.node, name: parts.name)
+        let owners = parts.context.owners(of: core, node: parts.node)
         return RingDocument(
             gateway: parts.name, node: parts.node.description, inventory: core.ring.inventory, recovery: parts.findings,
-            repair: RepairDocument(core: core), index: parts.history.status
+            repair: RepairDocument(core: core), index: parts.history.status, hours: parts.hours.document
         ) { log in
             let owner = owners[log.log]
             return log.isOwn || log.node != nil ? (owner.node.description, owner.name) : ("", "")
@@ -99,13 +100,14 @@ package struct GatewayBackend: ControlBackend {
         var owners: [DeviceID: NodeID] = [:]
         for (_, reader) in parts.ingestLinks.readers { owners.merge(await reader.owners) { first, _ in first } }
         let pollers = otherPollers
+        let retirements = parts.context.sharedCatalogue.retirements
         var documents: [DeviceDocument] = []
         for (id, entry) in parts.directory.all {
             let owner = pollers[id.rawValue] ?? owners[id].flatMap { $0 == parts.node ? nil : core.name(of: $0) }
             documents.append(
                 DeviceDocument(
                     id, driver: entry.driver, status: await entry.device.status, child: tree?[id.rawValue],
-                    owner: owner))
+                    owner: owner, retirement: retirements[id]))
         }
         var json = JSONWriter()
         json.array { json in
@@ -115,6 +117,7 @@ package struct GatewayBackend: ControlBackend {
     }
 
     package func latest(_ globs: [Glob], history: Int) async throws -> [UInt8] {
+        let globs = parts.context.catalogue.resolvingNames(in: globs)
         let (retained, core) = (await retained(globs), await parts.gateway.read { $0 })
         return try await serializer.run { latest(globs, history: history, retained: retained, core) }
     }
@@ -138,7 +141,10 @@ package struct GatewayBackend: ControlBackend {
     /// Values that brokers retain.
     private func retained(_ globs: [Glob]) async -> [Reading] {
         var readings: [Reading] = []
-        for (_, entry) in parts.directory.all { readings += await entry.device.retainedReadings }
+        let retirements = parts.context.sharedCatalogue.retirements
+        for (id, entry) in parts.directory.all where !retirements.contains(id) {
+            readings += await entry.device.retainedReadings
+        }
         return readings.filter { reading in globs.isEmpty || globs.contains { $0.matches(reading.series) } }
     }
 
@@ -147,6 +153,8 @@ package struct GatewayBackend: ControlBackend {
         case "messages": try await messages(request)
         case "devices": try await devices(request)
         case "gateways": try await gateways(request)
+        case "catalogue": try await catalogue(request)
+        case "retired": try await retirement(request)
         case "rules": try rules(request)
         case "page": try await pageSettings(request)
         case "web": try await web(request)
@@ -161,32 +169,32 @@ package struct GatewayBackend: ControlBackend {
         return try feed.follow(after: id, withLatest: withLatest)
     }
 
-    package func tail(_ globs: [Glob]) async throws -> LineStream { try parts.tails.follow(globs) }
+    package func tail(_ globs: [Glob]) async throws -> LineStream {
+        try parts.tails.follow(parts.context.catalogue.resolvingNames(in: globs))
+    }
 
     package func query(_ request: QueryRequest) async throws -> LineStream {
-        let format = try request.windows.map { try WindowFormat($0, of: request) }
-        let readings = try QueryReadings(
-            parts: parts, request: request, nodes: try await nodes(named: request.gateways))
-        guard let format else {
-            let pages = QueryPages(readings, parts: parts)
+        var request = request
+        request.globs = parts.context.catalogue.resolvingNames(in: request.globs)
+        let nodes = try await nodes(named: request.gateways)
+        guard let windows = request.windows else {
+            let pages = QueryPages(try QueryReadings(parts: parts, request: request, nodes: nodes), parts: parts)
             return LineStream { try await pages.next() }
         }
-        let since = request.since ?? Milliseconds(.min)
-        let times = since..<max(since, request.until ?? Milliseconds(.max))
-        let pages = WindowPages(format, times: times, peers: readings, parts: parts)
+        let pages = try WindowPages(windows, of: request, nodes: nodes, parts: parts)
         return LineStream { try await pages.next() }
     }
 
     /// The node ids of these gateways; `nil` if there are no names.
     private func nodes(named names: [String]) async throws(ControlError) -> Set<NodeID>? {
         guard !names.isEmpty else { return nil }
-        let (name, node) = (parts.name, parts.node)
-        let owners = await parts.gateway.read { $0.owners(node: node, name: name) }
+        let owners = await parts.clockAndOwners.owners
+        let known = owners.all + owners.forgotten
         var nodes: Set<NodeID> = []
         for name in names {
-            var found = owners.all.filter { $0.name == name }
+            var found = known.filter { $0.name == name }
             if found.isEmpty, name.utf8.count >= 4 {
-                found = owners.all.filter { $0.node.description.hasPrefix(name.lowercased()) }
+                found = known.filter { $0.node.description.hasPrefix(name.lowercased()) }
             }
             guard !found.isEmpty else {
                 throw ControlError(
@@ -211,7 +219,10 @@ package struct GatewayBackend: ControlBackend {
         let entries = parts.directory.all
         // The gateway that polls a device now reports its faults.
         let pollers = otherPollers
-        for (id, entry) in entries where pollers[id.rawValue] == nil { devices.add(id, await entry.device.health) }
+        let retirements = parts.context.sharedCatalogue.retirements
+        for (id, entry) in entries where pollers[id.rawValue] == nil && !retirements.contains(id) {
+            devices.add(id, await entry.device.health)
+        }
         devices.unreadable += parts.directory.failures
         devices.announcements = parts.discoveryLinks.faults
         let (configuration, uptime) = (parts.live.snapshot, parts.startedAt.duration(to: parts.clock.now))
@@ -225,6 +236,7 @@ package struct GatewayBackend: ControlBackend {
                 of: configuration, core, heard: monitoring.heardSeries, uptime: uptime, now: now, elements: elements)
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
+            + parts.hours.conditions
         return StatusDocument(
             gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
             uptime: uptime, core: core, commitAge: age, tree: tree,

@@ -65,6 +65,10 @@ package final class ControlService: Sendable {
     package let pageSettings: BuiltInBucket
     /// The secrets of `covey web`.
     package let webCredentials: BuiltInBucket
+    /// The devices that are out of service.
+    package let retirements: BuiltInBucket
+    /// Until when the windows of uploads are computed.
+    package let windowProgress: BuiltInBucket
     let gateway: String
     let log: Log
     let commands: CommandService
@@ -86,6 +90,8 @@ package final class ControlService: Sendable {
         calls = PeerCalls(link: link)
         pageSettings = BuiltInBucket("page", of: configuration, link: link, log: outlets.log)
         webCredentials = BuiltInBucket("web", of: configuration, link: link, log: outlets.log)
+        retirements = BuiltInBucket("retired", of: configuration, link: link, log: outlets.log)
+        windowProgress = BuiltInBucket("windows", of: configuration, link: link, log: outlets.log)
         commands = CommandService(gateway: gateway, link: link, audit: audit)
         localClaims = Self.localClaims(in: configuration.gateway.dataDirectory, log: outlets.log)
         var targets: [String: CommandService.Target] = [:]
@@ -101,7 +107,7 @@ package final class ControlService: Sendable {
     }
 
     private var buckets: [HostedBucket] { parts.withLock { $0.buckets } }
-    private var builtIn: [BuiltInBucket] { [pageSettings, webCredentials] }
+    private var builtIn: [BuiltInBucket] { [pageSettings, webCredentials, retirements, windowProgress] }
 
     /// The tasks that the present parts need.
     package var workers: [Worker] {

@@ -7,12 +7,18 @@ import Synchronization
 /// | message | fields |
 /// |---|---|
 /// | question | 0, the call's number, the question's kind and its arguments |
-/// | answer | 1, the call's number, the HTTP status, and the JSON document or the error's text |
+/// | answer | 1, the call's number, the HTTP status, and the document or the error's text |
 package final class PeerCalls: Sendable {
     package enum Question: Sendable {
         case summary
         case devices
         case messages(device: String, after: UInt64)
+        /// The answer is empty if their encoding has this hash.
+        case declarations(unless: UInt64)
+        /// A question of the exchange of hourly statistics.
+        case statistics([UInt8])
+        /// The rules that read a device.
+        case dependents(device: String)
     }
 
     package typealias Answer = Result<[UInt8], ControlError>
@@ -137,6 +143,18 @@ extension PeerCalls.Question {
             bytes.append(text: device)
             bytes.append(varint: after)
             return bytes
+        case .declarations(let hash):
+            var bytes: [UInt8] = [3]
+            bytes.append(fixed: hash)
+            return bytes
+        case .statistics(let question):
+            var bytes: [UInt8] = [4]
+            bytes.append(blob: question)
+            return bytes
+        case .dependents(let device):
+            var bytes: [UInt8] = [5]
+            bytes.append(text: device)
+            return bytes
         }
     }
 
@@ -145,6 +163,9 @@ extension PeerCalls.Question {
         case 0: self = .summary
         case 1: self = .devices
         case 2: self = .messages(device: try reader.text(limit: 1 << 16, "device"), after: try reader.varint())
+        case 3: self = .declarations(unless: try reader.fixed(UInt64.self))
+        case 4: self = .statistics(try reader.blob(limit: 1 << 16, "question"))
+        case 5: self = .dependents(device: try reader.text(limit: Limits.deviceNameBytes, "device"))
         default: throw .invalid("question")
         }
     }

@@ -33,7 +33,7 @@ actor RuleRunner {
     private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
     private var tickets: [UInt64: Mailbox<OrderRefusal?>] = [:]
     private var lastTicket: UInt64 = 0
-    /// Of the configuration and of the site's devices, as the engine has them.
+    /// Of the configuration, and of the site's devices and the catalogue together, as the engine has them.
     private var defined: (edition: Int, names: Int)?
     private var isSite = false
     private var stateKeys: [String] = []
@@ -194,15 +194,17 @@ actor RuleRunner {
     /// Gives the engine the present rules, if they have changed.
     private func define() async {
         let (names, directory) = (context.names, context.directory)
-        guard defined?.edition != context.live.edition || defined?.names != names.revision else { return }
+        var revision: Int { names.revision + context.sharedCatalogue.revision }
+        guard defined?.edition != context.live.edition || defined?.names != revision else { return }
         names.update(context.configuration)
-        let version = (edition: context.live.edition, names: names.revision)
+        let version = (edition: context.live.edition, names: revision)
         let configuration = context.configuration
         let snapshot = await ring.snapshot()
         // Another task may have done it meanwhile.
         if let defined, defined >= version { return }
         defined = version
         var rules = configuration.ruleSet
+        rules.adopt(context.catalogue)
         rules.isOfSite = { names.isOfSite($0) }
         rules.exists = { [isSite = rules.isSite] source in
             let device = source.series.device

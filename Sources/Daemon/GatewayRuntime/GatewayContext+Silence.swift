@@ -1,3 +1,4 @@
+import Catalogue
 package import ConnectorKit
 import Devices
 import Environment
@@ -12,8 +13,12 @@ extension GatewayContext {
     private static let transit = Duration.seconds(2)
 
     package var traits: SessionContext.Traits {
-        let sums = configuration.monitoring.derived.filter { $0.function == .sum }.map(\.name)
-        return SessionContext.Traits(hasPeers: configuration.cluster != nil, sums: Set(sums))
+        var traits = SessionContext.Traits(hasPeers: configuration.cluster != nil)
+        traits.meaning = { [self] series, isNumber in
+            let board = names.isOfSite(series.device) ? nil : names.gateway
+            return SeriesMeaning(of: series, isNumber: isNumber, declared: catalogue.traits(of: series, on: board))
+        }
+        return traits
     }
 
     /// - Parameters:
@@ -38,7 +43,7 @@ extension GatewayContext {
                 }
                 continue
             }
-            let elements = elements(of: device, in: configuration)
+            let elements = configuration.elements(of: device, in: directory)
             let intervals = elements.compactMap(\.policy.expectedInterval)
             guard let interval = intervals.max(), intervals.count == elements.count, let last = items.map(\.time).max(),
                 age(last) > interval + Self.transit
@@ -52,15 +57,5 @@ extension GatewayContext {
             if !hidesMessages || isConfirmed(device) { silent.formUnion(items.map(\.series)) }
         }
         return silent
-    }
-
-    /// The element of a device, or all that fit if this gateway has not met it.
-    private func elements(of device: DeviceID, in configuration: GatewayConfiguration) -> [DeviceConfiguration] {
-        let id = directory[device]?.pattern ?? device.rawValue
-        if let own = configuration.devices.first(where: { $0.id == id }) { return [own] }
-        return configuration.devices.filter { element in
-            let parts = element.id.split(separator: "{device}", omittingEmptySubsequences: false)
-            return parts.count == 2 && id.hasPrefix(parts[0]) && id.hasSuffix(parts[1])
-        }
     }
 }

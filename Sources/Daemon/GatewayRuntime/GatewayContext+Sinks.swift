@@ -1,3 +1,4 @@
+import Catalogue
 package import ConnectorKit
 import Devices
 import Environment
@@ -50,9 +51,11 @@ extension GatewayContext {
                 {
                     newest.merge([reading.series: clock.time(of: reading.stamp).time], uniquingKeysWith: max)
                 }
+                let retirements = sharedCatalogue.retirements
                 return (series?.compactMap(own.reading) ?? own.all).map { NativeBatch.Item($0, clock: clock) }.filter {
                     (directory[$0.series.device] != nil || [.alarms, .derived].contains($0.series.device))
-                        && upload.filter.includes($0.series) && !(isDuty && names.isOfSite($0.series.device))
+                        && !retirements.contains($0.series.device) && upload.filter.includes($0.series)
+                        && !(isDuty && names.isOfSite($0.series.device))
                         && (newest[$0.series] ?? $0.time <= $0.time || !isShared($0.series.device))
                 }
             })
@@ -60,7 +63,8 @@ extension GatewayContext {
 }
 
 extension GatewayContext {
-    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``.
+    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``. Retired devices are left out, and so is the last value in a unit
+    /// that a series no longer has.
     ///
     /// - Parameter entries: `nil` for all series.
     package func newestValues(of core: GatewayCore, among entries: [LatestTable.Entry]? = nil, node: NodeID? = nil)
@@ -68,10 +72,30 @@ extension GatewayContext {
     {
         // Without a name, each gateway has its own series.
         let isNamed = names.name != nil
-        return core.newestValues(
-            among: entries ?? core.latest.allEntries + core.copiedLatest.allEntries,
-            owners: core.owners(node: node ?? NodeID(high: 0, low: 0), name: names.gateway),
+        let retirements = sharedCatalogue.retirements
+        let values = core.newestValues(
+            among: (entries ?? core.latest.allEntries + core.copiedLatest.allEntries).filter {
+                !retirements.contains($0.stored.reading.series.device)
+            },
+            owners: owners(of: core, node: node ?? NodeID(high: 0, low: 0)),
             isOfSite: { isNamed && names.isOfSite($0, storedBy: $1) })
+        return Self.withoutFormerUnits(values, clock: core.ring.clock)
+    }
+
+    private static func withoutFormerUnits(_ values: [NewestValue], clock: ClockTable) -> [NewestValue] {
+        func name(_ value: NewestValue) -> Series {
+            Series(device: value.reading.series.device, metric: value.reading.series.metric)
+        }
+        func time(_ value: NewestValue) -> Milliseconds { clock.time(of: value.reading.stamp).time }
+        let byName = Dictionary(grouping: values.filter { $0.reading.series.unit != nil }, by: name)
+        guard byName.values.contains(where: { $0.count > 1 }) else { return values }
+        return values.filter { value in
+            !(byName[name(value)] ?? []).contains { other in
+                let units = (from: value.reading.series.unit, to: other.reading.series.unit)
+                return units.from != units.to && UnitConversion(from: units.from, to: units.to) != nil
+                    && (value.isOfSite ? other.isOfSite : other.owner == value.owner) && time(other) > time(value)
+            }
+        }
     }
 
     /// The newest reading of each of the site's series.
@@ -86,9 +110,8 @@ extension GatewayContext {
 
     /// The newest reading of each series and gateway that is known here.
     package func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String)] {
-        let name = names.gateway
-        let (own, copies, clock, owners) = await gateway.read {
-            ($0.latest, $0.copiedLatest, $0.ring.clock, $0.owners(node: NodeID(high: 0, low: 0), name: name))
+        let (own, copies, clock, owners) = await gateway.read { [self] in
+            ($0.latest, $0.copiedLatest, $0.ring.clock, self.owners(of: $0, node: NodeID(high: 0, low: 0)))
         }
         return (own.allEntries + copies.allEntries).map { (NativeBatch.Item($0.stored, clock: clock), owners[$0].name) }
     }

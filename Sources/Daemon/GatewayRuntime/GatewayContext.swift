@@ -12,6 +12,7 @@ package final class GatewayContext: Sendable {
     package let gateway: GatewayActor
     package let directory: DeviceDirectory
     package let clock: any Environment.Clock
+    package let sharedCatalogue: SharedCatalogue
     package let uploads = UploadActivities()
     package let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
 
@@ -22,6 +23,7 @@ package final class GatewayContext: Sendable {
     ) {
         self.live = live
         self.names = names
+        sharedCatalogue = SharedCatalogue(gateway: names.gateway)
         self.transport = transport
         self.publishers = publishers
         self.gateway = gateway

@@ -46,10 +46,18 @@ package final class Intake: Sendable {
 
     /// The port for the driver of `device`.
     package func port(for device: DeviceID, heartbeat: @escaping @Sendable () -> Void) -> DriverPort {
-        DriverPort(
+        var port = DriverPort(
             clock: clock, emit: { [weak self] in self?.offer($0, from: device) },
             confirm: { [directory] sample in Task { await directory[device]?.device.confirm(sample) } },
             heartbeat: heartbeat)
+        port.lastValue = { [directory, gateway] metric in
+            let stored = await gateway.read { core in
+                core.latest.all.map(\.reading).filter { $0.series.device == device }
+                    .sorted { core.ring.clock.time(of: $0.stamp).time < core.ring.clock.time(of: $1.stamp).time }
+            }
+            return await directory[device]?.device.lastSample(of: metric, stored: stored)
+        }
+        return port
     }
 
     private func offer(_ samples: [Sample], from device: DeviceID) {

@@ -138,14 +138,19 @@ package final class SiteNames: Sendable {
     }
 
     /// - Parameter owner: The gateway that has stored the readings; `nil` for this one. The devices of one that takes no part
-    ///   in the site are all its own.
+    ///   in the site are all its own. For one whose name is forgotten, this gateway's configuration decides.
     package func isOfSite(_ device: DeviceID, storedBy owner: String? = nil) -> Bool {
         let element = owner ?? gateway == gateway ? directory[device]?.pattern : nil
         return state.withLock { state in
-            guard let known = state.gateways[owner ?? gateway] else { return false }
+            guard let known = state.gateways[owner?.isEmpty == false ? owner ?? gateway : gateway] else { return false }
             guard let element else { return known.isOfSite(device.rawValue) }
             return known.shared.ids.contains(element) || known.local.ids.contains(element)
         }
+    }
+
+    /// Like ``isOfSite(_:storedBy:)``, but a device of the site's file is the site's also at a gateway that has not said so.
+    func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
+        isOfSite(device, storedBy: state.withLock { $0.gateways[owner] == nil } ? "" : owner)
     }
 
     /// `true` if some gateway is configured for the device.

@@ -40,6 +40,7 @@ extension UploadConfiguration {
         for globs in [filter.only, filter.except] where !filter.includesAll {
             name += "\n" + globs.map(\.pattern).sorted().joined(separator: "\t")
         }
+        name += filter.windows.sorted().joined()
         return SinkID(name.stableHash)
     }
 

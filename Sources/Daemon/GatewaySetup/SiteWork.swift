@@ -24,6 +24,19 @@ extension GatewayConfiguration {
         // Leaders go first, so that their followers move in the same step.
         return groups.map(duty(ofGroup:))
             + (polling + rules + notifiers + uploads.map { duty(of: $0) }).compactMap(\.self)
+            + windowLengths.map(duty(ofWindows:))
+    }
+
+    /// Those of the uploads that send windows, ascending.
+    package var windowLengths: [Duration] { Set(uploads.compactMap(\.windows?.length)).sorted() }
+
+    /// Its holder computes the windows of the series that any gateway may store.
+    package func duty(ofWindows length: Duration) -> Duty {
+        let filters = uploads.filter { $0.windows?.length == length }.map(\.filter)
+        let words = filters.map {
+            ($0.windows + $0.only.map(\.pattern) + $0.except.map(\.pattern)).joined(separator: " ")
+        }
+        return Duty("windows of \(length.text)", variant: words.sorted().joined(separator: "\n"))
     }
 
     /// `true` if the gateway has a part in alarms, notifications or relays.

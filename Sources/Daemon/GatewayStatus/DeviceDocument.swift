@@ -1,3 +1,4 @@
+package import Catalogue
 package import Devices
 package import Environment
 package import GatewayCore
@@ -14,13 +15,18 @@ package struct DeviceDocument: Sendable {
     private let child: TreeNode?
     /// The name of the other gateway that processes the device's messages; `nil` if this one does.
     private let owner: String?
+    private let retirement: Retirement?
 
-    package init(_ id: DeviceID, driver: String, status: DeviceStatus, child: TreeNode?, owner: String?) {
+    package init(
+        _ id: DeviceID, driver: String, status: DeviceStatus, child: TreeNode?, owner: String?,
+        retirement: Retirement? = nil
+    ) {
         self.id = id
         self.driver = driver
         self.status = status
         self.child = child
         self.owner = owner
+        self.retirement = retirement
     }
 
     /// - Parameters:
@@ -30,7 +36,8 @@ package struct DeviceDocument: Sendable {
         json.object { json in
             json.member("id", id.rawValue)
             json.member("driver", driver)
-            json.member("state", status.staleSince != nil ? "stale" : child?.state.rawValue ?? "running")
+            let state = status.staleSince != nil ? "stale" : child?.state.rawValue ?? "running"
+            json.member("state", retirement == nil ? state : "retired")
             json.member("restarts", child?.restarts ?? 0)
             json.member(
                 "last_t",

@@ -11,12 +11,13 @@ package struct RingDocument: Sendable {
     private let recovery: [String]
     private let repair: RepairDocument?
     private let index: HistoryIndex.Status?
+    private let hours: StatisticsDocument?
     /// Returns the node id and the name of the gateway of a log; empty if they are not known.
     private let owner: @Sendable (RingInventory.Log) -> (node: String, gateway: String)
 
     package init(
         gateway: String, node: String, inventory: RingInventory, recovery: [String], repair: RepairDocument? = nil,
-        index: HistoryIndex.Status? = nil,
+        index: HistoryIndex.Status? = nil, hours: StatisticsDocument? = nil,
         owner: @escaping @Sendable (RingInventory.Log) -> (node: String, gateway: String)
     ) {
         self.gateway = gateway
@@ -25,6 +26,7 @@ package struct RingDocument: Sendable {
         self.recovery = recovery
         self.repair = repair
         self.index = index
+        self.hours = hours
         self.owner = owner
     }
 
@@ -55,6 +57,8 @@ package struct RingDocument: Sendable {
             if let repair { repair.write(to: &json) } else { json.null() }
             json.key("index")
             if let index { write(index, to: &json) } else { json.null() }
+            json.key("statistics")
+            if let hours { hours.write(to: &json) } else { json.null() }
         }
         return json.bytes
     }

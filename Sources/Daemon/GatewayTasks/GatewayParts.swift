@@ -34,6 +34,7 @@ package struct GatewayParts: Sendable {
     package let startedAt: MonotonicInstant
     package let disk: FileDisk
     package let history: HistoryIndex
+    package let hours: SharedHours
     package let threads: StorageThreads
     package let gateway: GatewayActor
     /// `nil` without `[cluster]`.
@@ -91,6 +92,7 @@ package struct GatewayParts: Sendable {
         self.startedAt = startedAt
         self.disk = disk
         self.history = history
+        hours = SharedHours(directory: live.current.gateway.dataDirectory)
         self.threads = threads
         self.gateway = gateway
         self.peerLink = peerLink

@@ -12,20 +12,17 @@ package import Posix
 import RingLog
 package import Supervision
 
-/// The periodic work of a gateway: checks the clock, reports silent devices and ended values, saves the values of quiet series, and expires old readings.
+/// The periodic work of a gateway: checks the clock, reports silent devices and ended values, and saves the values of quiet series.
 /// It never waits for the disk.
 package struct PeriodicTasks: Sendable {
     package let parts: GatewayParts
     package let clock: SystemClock
     package let logger: Logger
-    /// The greatest age of readings that every required sink has; `nil` keeps them while there is room.
-    package let retention: Duration?
 
-    package init(parts: GatewayParts, clock: SystemClock, logger: Logger, retention: Duration?) {
+    package init(parts: GatewayParts, clock: SystemClock, logger: Logger) {
         self.parts = parts
         self.clock = clock
         self.logger = logger
-        self.retention = retention
     }
 
     private static let lookEvery = Duration.seconds(60)
@@ -37,7 +34,6 @@ package struct PeriodicTasks: Sendable {
         // Readings of an earlier process in this boot may still have no trusted time.
         if wasTrusted { await anchor() }
         var lastLook = clock.now
-        var lastExpiry: MonotonicInstant?
         var node = parts.node
         var turn = 0
         var endsOfPeers: Set<ValueEnd> = []
@@ -55,13 +51,6 @@ package struct PeriodicTasks: Sendable {
             turn += 1
             if turn % Self.turnsPerTrim == 0 { ProcessMemory.trimHeap() }
             await parts.configurations?.update()
-            if let retention, isTrusted,
-                lastExpiry.map({ $0.duration(to: clock.now) >= Self.pause(of: retention) }) ?? true
-            {
-                lastExpiry = clock.now
-                let limit = clock.stamp.wall.rawValue - Int64(retention.inSeconds * 1000)
-                await parts.gateway.handle(.expire(before: Milliseconds(limit)))
-            }
             if lastLook.duration(to: clock.now) >= Self.lookEvery {
                 lastLook = clock.now
                 parts.deferred.write(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
@@ -69,10 +58,6 @@ package struct PeriodicTasks: Sendable {
             }
         }
     }
-
-    /// The time between two expiries. Each walks over the index of the ring, which takes some milliseconds for a large one, and one block of a busy
-    /// ring contains minutes anyway.
-    private static func pause(of retention: Duration) -> Duration { min(retention / 64, .seconds(600)) }
 
     /// Stores the new node id of a gateway whose card was cloned, for the next start.
     private func storeIdentity(_ node: inout NodeID) async {

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Environment
 package import Model
 
@@ -8,6 +9,8 @@ package struct Sample: Hashable, Sendable {
     package let value: Value
     package let quality: Quality
     package let stamp: Stamp
+    /// What the driver says about its metrics.
+    package var traits: TraitTable?
 
     package init(metric: String, unit: String? = nil, value: Value, quality: Quality = .good, stamp: Stamp) {
         self.metric = metric
@@ -27,6 +30,8 @@ package struct DriverPort: Sendable {
     package let confirm: @Sendable (Sample) -> Void
     /// Reports that the driver is alive. A driver without a heartbeat past its deadline is replaced.
     package let heartbeat: @Sendable () -> Void
+    /// Returns the value of the newest stored reading of a metric, also one of an earlier process, before any rule scaled it.
+    package var lastValue: @Sendable (_ metric: String) async -> Double? = { _ in nil }
 
     package init(
         clock: any Clock, emit: @escaping @Sendable ([Sample]) -> Void,

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Model
 
 /// One message of a feed, not yet decoded.
@@ -116,6 +117,8 @@ package struct Decoded: Hashable, Sendable {
     package var isOfSleeper = false
     /// The values that senders of this format send only when they change.
     package var sentOnChange: SentOnChange?
+    /// What this format, template or announcement says about its metrics.
+    package var traits: TraitTable?
     /// `true` if the values were measured at the device's time, even when the message arrives much later.
     package var isTimeOfValues = false
     /// What was left out without being a fault.

@@ -1,4 +1,4 @@
-/// The spelling of units, and the quantities that they measure.
+/// The spelling of units.
 package enum Units {
     /// The usual spelling of a unit that follows a number in a text; `nil` if no sensor uses such a unit.
     static func known(_ word: String) -> String? { spellings[word] ?? (symbols.contains(word) ? word : nil) }
@@ -6,12 +6,6 @@ package enum Units {
     /// The usual spelling of a unit that a device announces; `nil` for an empty or blank one.
     package static func announced(_ unit: String?) -> String? {
         unit.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : spellings[$0] ?? $0 }
-    }
-
-    /// The quantity as a device class of Home Assistant; `nil` if unit and name do not tell.
-    package static func quantity(unit: String, metric: String) -> String? {
-        guard unit == "%" else { return quantities[unit] }
-        return ["humidity", "moisture", "battery"].first { metric.lowercased().contains($0) }
     }
 
     private static let symbols = Set(
@@ -22,13 +16,6 @@ package enum Units {
 
     private static let spellings = table(
         "°C C ℃; °F F ℉; % %RH; lx lux; µg/m³ ug/m3 ug/m³ µg/m3; m³ m3; m³/h m3/h; W/m² W/m2; µS/cm uS/cm")
-
-    private static let quantities = table(
-        """
-        temperature °C °F; voltage V mV; current A mA; power W kW; energy Wh kWh MWh; apparent_power VA; \
-        reactive_power var; frequency Hz; pressure hPa Pa kPa mbar bar psi; illuminance lx; signal_strength dBm; \
-        speed m/s km/h mph; weight g kg; irradiance W/m²
-        """)
 
     // MARK: Units by the names of a format
 

@@ -1,11 +1,17 @@
 /// Measures the frequency for each interval. It divides whole periods by the time between their edges instead of
-/// counting edges per interval, so that one second is enough to distinguish 50.2 Hz from 50 Hz. Pure.
+/// counting edges per interval. So one second is enough to distinguish 50.2 Hz from 50 Hz, and a meter with a pulse
+/// every minute has a steady rate. Pure.
 struct FrequencyMeter {
+    /// After so many periods without an edge, the source has stopped.
+    private static let missedPeriods = 3.0
+
     private var edges = 0
     private var first: Int64 = 0
     private var last: Int64 = 0
-    /// The last edge of the previous interval, where the first period of this one begins.
+    /// The last edge before this interval, where its first period begins.
     private var previous: Int64?
+    /// The last result, in edges per second.
+    private var rate = 0.0
 
     mutating func edge(at nanoseconds: Int64) {
         if edges == 0 { first = nanoseconds }
@@ -13,23 +19,29 @@ struct FrequencyMeter {
         edges += 1
     }
 
-    /// Ends the interval and begins the next one. Returns edges per second.
+    /// Ends the interval and begins the next one. Returns edges per second; `nil` if the last result still holds.
     ///
-    /// | edges | edge in the previous interval | edges per second |
+    /// | edges | before them | edges per second |
     /// |---|---|---|
-    /// | 0 | | 0 |
-    /// | n ≥ 1 | yes | n ÷ (last − previous) |
-    /// | n ≥ 2 | no | (n − 1) ÷ (last − first) |
-    /// | 1 | no | 1 ÷ length, as an estimate |
-    mutating func endInterval(length: Int64) -> Double {
-        let count = edges
-        let from = previous
-        previous = count == 0 ? nil : last
-        edges = 0
-        guard count > 0 else { return 0 }
-        if let from, last > from { return perSecond(count, last - from) }
-        if count > 1, last > first { return perSecond(count - 1, last - first) }
-        return length > 0 ? perSecond(count, length) : 0
+    /// | 0 | an edge within three periods | `nil` |
+    /// | 0 | none | 0 |
+    /// | n ≥ 2 | a rate of 0 | (n − 1) ÷ (last − first) |
+    /// | n ≥ 1 | an edge | n ÷ (last − previous) |
+    /// | 1 | no edge ever | 0, as one edge has no period |
+    mutating func endInterval(at now: Int64) -> Double? {
+        let count = exchange(&edges, with: 0)
+        guard count > 0 else {
+            if rate > 0, Double(now - last) / 1e9 * rate < Self.missedPeriods { return nil }
+            rate = 0
+            return 0
+        }
+        let from = exchange(&previous, with: last)
+        if rate == 0, last > first {
+            rate = perSecond(count - 1, last - first)
+        } else if let from, last > from {
+            rate = perSecond(count, last - from)
+        }
+        return rate
     }
 
     private func perSecond(_ count: Int, _ nanoseconds: Int64) -> Double {

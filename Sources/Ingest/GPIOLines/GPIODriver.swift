@@ -1,4 +1,5 @@
 import CGPIOD
+import Catalogue
 package import Devices
 import Environment
 import Glibc
@@ -10,7 +11,8 @@ import Threads
 /// ``LineMachine``.
 ///
 /// The line stays requested while ``run(_:)`` runs. If the chip is missing, in use or removed, it throws a
-/// ``GPIOError``. The supervisor then runs the driver again, and a count continues at its last value.
+/// ``GPIOError``. The supervisor then runs the driver again, and a count continues at its last value. After a
+/// restart or a reload, that is the last stored one. Its first reading has the quality `edges-missed`.
 package final class GPIODriver: Driver {
     /// State that is kept between runs.
     private struct Memory {
@@ -18,6 +20,12 @@ package final class GPIODriver: Driver {
         var missed: UInt64 = 0
         var hasRun = false
     }
+
+    private static let countTraits: TraitTable = {
+        var traits = SeriesTraits(kind: .counter, role: .main)
+        traits.isSentOnChange = true
+        return TraitTable(metrics: ["count": traits])
+    }()
 
     package let settings: GPIOSettings
     private let bufferedEdges: Int
@@ -49,6 +57,11 @@ package final class GPIODriver: Driver {
     package func run(_ port: DriverPort) async throws {
         if let fault = settings.fault {
             throw GPIOError(.invalidSettings, place: settings.place, message: fault)
+        }
+        if settings.mode == .count, !memory.withLock(\.hasRun), let last = await port.lastValue("count"),
+            let count = UInt64(exactly: last.rounded()), count < 1 << 53
+        {
+            memory.withLock { $0 = Memory(count: count, hasRun: true) }
         }
         let wakeup: Wakeup
         do {
@@ -112,7 +125,9 @@ package final class GPIODriver: Driver {
         case .level(let level):
             return Sample(metric: "level", value: .flag(level), quality: reading.quality, stamp: stamp)
         case .count(let count):
-            return Sample(metric: "count", value: .number(Double(count)), quality: reading.quality, stamp: stamp)
+            var sample = Sample(metric: "count", value: .number(Double(count)), quality: reading.quality, stamp: stamp)
+            sample.traits = Self.countTraits
+            return sample
         case .frequency(let hertz):
             return Sample(
                 metric: "frequency", unit: "Hz", value: .number(hertz), quality: reading.quality, stamp: stamp)

@@ -26,8 +26,8 @@ package struct GPIOSettings: Hashable, Sendable {
     package enum Mode: String, Hashable, Sendable, CaseIterable {
         /// Metric `level`, `true` if active: one reading at the start, and one for each selected edge.
         case level
-        /// Metric `count`: number of selected edges since the driver was created. Reported at the interval if it has
-        /// changed.
+        /// Metric `count`: number of selected edges, which continues from the last stored one. Reported at the
+        /// interval if it has changed.
         case count
         /// Metric `frequency` in hertz, at the interval. Without edges, 0 is reported once.
         case frequency

@@ -32,7 +32,7 @@ package struct LineMachine: Sendable {
     /// Nanoseconds. The level is read at least this often, which also shows that the chip is still present.
     private static let longestBetweenLevelReads: Int64 = 1_000_000_000
 
-    /// Number of selected edges since the driver was created, debounced.
+    /// Number of selected edges, debounced, with those that were counted before.
     package private(set) var count: UInt64
     /// Known number of edges that did not fit into the kernel's buffer or were too fast to be distinguished.
     package private(set) var missed: UInt64 = 0
@@ -179,7 +179,7 @@ extension LineMachine {
 
     private mutating func report(at now: Int64) {
         if plan.mode == .count { return reportCount(at: now) }
-        let edges = meter.endInterval(length: now - intervalStart)
+        guard let edges = meter.endInterval(at: now) else { return }
         let frequency = plan.wanted == .both ? edges / 2 : edges
         if frequency == 0, reportedZero, !hasUnreportedMisses { return }
         reportedZero = frequency == 0

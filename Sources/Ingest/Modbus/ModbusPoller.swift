@@ -1,3 +1,4 @@
+import Catalogue
 package import Devices
 import Model
 
@@ -30,6 +31,7 @@ package struct ModbusPoller: Sendable {
     private static let silenceLimit = 4
 
     package let registers: [ModbusRegister]
+    private let traits: TraitTable
     private let whole: [ModbusBlock]
     private var plan: [ModbusBlock] = []
     private var plannedAt = Duration.zero
@@ -40,12 +42,14 @@ package struct ModbusPoller: Sendable {
 
     package init(_ registers: [ModbusRegister], limits: ModbusLimits = ModbusLimits()) {
         self.registers = registers
+        traits = TraitTable(metrics: Dictionary(registers.map { ($0.metric, $0.traits) }) { $1 })
         whole = ModbusBlock.plan(registers, limits: limits)
     }
 
     package mutating func poll(_ device: some ModbusDevice) -> ModbusPoll {
         if plan.isEmpty || device.now - plannedAt >= Self.planLifetime { (plan, plannedAt) = (whole, device.now) }
         var poll = ModbusPoll()
+        poll.decoded.traits = traits
         var answers: [Answer] = []
         do throws(ModbusFailure) {
             if isAway { try probe(device, besides: nil) }

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Devices
 import Model
 
@@ -52,6 +53,7 @@ package struct ModbusRegister: Hashable, Sendable {
     /// A register of the same table with a power of ten, which may change at any time.
     package var scaleAddress: Int?
     package var unit: String?
+    package var traits = SeriesTraits()
     /// The raw values that mean "no value"; `nil` for the usual ones.
     package var missing: [Int128]?
     /// The values that commands may write; `nil` if they may not.
@@ -96,7 +98,10 @@ package struct ModbusRegister: Hashable, Sendable {
         guard power.magnitude <= 10, let factor = Double("1e\(power)") else {
             throw Rejection(.outOfRange, "\(place): \(power) is no power of ten from -10 to 10; check `scale_address`")
         }
-        return Measurement(metric: metric, unit: unit, value: .number(number.scaled(by: scale * factor)))
+        let value = number.scaled(by: scale * factor)
+        // Some devices count their export downwards from zero.
+        return Measurement(
+            metric: metric, unit: unit, value: .number(traits.kind == .counter ? value.magnitude : value))
     }
 
     /// Converts between the order of the wire and the most significant word first.

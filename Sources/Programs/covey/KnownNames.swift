@@ -21,11 +21,17 @@ struct KnownNames {
     init(_ client: DaemonClient) throws {
         let readings = try client.document("/v1/latest").elements
         let devices = try client.document("/v1/devices").elements
+        // Older gateways have neither.
+        let retired = (try? client.document("/v1/retired").elements) ?? []
+        let titles = (try? client.document("/v1/catalogue").elements) ?? []
         self.init(
-            devices: devices.compactMap { $0["id"]?.string },
+            devices: devices.compactMap { $0["id"]?.string } + retired.map { $0.text("device") },
             series: readings.compactMap(ReadingRow.init).compactMap { row in
                 DeviceID(validating: row.device).map { Series(device: $0, metric: row.metric, unit: row.unit) }
-            })
+            }
+                + titles.compactMap { entry in
+                    entry["device_name"]?.string.map { Series(device: DeviceID($0), metric: entry.text("metric")) }
+                })
     }
 
     /// Returns one sentence for each pattern that matches neither a series nor a device. A pattern for a device without

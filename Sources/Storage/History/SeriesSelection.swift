@@ -19,9 +19,23 @@ package struct SeriesSelection: Sendable {
         prefixes = globs.map { Array($0.pattern.utf8.prefix { $0 < 0x80 && !"*?".utf8.contains($0) }) }
     }
 
+    /// These series, and all of the devices.
+    package func adding(devices: [DeviceID]) -> SeriesSelection {
+        guard !globs.isEmpty || names != nil else { return self }
+        let metrics = Set((names ?? []).map(\.metric))
+        let more = devices.flatMap { device in metrics.map { Series(device: device, metric: $0) } }
+        return SeriesSelection(globs + devices.map { Glob($0.rawValue + "/*") }, names: names.map { $0 + more })
+    }
+
     package func matches(_ series: Series) -> Bool {
         if let names { return names.contains(Series(device: series.device, metric: series.metric)) }
         return globs.isEmpty || globs.contains { $0.matches(series) }
+    }
+
+    /// `false` only if no series of the device matches.
+    package func mayMatch(_ device: DeviceID) -> Bool {
+        let name = Array((device.rawValue + "/").utf8)
+        return mayMatch(name.indices, in: name)
     }
 
     /// A quick test of the UTF-8 of `DEVICE/METRIC`. A character beyond ASCII may be equivalent to one of the pattern.

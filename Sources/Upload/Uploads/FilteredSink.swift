@@ -11,8 +11,14 @@ package struct FilteredSink: Sink {
     }
 
     package func send(_ batch: NativeBatch) async -> SendOutcome {
-        guard !filter.includesAll else { return await sink.send(batch) }
+        let hasWindows = batch.items.contains(where: \.series.isUploadWindow)
+        guard !filter.includesAll || hasWindows else { return await sink.send(batch) }
         let included = Set(batch.items.map(\.series)).filter(filter.includes)
-        return included.isEmpty ? .omitted : await sink.send(batch.filter { included.contains($0.series) })
+        guard !included.isEmpty else { return .omitted }
+        var selected = batch.filter { included.contains($0.series) }
+        for index in selected.items.indices where hasWindows {
+            selected.items[index].series = selected.items[index].series.asUploaded
+        }
+        return await sink.send(selected)
     }
 }

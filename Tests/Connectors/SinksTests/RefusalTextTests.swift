@@ -1,3 +1,4 @@
+import Catalogue
 import Decoders
 import HTTPClient
 import Model
@@ -105,7 +106,6 @@ private func summary(_ answer: ReceiverAnswer?) -> String {
     @Test(arguments: [
         ("plug", "ENERGY.Total", "kWh", "energy total_increasing kWh"),
         ("plug", "ENERGY.Yesterday", "kWh", "energy - kWh"),
-        ("derived", "surplus", "kWh", "energy total kWh"),
         ("battery", "remaining", "Wh", "energy_storage measurement Wh"),
         ("m", "netEnergy", "kWh", "energy total kWh"), ("p1", "gas", "m³", "gas total_increasing m³"),
         ("water-meter", "total", "l", "water total_increasing L"),
@@ -113,8 +113,8 @@ private func summary(_ answer: ReceiverAnswer?) -> String {
         ("pump", "flow", "l/min", "volume_flow_rate measurement L/min"),
     ])
     func `only counters are totals in Home Assistant`(device: String, metric: String, unit: String, expected: String) {
-        let choice = HomeAssistantClasses().of(
-            Series(device: DeviceID(device), metric: metric, unit: unit), kind: .number)
+        let series = Series(device: DeviceID(device), metric: metric, unit: unit)
+        let choice = HomeAssistantClasses().of(series, kind: .number, meaning: SeriesMeaning(of: series))
         #expect([choice.device, choice.state, choice.unit].map { $0 ?? "-" }.joined(separator: " ") == expected)
     }
 }

@@ -66,11 +66,21 @@ import Testing
         #expect(rules.log.last == "20 cleared warm: derived/m is 3 °C, and lacks an input")
     }
 
-    @Test func `a mean of different units has no result`() {
-        var rules = LoneRules(derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])])
-        rules.store(rules.reading(20, of: "a"), rules.reading(68, of: "b", unit: "°F"))
+    @Test(arguments: [DerivedSeries.Function.mean, .sum])
+    func `inputs that measure different things give no result`(function: DerivedSeries.Function) {
+        var rules = LoneRules(derived: [DerivedSeries(name: "m", function: function, inputs: ["a/t", "b/t"])])
+        rules.store(rules.reading(20, of: "a"), rules.reading(68, of: "b", unit: "W"))
         rules.run(20)
         #expect(rules.derived.isEmpty && rules.conditions == ["input-missing"])
+    }
+
+    @Test func `inputs are converted to the unit of the first, also when that has died`() {
+        var rules = LoneRules(derived: [DerivedSeries(name: "m", function: .mean, inputs: ["a/t", "b/t"])])
+        rules.store(rules.reading(10, of: "a"), rules.reading(68, of: "b", unit: "°F"))
+        rules.run(10)
+        rules.store(rules.reading(0, of: "a", quality: .bad))
+        rules.run(10)
+        #expect(rules.derived == [15, 20] && rules.stored.last?.series.unit == "°C")
     }
 
     @Test(arguments: [DerivedSeries.Function.mean, .sum])

@@ -116,10 +116,11 @@ struct FrequencyTests {
         bench.tick(1000)
         bench.tick(2000)
         bench.rise(2500)
+        bench.rise(2750)
         bench.tick(3000)
         bench.tick(4000)
         bench.tick(5000)
-        #expect(hertz(bench) == [0, 1, 0])
+        #expect(hertz(bench) == [0, 4, 0])
     }
 
     @Test func aPeriodMayBeginInThePreviousInterval() {
@@ -128,7 +129,7 @@ struct FrequencyTests {
         bench.tick(1000)
         bench.rise(1300)
         bench.tick(2000)
-        #expect(hertz(bench) == [1, 1.25])
+        #expect(hertz(bench) == [0, 1.25])
     }
 
     @Test func edgesWithEqualTimesGiveAFiniteFrequency() {
@@ -136,6 +137,15 @@ struct FrequencyTests {
         bench.rise(500)
         bench.rise(500)
         bench.tick(1000)
-        #expect(hertz(bench) == [2])
+        #expect(hertz(bench) == [0])
+    }
+
+    @Test func pulsesThatAreRarerThanTheIntervalGiveASteadyRate() {
+        var bench = LineBench(mode: .frequency)
+        for second in 0..<60 {
+            if second % 5 == 0, second <= 20 { bench.rise(Double(second) * 1000 + 100) }
+            bench.tick(Double(second + 1) * 1000)
+        }
+        #expect(hertz(bench) == [0, 0.2, 0.2, 0.2, 0.2, 0])
     }
 }

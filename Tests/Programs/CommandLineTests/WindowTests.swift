@@ -62,7 +62,7 @@ import Testing
                 plug,gateway=b m_mean=5,m_last=5 0000000
 
                 """)
-        let table = try await ask(readings, ["--every", "1h"])
+        let table = try await ask(readings, ["--every", "1h", "--aggregate", "mean,min,max,count"])
         #expect(
             table.output == """
                 FROM                 GATEWAY  DEVICE  METRIC  MEAN  MIN  MAX  COUNT  UNIT
@@ -112,22 +112,32 @@ import Testing
         table.split(separator: "\n").dropFirst().map { line in String(line.split(separator: ",")[1]) }
     }
 
-    @Test func `a mean has no rounding errors, and large or non-finite numbers do not spoil it`() {
-        var tenths = WindowAggregator()
-        for _ in 0..<1_000_000 { tenths.add(.number("0.1")) }
-        #expect(tenths.value(.mean) == .number("0.1"))
-        var great = WindowAggregator()
-        for text in ["1.7e308", "1.7e308", "1e999", "-1e999"] { great.add(.number(text)) }
-        #expect(great.value(.mean)?.double == 1.7e308)
-        #expect(great.value(.count) == .number("4") && great.value(.max)?.double == 1.7e308)
-        var mixed = WindowAggregator()
-        for value in [JSONValue.text("x"), .flag(true), .number("3"), .null] { mixed.add(value) }
-        #expect(mixed.value(.mean) == .number("2") && mixed.value(.min) == .number("1"))
-        #expect(mixed.value(.first) == .text("x") && mixed.value(.count) == .number("4"))
+    @Test func `a mean has no rounding errors, and large or non-finite numbers do not spoil it`() async throws {
+        var tenths = NumberSummary()
+        for _ in 0..<1_000_000 { tenths.add(.number(0.1)) }
+        #expect(tenths.mean == 0.1)
+        let readings = ["1.7e308", "1.7e308", "1e999", "-1e999"].map { reading("tide", 0, $0) }
+        let great = try await ask(readings, ["--every", "1h", "--aggregate", "mean,max,count", "--format", "csv"])
+        #expect(great.output.hasSuffix(",1.7e+308,1.7e+308,4\n"), "\(great)")
+    }
+
+    @Test func `a table shows what fits each series`() async throws {
+        let door = [(0, "true"), (90_000, "false")].map { reading("door", $0, $1) }
+        let meter = [(0, "7"), (90_000, "9.5")].map { reading("meter", $0, $1).replacing(#""m""#, with: #""energy""#) }
+        let table = try await ask(
+            [door[0], meter[0], door[1], meter[1]], ["--every", "1h", "--until", "1970-01-01T01:00Z"])
+        #expect(
+            table.output == """
+                FROM                 DEVICE  METRIC  INCREASE  TIME ON  STARTS  KNOWN  COUNT  UNIT
+                1970-01-01 05:45:00  door    m                 0:01:30       0  100 %      2
+                1970-01-01 05:45:00  meter   energy       2.5                   100 %      2
+
+                """)
     }
 
     @Test func `readings that arrive after their window are reported and not counted`() async throws {
-        let readings = [reading("tide", 0, "1"), reading("tide", 60_000, "2"), reading("tide", 59_999, "3")]
+        let readings =
+            (0..<4096).map { reading("tide", $0, "1") } + [reading("tide", 60_000, "2"), reading("tide", 59_999, "3")]
         let outcome = try await ask(readings, ["--every", "1min", "--aggregate", "count", "--format", "csv"])
         #expect(outcome.output.split(separator: "\n").count == 3, "\(outcome)")
         #expect(outcome.errors.contains("1 readings arrived after a later window"), "\(outcome)")
@@ -136,7 +146,8 @@ import Testing
     @Test(arguments: [
         ["--every", "0s"], ["--every", "soon"], ["--every", "1.5us"], ["--every", "1h", "--aggregate", "median"],
         ["--every", "1h", "--aggregate", ""], ["--every", "1h", "--aggregate", "min,min"], ["--aggregate", "min"],
-        ["--every", "1h", "--limit", "3"],
+        ["--every", "1h", "--limit", "3"], ["--every", "1h", "--aggregate", "time_above"], ["--above", "1"],
+        ["--every", "0 months"],
     ])
     func `an invalid window exits with 2`(arguments: [String]) async throws {
         let outcome = try await ask([], arguments)

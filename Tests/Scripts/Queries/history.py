@@ -42,7 +42,7 @@ def check(board):
         rows = lines(board, f"/v1/query?every={every}&aggregate=count,first,last,max")
         assert [(row["t"], row["device"], row["count"], row["first"], row["last"], row["max"]) for row in rows] == windows(readings, length)
     chart = lines(board, f"/v1/series?device=tank&metric=level&device=door&metric=open&since={start}&until={start + 100 * HOUR}&points=1")
-    assert chart == [
+    assert [{key: row[key] for key in row if key in "t device metric min max mean count".split()} for row in chart] == [
         dict(t=start, device="door", metric="open", min=0, max=1, mean=0.25, count=60),
         dict(t=start, device="tank", metric="level", min=0, max=99.9, mean=49.95, count=COUNT),
     ], chart

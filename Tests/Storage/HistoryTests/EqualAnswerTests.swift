@@ -103,34 +103,11 @@ private final class RandomHistory {
         #expect(whole.notes.isEmpty)
         let all = whole.readings
         #expect(fast.isTruncated || all.count == fast.readings.count)
-        compareWindows(of: all, selection, times)
-    }
-
-    private func compareWindows(of all: [TimedReading], _ selection: SeriesSelection, _ times: Range<Milliseconds>) {
-        let length = (times.upperBound.rawValue - times.lowerBound.rawValue) / Int64(number(1..<12)) + 1
-        let windows = TimeWindows(length: length, origin: times.lowerBound)
-        let (aggregates, isChart) = (number(0..<3) == 0 ? Aggregate.allCases : Aggregate.usual, number(0..<2) == 0)
-        let wish = WindowWish(windows, of: selection, aggregates: aggregates, isForCharts: isChart)
-        let rows = rig.windows(wish, in: times, rowLimit: number(0..<2) == 0 ? 30 : 4096)
-        let counted = all.filter {
-            !isChart || $0.stored.reading.quality != .bad && $0.stored.reading.value.asNumber != nil
-        }
-        let groups = Dictionary(grouping: counted) {
-            "\(($0.time.rawValue - times.lowerBound.rawValue) / length * length + times.lowerBound.rawValue) "
-                + $0.stored.reading.series.description
-        }
-        #expect(rows.map { "\($0.start.rawValue) \($0.series)" } == groups.keys.sorted())
-        for row in rows {
-            let values = (groups["\(row.start.rawValue) \(row.series)"] ?? []).map(\.stored.reading.value)
-            let numbers = values.compactMap(\.asNumber)
-            #expect(row.tally.value(.count) == .number(Double(values.count)))
-            #expect(
-                row.tally.value(.min)?.asNumber == numbers.min() && row.tally.value(.max)?.asNumber == numbers.max())
-            let mean = numbers.reduce(0) { $0 + $1 / Double(numbers.count) }
-            #expect(abs((row.tally.value(.mean)?.asNumber ?? 0) - mean) <= 1e-10 * max(1, abs(mean)))
-            guard aggregates.contains(.first) else { continue }
-            #expect(row.tally.value(.first) == values.first && row.tally.value(.last) == values.last)
-        }
+        let points = rig.points(selection, in: times, limit: number(0..<2) == 0 ? 3000 : 1 << 17)
+        #expect(
+            points.map(\.point)
+                == all.map { SeriesPoint($0.stored.reading, at: $0.stored.offset, clocks: rig.ring.clock) })
+        #expect(points.map(\.series) == all.map(\.stored.reading.series))
     }
 }
 
@@ -140,7 +117,7 @@ private final class RandomHistory {
         seed: UInt64
     ) throws {
         let history = try RandomHistory(seed: seed)
-        for _ in 0..<50 {
+        for _ in 0..<60 {
             try history.happen()
             history.compare()
         }

@@ -24,11 +24,8 @@ import Testing
         return rig
     }
 
-    private func chart(_ rig: IndexedRing, _ glob: String = "d0") -> [IndexedRing.Row] {
-        let windows = TimeWindows(length: 20_000, origin: Self.always.lowerBound)
-        return rig.windows(
-            WindowWish(windows, of: SeriesSelection([Glob(glob)]), aggregates: Aggregate.usual, isForCharts: true),
-            in: Self.always)
+    private func values(_ rig: IndexedRing, _ glob: String = "d0") -> [Value] {
+        rig.points(SeriesSelection([Glob(glob)]), in: Self.always).map(\.point.value)
     }
 
     private func readBytes(_ rig: IndexedRing, _ body: () -> Void) -> Int {
@@ -39,10 +36,15 @@ import Testing
         return rig.folder.state.withLock(\.readBytes)
     }
 
-    @Test func `a chart reads summaries, and nothing of the ring`() throws {
+    @Test func `a scan for some times reads little of the others, and nothing of the ring`() throws {
         let rig = try filled(65_536)
-        let bytes = readBytes(rig) { #expect(chart(rig).map(\.tally.numbers.count) == [20_000, 20_000, 20_000, 5536]) }
-        #expect(bytes < rig.index.status.bytes / 10)
+        let times = TimeRanges([Milliseconds(IndexedRing.start + 20_000)..<Milliseconds(IndexedRing.start + 21_000)])
+        let known = Dictionary(uniqueKeysWithValues: rig.ring.heldLogs.map { ($0.log, $0.ranges) })
+        let table = PointTable(
+            of: .all, times: Self.always, demand: .init(known: known, times: times) { _ in times }, limit: 4096)
+        var scan = PointScan(table, plan: rig.plan(Self.always), index: rig.index)
+        let bytes = readBytes(rig) { while case .working = scan.step(on: rig.disk, report: { _ in }) {} }
+        #expect(scan.table.count == 1000 && bytes < rig.index.status.bytes / 10)
     }
 
     @Test func `a page of one series reads little of the others, and nothing of the ring`() throws {
@@ -64,9 +66,9 @@ import Testing
 
     @Test func `a damaged file is counted and written again`() throws {
         let rig = try filled(4096)
-        let expected = chart(rig).map(\.tally.numbers.mean)
+        let expected = values(rig)
         rig.folder.state.withLock { state in state.files = state.files.mapValues { $0.map { _ in 0 } } }
-        #expect(chart(rig).map(\.tally.numbers.mean) == expected)
+        #expect(values(rig) == expected)
         #expect(rig.index.status.damagedFiles == 1 && rig.index.status.readings == 0)
         rig.updateIndex()
         #expect(rig.index.status.readings == 4096)
@@ -82,7 +84,7 @@ import Testing
         try rig.restart(on: rig.disk.afterKill())
         #expect(rig.updateIndex() < 20)
         #expect(rig.folder.names().compactMap { Int($0.split(separator: "-")[1]) }.min() == first)
-        #expect(chart(rig).reduce(0) { $0 + $1.tally.numbers.count } == 65_536)
+        #expect(values(rig).count == 65_536)
     }
 
     @Test func `deleted files are written again without a query, and are no damage`() throws {
@@ -96,7 +98,7 @@ import Testing
     @Test func `a lack of descriptors costs no file`() throws {
         let rig = try filled(8192)
         rig.folder.state.withLock { $0.lacksDescriptors = true }
-        #expect(chart(rig).first?.tally.numbers.count == 8192)
+        #expect(values(rig).count == 8192)
         #expect(rig.index.perform(rig.plan(Self.always), on: rig.disk, .all).readings.count == 8192)
         #expect(rig.index.status.files == 2 && rig.folder.names().count == 2)
     }
@@ -118,12 +120,10 @@ import Testing
             try rig.store((first..<first + 2000).map { IndexedRing.reading("d", .number(1), at: Int64($0)) })
         }
         rig.updateIndex()
-        let windows = TimeWindows(length: 1_000_000, origin: Self.always.lowerBound)
-        let table = WindowTable(
-            WindowWish(windows, of: .all, aggregates: [.last], isForCharts: false), times: Self.always)
-        var scan = WindowScan(table, plan: rig.plan(Self.always), index: rig.index) { _ in IndexedRing.node }
+        let table = PointTable(of: .all, times: Self.always, demand: .init(), limit: 1 << 20)
+        var scan = PointScan(table, plan: rig.plan(Self.always), index: rig.index)
         _ = scan.step(on: rig.disk) { _ in }
-        #expect(rig.index.status.readings == 140_000 && (1..<70_000).contains(scan.table.rows[0].tally.numbers.count))
+        #expect(rig.index.status.readings == 140_000 && (1..<70_000).contains(scan.table.count))
     }
 
     @Test func `a full disk is reported, and leaves no file`() throws {
@@ -138,6 +138,6 @@ import Testing
         let rig = try IndexedRing(seed: 1, segments: 8)
         try rig.store((0..<256).map { IndexedRing.reading("caf\u{E9}", .number(1), at: $0) })
         rig.updateIndex()
-        #expect(rig.index.status.readings == 256 && chart(rig, "cafe\u{301}").first?.tally.numbers.count == 256)
+        #expect(rig.index.status.readings == 256 && values(rig, "cafe\u{301}").count == 256)
     }
 }

@@ -104,25 +104,18 @@ final class IndexedRing {
         }
     }
 
-    struct Row {
-        let start: Milliseconds
-        let series: String
-        let tally: WindowTally
-    }
-
-    /// Page by page, as the gateway does it.
-    func windows(_ wish: WindowWish, in times: Range<Milliseconds>, rowLimit: Int = 4096) -> [Row] {
-        var (rest, rows) = (times, [Row]())
+    /// All readings of these times, page by page, as the gateway reads them.
+    func points(_ selection: SeriesSelection, in times: Range<Milliseconds>, limit: Int = 1 << 17) -> [(
+        series: Series, log: LogID, point: SeriesPoint
+    )] {
+        var (rest, points) = (times, [(series: Series, log: LogID, point: SeriesPoint)]())
         while !rest.isEmpty {
-            var scan = WindowScan(WindowTable(wish, times: rest, rowLimit: rowLimit), plan: plan(rest), index: index) {
-                _ in Self.node
-            }
+            var scan = PointScan(
+                PointTable(of: selection, times: rest, demand: .init(), limit: limit), plan: plan(rest), index: index)
             while case .working = scan.step(on: disk, report: { _ in }) {}
-            rows += scan.table.rows.map {
-                Row(start: $0.window.lowerBound, series: $0.source.series.description, tally: $0.tally)
-            }
+            points += scan.table.sources.flatMap { source in source.points.map { (source.series, source.log, $0) } }
             rest = scan.table.times.upperBound..<rest.upperBound
         }
-        return rows
+        return points.sorted { ($0.point.time, $0.log, $0.point.offset) < ($1.point.time, $1.log, $1.point.offset) }
     }
 }

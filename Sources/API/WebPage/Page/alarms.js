@@ -88,8 +88,9 @@ function alarmTitle(rule, series) {
  * @param {{text?: string, series?: string}} alarm
  */
 function alarmDetail({ text = "", series = "" }) {
-  const start = text.indexOf(`: ${series} `), reading = findReading(series);
-  const detail = start < 0 || !reading ? capitalized(text) : `${labelOf(reading)} ${text.slice(start + series.length + 3)}`;
+  // The id of a named series stands in parentheses.
+  const mark = [`: ${series} `, `(${series}) `].find(mark => text.includes(mark)), reading = findReading(series);
+  const detail = mark && reading ? `${labelOf(reading)} ${text.slice(text.indexOf(mark) + mark.length)}` : capitalized(text);
   return detail.replace(/ at (\d{4}-\d\d-\d\dT[\d:.]+Z)$/, (whole, time) => Date.parse(time) ? ` on ${dateAndTime(Date.parse(time))}` : whole);
 }
 

@@ -11,12 +11,6 @@
  * @property {string} searchText
  */
 
-/** Metrics about the sensor itself. They come last, and say nothing about how often it measures. */
-const HOUSEKEEPING = /(^|[._])(batt\w*|linkquality|rssi|snr|uptime|last_seen|update\w*)($|\.)/i;
-/** Metrics that real devices send beside the one that they exist for. */
-const SECONDARY = /device_temperature|switch\W\d.*temperature|_count$|tamper|apparent|reactive|factor|^(online|availability)$/i;
-const HEADLINES = /moisture|temperature|level|power$|leak|contact|smoke|occupancy|output$/i;
-
 /**
  * Keys must not contain + or #, which names of devices may.
  * @param {string} id
@@ -56,11 +50,11 @@ async function saveSettings(id, changes) {
 }
 
 /** @param {string} id */
-const nameOf = id => settingsOf(id).name || id;
+const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || id;
 
 /** @param {{device: string, metric: string}} series */
 function labelOf({ device, metric }, { labels } = settingsOf(device)) {
-  return Object.keys(labels).includes(metric) ? labels[metric] : plainMetric(metric);
+  return Object.keys(labels).includes(metric) ? labels[metric] : meaningOf({ device, metric })?.name ?? plainMetric(metric);
 }
 
 /** @param {{device: string, metric: string}} series */
@@ -71,14 +65,22 @@ const catalog = {
   inputs: [],
   /** @type {Device[]} */
   devices: [],
+  /**
+   * The names of the devices that others have replaced, by the id of the successor.
+   * @type {Map<string, string | null>}
+   */
+  inheritedNames: new Map(),
 };
 
 /** Sorted by name. Events change readings in place, so the list is made anew only when an answer has changed. */
 function allDevices() {
-  const ids = [...relays.read()?.map(relay => relay.device) ?? [], ...deviceCounts.value?.map(device => device.id) ?? []];
-  const inputs = [latest.read(), sharedSettings.read(), ids.join("\n")];
+  const inService = deviceCounts.value?.filter(device => device.state !== "retired") ?? [];
+  const ids = [...relays.read()?.map(relay => relay.device) ?? [], ...inService.map(device => device.id)];
+  const inputs = [latest.read(), sharedSettings.read(), meanings.read(), ids.join("\n")];
   if (inputs.some((input, index) => input !== catalog.inputs[index])) {
     catalog.inputs = inputs;
+    const successors = [...meanings.value?.values() ?? []].filter(({ device }) => !settingsOf(device).name);
+    catalog.inheritedNames = new Map(successors.map(meaning => [meaning.device, meaning.device_name]));
     catalog.devices = collectDevices(ids);
   }
   return catalog.devices;
@@ -102,9 +104,9 @@ const isCommandLog = reading => reading.metric === "command" && typeof reading.v
 
 /** @param {string} id @param {string} gateway @param {Reading[]} readings @returns {Device} */
 function makeDevice(id, gateway, readings) {
-  const settings = settingsOf(id), name = (settings.name || id) + (gateway && ` on ${gateway}`);
+  const settings = settingsOf(id), name = nameOf(id) + (gateway && ` on ${gateway}`);
   /** @param {Reading} reading */
-  const rank = ({ metric, value }) => HOUSEKEEPING.test(metric) || SECONDARY.test(metric) ? 3 : typeof value === "string" ? 2 : HEADLINES.test(metric) ? 0 : 1;
+  const rank = reading => isDiagnostic(reading) ? 3 : typeof reading.value === "string" ? 2 : meaningOf(reading)?.role === "main" ? 0 : 1;
   readings.sort((one, other) => rank(one) - rank(other) || compareNames(one.metric, other.metric));
   const words = readings.map(reading => `${reading.metric} ${labelOf(reading, settings)} ${reading.gateway}`);
   return { id, gateway, name, settings, readings, searchText: [id, name, settings.group, ...words].join(" ").toLowerCase() };
@@ -123,16 +125,23 @@ function matcher(filter) {
 /** @param {Device} device */
 const lastHeard = device => device.readings.reduce((newest, reading) => Math.max(newest, reading.t), 0);
 /**
- * A retired device is hidden until it reports again.
+ * A device is hidden until it reports again.
  * @param {Device} device
  */
 const isHidden = device => device.settings.hidden_t > lastHeard(device);
 
 /**
- * Contacts and relays report only changes, so their silence means nothing.
+ * Values about the sensor itself say nothing about how often it measures.
  * @param {Reading} reading
  */
-const isPeriodic = reading => typeof reading.value === "number" && !HOUSEKEEPING.test(reading.metric);
+const isDiagnostic = reading => meaningOf(reading)?.role === "diagnostic";
+
+/**
+ * Contacts, relays and held values report only changes, so their silence means nothing.
+ * @param {Reading} reading
+ */
+const isPeriodic = reading => typeof reading.value === "number" && meanings.value != null && !isDiagnostic(reading)
+  && (meaningOf(reading)?.max_hold_s ?? 0) * SECOND <= DAY;
 
 /**
  * Three readings are missing. The margin covers the delay of events.

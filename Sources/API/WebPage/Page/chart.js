@@ -92,18 +92,28 @@ function valueAtCursor(trace, cursor, range) {
   return trace.kind === "flag" ? "changing" : `${number(step.min)} to ${amount(step.max, trace.unit)}`;
 }
 
+/** @param {Trace} trace */
+function totalOf({ series, kind, total, unit }) {
+  if (total == null) return null;
+  if (kind === "counter") return { label: "Total", text: amount(total, unit) };
+  const minutes = Math.round(total / 60), text = minutes < 60 ? duration(total * SECOND) : `${number(Math.floor(minutes / 60))} h ${minutes % 60} min`;
+  return { label: `Time “${valueText(series, true)}”`, text };
+}
+
 /** @param {Trace} trace @param {number} index @param {TimeRange} range @param {boolean} isLoading */
 function legendEntry(trace, index, range, isLoading) {
   const { series, unit, lowest, highest } = trace, reading = latestOf(series), all = chosenSeries();
   /** @param {string} label @param {Extreme | undefined} extreme */
   const fact = (label, extreme) => extreme && element("div", {}, element("dt", {}, label),
     element("dd", {}, isLoading ? "…" : amount(extreme.value, unit), element("small", {}, isLoading ? "\u00a0" : dateAndTime(extreme.t))));
+  const sum = totalOf(trace);
   const limits = limitsOf(series).map(limit => limit.label + (unit && "\u00a0" + unit));
-  const isEmpty = !isLoading && !trace.texts.length && !trace.steps.some(step => step.t >= range.since);
+  const isEmpty = !isLoading && !trace.texts.length && !trace.steps.some(step => (step.end ?? step.t) >= range.since);
   return element(`article.card.legend.series-${index}`, { "data-key": JSON.stringify(series) },
     element("div.title", {}, heading(element("a", { href: link("device", { id: series.device, gateway: series.gateway }) }, seriesTitle(series))),
       all.length > 1 && iconButton("close", `Remove ${seriesTitle(series)}`, () => location.hash = seriesLink(all.filter(other => !isSameSeries(other, series))))),
-    element("dl", {}, fact("Lowest", lowest), fact("Highest", highest), reading && element("div", {}, element("dt", {}, "Latest"),
+    element("dl", {}, fact("Lowest", lowest), fact("Highest", highest), sum && element("div", {}, element("dt", {}, sum.label), element("dd", {}, isLoading ? "…" : sum.text)),
+      reading && element("div", {}, element("dt", {}, "Latest"),
       element(`dd.${trace.kind}.${isStale(reading) ? "stale" : "current"}`, {}, valueText(reading, reading.value), element("small", {}, ago(reading.t))))),
     isEmpty && note(trace.steps.length ? "No change in this time." : "No readings in this time."),
     limits.length > 0 && element("small", {}, "Alarm limits – " + limits.join("; ")), trace.notes.map(text => element("p.error", {}, sentence(text))),
@@ -141,8 +151,8 @@ function chartView() {
   if (!series.length) return [heading("Charts", 1), element("div.finder", {}, filterField("Search values")), seriesChoices(parameter("filter"))];
   const title = heading(series.length > 1 ? "Comparison" : seriesTitle(series[0]), 1);
   if (!range) return [title, rangeChips(null), element("p.error", {}, "This time range cannot be shown: its start must be before its end. Choose another one.")];
-  // The kind and the unit of a series are those of its latest value.
-  const isReady = (latest.value || latest.error) && (site.value || site.error);
+  // The kind and the unit of a series are those of its latest value, and of the catalogue.
+  const isReady = (latest.value || latest.error) && (meanings.read() || meanings.error) && (site.value || site.error);
   const loaded = isReady ? chartTraces.read(JSON.stringify([series, Object.keys(NO_RANGE).map(parameter)])) : null;
   const traces = loaded ?? previousTraces.filter(trace => series.some(other => isSameSeries(other, trace.series)));
   previousTraces = traces;

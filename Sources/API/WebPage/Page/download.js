@@ -44,12 +44,16 @@ function csvText(titles, columns, hasDecimalComma) {
 
 /** @param {Series} series @param {TimeRange} range @param {boolean} isHourly @returns {Promise<{cells: Cell[], notes: string[]}>} */
 async function loadColumn(series, { since, until }, isHourly) {
-  // A mean of the readings of a flag would not tell for how long it was set.
+  // The changes of a flag say more than its share of each hour.
   if (!isHourly || ["string", "boolean"].includes(typeof latestOf(series)?.value)) {
     const { readings, notes, isCut } = await loadReadings(series, since, until, MOST_DOWNLOADED);
     if (isCut) throw new Error(`${seriesTitle(series)} has too many readings in this time: choose hourly means or a shorter time`);
     // As a text, a bad value is visible, and stays out of sums and charts.
     return { cells: readings.map(({ t, value, quality }) => ({ t, value: quality === "bad" ? `bad (${value})` : value })), notes };
+  }
+  if (isCounter(series)) {
+    const { rows, notes } = await loadIncreases(series, { every: "1h", since: since - since % HOUR }, until);
+    return { cells: rows.flatMap(({ t, increase }) => increase == null ? [] : [{ t, value: increase }]), notes };
   }
   /** @type {{cells: Cell[], notes: string[]}} */
   const column = { cells: [], notes: [] };
@@ -65,7 +69,10 @@ async function loadColumn(series, { since, until }, isHourly) {
 async function download(list, range, isHourly, hasDecimalComma) {
   const columns = [];
   for (const series of list) columns.push(await loadColumn(series, range, isHourly));
-  const titles = list.map(series => seriesTitle(series) + (latestOf(series)?.unit ? ` (${latestOf(series).unit})` : ""));
+  const titles = list.map(series => {
+    const unit = isHourly ? unitOf(series) : latestOf(series)?.unit;
+    return seriesTitle(series) + (isHourly && isCounter(series) ? ", increase" : "") + (unit ? ` (${unit})` : "");
+  });
   const href = URL.createObjectURL(new Blob([csvText(titles, columns.map(column => column.cells), hasDecimalComma)], { type: "text/csv" }));
   const name = `${nameOf(list[0].device)} ${localISO(range.since).slice(0, 10)}`.replace(/[^\p{L}\p{N}]+/gu, "-") + ".csv";
   /** @type {HTMLElement} */ (element("a", { href, download: name })).click();

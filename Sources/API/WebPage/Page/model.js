@@ -32,6 +32,8 @@ async function loadLatest() {
   if (!hasTrends) latest.expire(SECOND / 10);
   /** @type {Reading[]} */
   const readings = await getJSON(`v1/latest?history=${hasTrends ? TREND_LENGTH : 1}`);
+  // A driver declares a new series within a few seconds.
+  if (meanings.value && readings.some(reading => reading.device !== "(alarms)" && !reading.retained && !meaningOf(reading))) meanings.expire(2 * SECOND);
   return new Map(readings.map(reading => {
     const key = seriesKey(reading, reading.gateway), known = latest.value?.get(key);
     const isOvertaken = known && (known.receivedAt ?? 0) > startedAt && known.t > reading.t;
@@ -72,6 +74,19 @@ async function loadEntries(buckets) {
  * @type {Resource<Map<string, Reading>>}
  */
 const latest = new Resource("the values", () => MINUTE + 100 * (latest.value?.size ?? 0), loadLatest);
+/**
+ * The gateway's catalogue, by device and metric. A new series makes it load again.
+ * @type {Resource<Map<string, Meaning>>}
+ */
+const meanings = new Resource("the meaning of the values", () => 5 * MINUTE + 100 * (latest.value?.size ?? 0), async () => {
+  /** @type {Meaning[]} */
+  const entries = await getJSON("v1/catalogue");
+  return new Map(entries.map(entry => [meaningKey(entry), entry]));
+});
+/** @param {{device: string, metric: string}} series */
+const meaningKey = ({ device, metric }) => `${device}\n${metric}`;
+/** @param {{device: string, metric: string}} series */
+const meaningOf = series => meanings.value?.get(meaningKey(series));
 /** @type {Resource<Alarms>} */
 const alarms = new Resource("the alarms", 5 * SECOND, () => getJSON("v1/alarms"));
 /** @type {Resource<Relay[]>} */

@@ -51,18 +51,14 @@ function timeTicks({ since, until, left, right }) {
 }
 
 /**
- * Splits a line where readings are missing. A gap is compared with those on both sides, as a sensor may change its interval.
- * @param {Step[]} steps
+ * Splits a line where nothing is known.
+ * @param {Trace} trace
  */
-function unbrokenRuns(steps) {
-  const gaps = steps.map((step, index) => step.t - steps[index - 1]?.t);
-  /** @param {number[]} neighbours */
-  const shortest = (...neighbours) => neighbours.some(Boolean) ? Math.min(...neighbours.filter(Boolean)) : 0;
+function unbrokenRuns({ steps, step: length }) {
   /** @type {Step[][]} */
   const runs = [];
   steps.forEach((step, index) => {
-    const usual = Math.max(shortest(gaps[index - 1], gaps[index - 2]), shortest(gaps[index + 1], gaps[index + 2]));
-    if (!index || usual && gaps[index] > 4.5 * usual) runs.push([]);
+    if (!index || step.t - steps[index - 1].t > length) runs.push([]);
     runs[runs.length - 1].push(step);
   });
   return runs;
@@ -81,6 +77,13 @@ function heldUntil({ series }) {
 function traceShapes(trace, { x, since, until }, y) {
   const { steps } = trace;
   if (!steps.length) return [];
+  if (trace.kind === "counter") {
+    const bars = steps.map(({ t, end = t, mean }) => {
+      const gap = Math.min(2, (x(end) - x(t)) / 8);
+      return `M${x(t) + gap} ${y(0)}V${y(mean)}H${x(end) - gap}V${y(0)}z`;
+    });
+    return [element("path.bars", { d: bars.join("") })];
+  }
   if (!trace.step) {
     const start = x(Math.max(since, steps[0].t)), end = x(Math.min(until, heldUntil(trace)));
     const line = `M${start} ${y(steps[0].mean)}${steps.slice(1).map(step => `H${x(step.t)}V${y(step.mean)}`).join("")}H${end}`;
@@ -88,9 +91,9 @@ function traceShapes(trace, { x, since, until }, y) {
   }
   /** @param {Step[]} run @param {"min" | "max" | "mean"} member */
   const points = (run, member) => run.map(step => `${x(step.t)} ${y(step[member])}`).join("L");
-  const runs = unbrokenRuns(steps);
-  // Readings that lie far apart are marked, so that the line between them is not mistaken for data.
-  const marked = runs.flatMap(run => run.filter((step, index) => [run[index - 1], run[index + 1]].every(next => !next || Math.abs(x(next.t) - x(step.t)) > 9)));
+  const runs = unbrokenRuns(trace);
+  // A line of one point would not be seen.
+  const marked = runs.filter(run => run.length === 1).flat();
   return [
     element("path.band", { d: runs.map(run => `M${points(run, "max")}L${points([...run].reverse(), "min")}z`).join("") }),
     element("path.line", { d: runs.map(run => "M" + points(run, "mean")).join("") }),
@@ -107,6 +110,7 @@ function traceShapes(trace, { x, since, until }, y) {
 function stepAt(trace, time, { since, until }) {
   const { steps } = trace;
   if (!trace.step) return time > heldUntil(trace) ? undefined : steps.filter(step => step.t <= time).pop();
+  if (trace.kind === "counter") return steps.find(({ t, end = t }) => t <= time && time < end);
   const nearest = steps.reduce((best, step) => Math.abs(step.t - time) < Math.abs(best.t - time) ? step : best, steps[0]);
   return nearest && Math.abs(nearest.t - time) <= (until - since) / 50 ? nearest : undefined;
 }
@@ -114,11 +118,12 @@ function stepAt(trace, time, { since, until }) {
 /** @param {Trace[]} members @param {Trace[]} all @param {TimeScale} scale @param {number} top @param {number} height @param {number | null} cursor */
 function panel(members, all, scale, top, height, cursor) {
   const [first] = members, isFlag = first.kind === "flag", { left, right, x } = scale;
-  const values = members.flatMap(trace => trace.steps.flatMap(step => [step.min, step.max]));
+  const isCounted = first.kind === "counter";
+  const values = members.flatMap(trace => trace.steps.flatMap(step => [step.min, step.max, ...isCounted ? [0] : []]));
   const low = Math.min(...values), high = Math.max(...values);
   // A distant limit would flatten the line. The legend names it all the same.
   const limits = [...new Map(members.flatMap(trace => limitsOf(trace.series)).map(limit => [limit.label, limit.value]))]
-    .filter(([, value]) => !isFlag && value >= low - 1.5 * (high - low) && value <= high + 1.5 * (high - low));
+    .filter(([, value]) => !isFlag && !isCounted && value >= low - 1.5 * (high - low) && value <= high + 1.5 * (high - low));
   const levels = limits.map(([, value]) => value);
   const ticks = isFlag || !values.length ? [0, 1] : valueTicks(Math.min(low, ...levels), Math.max(high, ...levels), Math.max(3, height / 42));
   /** @param {number} value */
@@ -135,7 +140,7 @@ function panel(members, all, scale, top, height, cursor) {
     element("svg", { ...clip, viewBox: Object.values(clip).join(" ") }, members.map(trace => {
       const step = cursor == null ? undefined : stepAt(trace, cursor, scale);
       return element(`g.series-${all.indexOf(trace)}`, {}, traceShapes(trace, scale, y),
-        step && element("circle", { cx: x(trace.step ? step.t : Number(cursor)), cy: y(step.mean), r: 5 }));
+        step && element("circle", { cx: x(trace.step ? (step.t + (step.end ?? step.t)) / 2 : Number(cursor)), cy: y(step.mean), r: 5 }));
     })),
     limits.map(([label, value]) => element("g.limit", {}, element("path", { d: `M${left} ${y(value)}H${right}` }), element("text", { x: left + 6, y: y(value) - 5 }, label))));
 }
@@ -144,9 +149,9 @@ function panel(members, all, scale, top, height, cursor) {
 function plot(traces, scale, width, cursor, selection) {
   /** @type {Map<string, Trace[]>} */
   const panels = new Map();
-  // Values without a unit need not have anything in common.
-  traces.forEach((trace, index) => trace.kind !== "text" && appendTo(panels, trace.kind === "flag" ? `\n${index}` : trace.unit || `\t${trace.series.metric}`, trace));
-  const tall = [...panels.values()].filter(([first]) => first.kind === "number").length;
+  // Values without a unit need not have anything in common, and bars would hide each other.
+  traces.forEach((trace, index) => trace.kind !== "text" && appendTo(panels, trace.kind !== "number" ? `\n${index}` : trace.unit || `\t${trace.series.metric}`, trace));
+  const tall = [...panels.values()].filter(([first]) => first.kind !== "flag").length;
   const fullHeight = Math.max(110, (width > 600 ? 320 : 210) / Math.max(1, tall * 0.9));
   let bottom = 0;
   const shapes = [...panels.values()].map(members => {

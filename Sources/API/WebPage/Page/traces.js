@@ -2,16 +2,18 @@
 
 /** @typedef {{device: string, metric: string, gateway: string}} Series An empty gateway means all gateways. */
 /** @typedef {{value: number, t: number}} Extreme */
+/** @typedef {{t: number, end?: number, min: number, max: number, mean: number}} Step Only the bars of a counter have an end. */
 /**
  * @typedef {object} Trace
  * @property {Series} series
- * @property {"number" | "flag" | "text"} kind
+ * @property {"number" | "counter" | "flag" | "text"} kind
  * @property {string} unit
  * @property {Step[]} steps
  * @property {number} step The length of a step. It is 0 if each step is one reading of a flag, which holds until the next.
  * @property {Reading[]} texts
  * @property {Extreme} [lowest]
  * @property {Extreme} [highest]
+ * @property {number} [total] What a counter has counted, or for how many seconds a flag was set.
  * @property {string[]} notes
  */
 
@@ -43,9 +45,71 @@ async function loadReadings(series, since, until, limit) {
   return { readings, notes, isCut: rows.length >= limit };
 }
 
-/** @param {Series} series @param {number} since @param {number} until @param {number} points @returns {Promise<{rows: Step[], notes: string[]}>} */
-const loadSteps = (series, since, until, points) =>
-  getLines("v1/series", { device: series.device, metric: series.metric, gateway: gatewayFilter(series), since, until, points });
+/**
+ * The catalogue knows the unit to which the gateway converts.
+ * @param {Series} series
+ */
+const unitOf = series => meaningOf(series)?.unit ?? latestOf(series)?.unit ?? "";
+
+/**
+ * Values in a unit that cannot be converted are left out. The gateway's notes say so.
+ * @param {Series} series
+ * @param {string} path
+ * @param {Members} members
+ * @returns {Promise<{rows: WindowRow[], notes: string[]}>}
+ */
+async function loadWindows(series, path, members) {
+  const { rows, notes } = await getLines(path, { gateway: gatewayFilter(series), ...members });
+  /** @type {WindowRow[]} */
+  const own = rows.filter(row => (row.device ?? series.device) === series.device && (row.metric ?? series.metric) === series.metric);
+  const unit = unitOf(series), fitting = own.filter(row => (row.unit ?? "") === unit);
+  return { rows: latestOf(series) ? fitting : own, notes };
+}
+
+/**
+ * A step has the values that hold in it, so a missing step is a time of which nothing is known.
+ * @param {Series} series
+ * @param {number} since
+ * @param {number} until
+ * @param {number} points
+ * @returns {Promise<{rows: Step[], notes: string[]}>}
+ */
+async function loadSteps(series, since, until, points) {
+  const { device, metric } = series, isAngle = meaningOf(series)?.kind === "angle";
+  const { rows, notes } = await loadWindows(series, "v1/series", { device, metric, since, until, points, aggregate: "average,lowest,highest" });
+  const steps = rows.flatMap(({ t, average, lowest, highest }) => lowest == null || highest == null ? []
+    : [isAngle && average != null ? { t, min: average, max: average, mean: average } : { t, min: lowest, max: highest, mean: average ?? highest }]);
+  return { rows: steps, notes };
+}
+
+/**
+ * The length of a counter's bars, and the start of the bar that contains the start of the range.
+ * @param {TimeRange} range
+ */
+function barsFor({ since, until }) {
+  const span = until - since, date = new Date(since);
+  if (span <= 6 * HOUR) return { every: "5min", since: since - since % (5 * MINUTE) };
+  if (span <= 3 * DAY) return { every: "1h", since: since - since % HOUR };
+  if (span <= 100 * DAY) return { every: "1d", since: atHour(since, 0) };
+  if (span <= 1500 * DAY) return { every: "1month", since: +new Date(date.getFullYear(), date.getMonth()) };
+  return { every: "1year", since: +new Date(date.getFullYear(), 0) };
+}
+
+/** @param {Series} series @param {{every: string, since: number}} bars @param {number} until */
+const loadIncreases = (series, bars, until) => loadWindows(series, "v1/query", {
+  ...bars, until, glob: globOf(`${series.device}/${series.metric}`), aggregate: "increase", time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+});
+
+/** @param {Series} series */
+const isCounter = series => meaningOf(series)?.kind.endsWith("counter") ?? false;
+
+/** @param {Trace} trace @param {TimeRange} range @returns {Promise<Trace>} */
+async function loadCounter(trace, range) {
+  const { rows, notes } = await loadIncreases(trace.series, barsFor(range), range.until);
+  const steps = rows.flatMap(({ t, end_t: end, increase }) => increase == null ? [] : [{ t, end, min: increase, max: increase, mean: increase }]);
+  const total = steps.length ? +steps.reduce((sum, step) => sum + step.mean, 0).toPrecision(12) : undefined;
+  return { ...trace, kind: "counter", steps, step: range.step, total, notes };
+}
 
 /** @param {Step[]} steps @param {"min" | "max"} side */
 const extremeStep = (steps, side) => steps.reduce((best, step) => (side === "min" ? step.min < best.min : step.max > best.max) ? step : best);
@@ -62,34 +126,40 @@ async function locateExtreme({ series, steps, step }, side) {
 }
 
 /** @param {Series} series @param {TimeRange} range @returns {Promise<Trace>} */
-async function loadTrace(series, { since, until, step, isLive }) {
-  const newest = latestOf(series), type = typeof newest?.value;
+async function loadTrace(series, range) {
+  const { since, until, step, isLive } = range, type = typeof latestOf(series)?.value;
   /** @type {Trace} */
-  const trace = { series, kind: type === "string" ? "text" : type === "boolean" ? "flag" : "number", unit: newest?.unit ?? "", steps: [], step: 0, texts: [], notes: [] };
+  const trace = { series, kind: type === "string" ? "text" : type === "boolean" ? "flag" : "number", unit: unitOf(series), steps: [], step: 0, texts: [], notes: [] };
   if (trace.kind === "text") {
     const { readings, notes, isCut } = await loadReadings(series, since, until, MOST_TEXTS);
     return { ...trace, texts: readings.reverse(), notes: isCut ? [...notes, `only the newest ${MOST_TEXTS} texts are shown`] : notes };
   }
+  if (trace.kind === "number" && isCounter(series)) return loadCounter(trace, range);
   if (trace.kind === "flag") {
+    const { device, metric } = series;
+    trace.total = (await loadWindows(series, "v1/series", { device, metric, since, until, points: 1, aggregate: "time_on" })).rows[0]?.time_on ?? undefined;
     const { readings, notes, isCut } = await loadReadings(series, since, until, MOST_FLAGS);
-    if (!isCut) {
-      const before = since > 0 ? (await loadReadings(series, 0, since, 1)).readings : [];
-      return { ...trace, notes, steps: [...before, ...readings].map(({ t, value }) => ({ t, min: +value, max: +value, mean: +value, count: 1 })) };
+    const before = since > 0 && !isCut ? (await loadReadings(series, 0, since, 1)).readings : [];
+    // Without an earlier reading, the start of the range may be left only in the hourly statistics.
+    const start = Math.min(until, readings[0]?.t ?? until);
+    const hasOlder = !isCut && !before.length && since < start && (await loadSteps(series, since, start, 1)).rows.length > 0;
+    if (!isCut && !hasOlder) {
+      return { ...trace, notes, steps: [...before, ...readings].map(({ t, value }) => ({ t, min: +value, max: +value, mean: +value })) };
     }
   }
   const points = Math.ceil((until - since) / step), end = isLive ? since + points * step : until;
   const { rows, notes } = await loadSteps(series, since, end, points);
   Object.assign(trace, { steps: rows, step: Math.ceil((end - since) / points), notes });
-  if (rows.length && trace.kind === "number") [trace.lowest, trace.highest] = await Promise.all([locateExtreme(trace, "min"), locateExtreme(trace, "max")]);
+  if (rows.length && trace.kind === "number" && meaningOf(series)?.kind !== "angle") [trace.lowest, trace.highest] = await Promise.all([locateExtreme(trace, "min"), locateExtreme(trace, "max")]);
   return trace;
 }
 
 /**
- * The limits of the alarms that watch a series. Those for a change are not on its scale.
+ * The limits of the alarms that watch a series. Those for a change, a sum or a time are not on its scale.
  * @param {Series} series
  */
 function limitsOf(series) {
-  const watching = rules.read()?.alarms.filter(rule => rule.aggregate !== "change" && globMatches(rule.series, series)
+  const watching = rules.read()?.alarms.filter(rule => [null, "mean", "min", "max", "average"].includes(rule.aggregate) && globMatches(rule.series, series)
     && !rule.except.some(pattern => globMatches(pattern, series))) ?? [];
   return watching.flatMap(({ name, below, above }) => [{ name, side: "below", value: below }, { name, side: "above", value: above }])
     .flatMap(({ name, side, value }) => value == null ? [] : [{ label: `${plainRule(name)}: ${side} ${number(value)}`, value }]);

@@ -8,7 +8,14 @@
  *   quality: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
  *   ended_t?: number, receivedAt?: number}} Reading
  */
-/** @typedef {{t: number, min: number, max: number, mean: number, count: number}} Step */
+/**
+ * @typedef {{device: string, metric: string, kind: string, unit: string | null, device_name: string | null, name: string | null,
+ *   role: "main" | "other" | "diagnostic", max_hold_s: number | null}} Meaning
+ */
+/**
+ * @typedef {{t: number, end_t: number, device?: string, metric?: string, unit?: string, average?: number | null, lowest?: number | null,
+ *   highest?: number | null, increase?: number | null, time_on?: number | null}} WindowRow
+ */
 /** @typedef {{code: string, severity: string, subject: string, text: string, remedy: string, since_t: number, peer: string | null}} Condition */
 /** @typedef {{name: string, node: string, address: string, state: string, since_s: number}} Peer */
 /**

@@ -24,6 +24,10 @@ package struct ConditionKind: Hashable, Sendable {
     package static let segmentRetired = ConditionKind(
         "segment-retired", .degraded, "A part of the ring cannot be written, and is not used any more.",
         remedy: "plan to replace the card")
+    package static let statisticsFailing = ConditionKind(
+        "statistics-failing", .degraded,
+        "The hourly statistics cannot be written, were damaged, or have missed readings.",
+        remedy: "check the card; what the ring or a peer still has is restored without your help")
     package static let brokerUnavailable = ConditionKind(
         "broker-unavailable", .degraded, "There is no connection to a broker.",
         remedy: "check the broker and the network: its sensors are not read meanwhile")
@@ -237,7 +241,8 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "send less, or thin the series out with rules")
 
     package static let all: [ConditionKind] = [
-        diskNotWritable, diskHung, segmentRetired, brokerUnavailable, subscriptionRefused, brokerSilent,
+        diskNotWritable, diskHung, segmentRetired, statisticsFailing, brokerUnavailable, subscriptionRefused,
+        brokerSilent,
         messagesDoubled, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted, readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,

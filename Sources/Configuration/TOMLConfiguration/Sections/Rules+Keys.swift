@@ -31,8 +31,14 @@ extension AlarmRule {
         aggregate =
             table.when(table.has("window") || table.has("aggregate"), "with window") {
                 table.value(
-                    "aggregate", .choice, default: Aggregate.mean, "`change` is the rate of change for each window.")
+                    "aggregate", .choice, default: Aggregate.mean,
+                    "`change` is the rate of change for each window. The others are those of queries, and times are seconds."
+                )
             } ?? .mean
+        threshold =
+            table.when([.timeAbove, .timeBelow].contains(aggregate), "with time_above and time_below") {
+                table.required("threshold", .number, example: "8", "The value beyond which the time counts.")
+            } ?? 0
         maximumAge = table.value(
             "max_age", .ruleTime, default: maximumAge,
             "Older readings are reported as history, and switch nothing. In `when` and `unless` they are unknown.")

@@ -19,6 +19,9 @@ package struct StorageConfiguration: Hashable, Sendable {
     /// Maximum age of readings that all required sinks have accepted. With `nil` they are kept until their space is
     /// needed.
     package var keep: Duration?
+    /// For how long hourly statistics are kept; zero turns them off.
+    package var statisticsKeep: Duration
+    package var statisticsSize: ByteCount
     /// Within this time, the whole ring is read once to detect damaged data. Zero turns this off.
     package var scrubInterval: Duration
     /// Total amount of data that may be written to the card, according to its manufacturer; `nil` if unknown.
@@ -78,6 +81,14 @@ extension StorageConfiguration {
         keep = table.optional(
             "keep", .duration(.seconds(1) ... .seconds(3650 * 86_400)), unset: "until the space is needed",
             "The age at which uploaded readings are removed.")
+        statisticsKeep = table.value(
+            "statistics_keep", .duration(.seconds(86_400) ... .seconds(36_600 * 86_400), zero: "off"),
+            default: .seconds(3660 * 86_400),
+            "For how long the hourly statistics of each series are kept, also after `keep`. They go in steps of six weeks."
+        )
+        statisticsSize = table.value(
+            "statistics_size", .size(.mebibytes(1) ... .mebibytes(1 << 16)), default: .mebibytes(512),
+            "The limit for the hourly statistics. Beyond it, the oldest go earlier.")
         // Often enough to find damaged data while peers still have copies. Reading 1 GiB in a week is 2 KB/s.
         scrubInterval = table.value(
             "scrub_interval", .duration(.seconds(1) ... .seconds(365 * 86_400), zero: "off"),

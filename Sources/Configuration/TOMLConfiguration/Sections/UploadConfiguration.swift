@@ -2,6 +2,7 @@ package import ConnectorKit
 package import Model
 package import Settings
 import Sinks
+package import Statistics
 
 /// One `[[upload]]`.
 package struct UploadConfiguration: Hashable, Sendable {
@@ -15,11 +16,26 @@ package struct UploadConfiguration: Hashable, Sendable {
     package var maximumRate: Rate?
     package var chunksInFlight: Int
     package var filter: SeriesFilter
+    /// `nil` if it sends readings.
+    package var windows: Windows?
     package var isMetered: Bool
     /// The most chunks in one request.
     package var chunksPerRequest: Int
     /// `true` if the oldest readings are sent first.
     package var isOrdered: Bool
+
+    /// What it sends in place of readings.
+    package struct Windows: Hashable, Sendable {
+        package let length: Duration
+        /// `nil` for the one that fits each series.
+        package let aggregates: [Aggregate]?
+
+        /// Those of which one fits each series.
+        package static let automatic: [Aggregate] = [.average, .increase, .timeOn, .last]
+
+        /// Follows the name of the metric: `@15min.average`.
+        package func ending(_ aggregate: Aggregate) -> String { "@\(length.shortened).\(aggregate.rawValue)" }
+    }
 
     /// As many as one receipt may cover.
     private static let meteredChunks = 16
@@ -42,6 +58,13 @@ package struct UploadConfiguration: Hashable, Sendable {
         table.noteForeignSyntax(in: only ?? [], key: "only")
         table.noteForeignSyntax(in: except ?? [], key: "except")
         filter = SeriesFilter(only: (only ?? []).map(Glob.init), except: (except ?? []).map(Glob.init))
+        windows = Windows(table)
+        if let windows {
+            filter.windows = (windows.aggregates ?? Windows.automatic).map(windows.ending)
+            if target?.sessionBroker != nil {
+                table.fault("every", "cannot be used with a sink that shows current values")
+            }
+        }
         required = table.value(
             "required", .flag, default: defaults.isRequired,
             shown: "`true`, except for \(exceptions { !$0.isRequired })",
@@ -68,5 +91,28 @@ package struct UploadConfiguration: Hashable, Sendable {
         guard let name, let target else { return nil }
         self.name = name
         self.target = target
+    }
+}
+
+extension UploadConfiguration.Windows {
+    fileprivate init?(_ table: TableReader) {
+        let length = table.optional(
+            "every", .duration(.seconds(1) ... .seconds(7 * 86_400)), unset: "each reading is sent",
+            "Sends windows of this length in place of readings, as `METRIC@15min.average`.")
+        let choices = Aggregate.allCases.filter { $0 != .timeAbove && $0 != .timeBelow }.map(\.rawValue)
+        let names = ValueType.list(of: .text, limit: choices.count).checked("aggregates of queries") { names in
+            guard !names.isEmpty, names.allSatisfy(choices.contains) else {
+                throw InvalidValue(
+                    "must be some of \(choices.joined(separator: ", "))", suggestion: #"aggregates = ["average"]"#)
+            }
+        }
+        let aggregates = table.optional(
+            "aggregates", names,
+            unset: "`average`, but `increase` for counters, `time_on` for flags and `last` for texts",
+            "What is sent of each window.")
+        table.require("every", with: "aggregates")
+        guard let length else { return nil }
+        if length.nanoseconds % 1_000_000_000 != 0 { table.fault("every", "must be whole seconds") }
+        self.init(length: length, aggregates: aggregates?.compactMap(Aggregate.init))
     }
 }

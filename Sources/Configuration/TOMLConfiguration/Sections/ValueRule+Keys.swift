@@ -1,4 +1,6 @@
+import Catalogue
 import Devices
+import Model
 import Settings
 
 extension ValueRule {
@@ -6,7 +8,7 @@ extension ValueRule {
     static func all(in device: TableReader) -> [ValueRule] {
         device.tables(
             "rules", example: "rules.temperature = { scale = 0.1 }",
-            "Converts, checks and thins out values. Each table is named by a metric or a pattern of metrics."
+            "Converts, checks and thins out values, and says what they mean. Each table is named by a metric or a pattern of metrics."
         ) { pattern, table in
             var rule = ValueRule(pattern)
             rule.map =
@@ -24,6 +26,10 @@ extension ValueRule {
             rule.isSentOnChange = table.optional(
                 "on_change", .flag,
                 "The device sends the value only when it changes, so it stays current while the device sends anything.")
+            rule.traits = SeriesTraits(table).over(rule.traits)
+            if let unit = rule.unit, let target = rule.traits.unit, UnitConversion(from: unit, to: target) == nil {
+                table.fault("convert_to", "is no unit to which \(quoted(unit)) can be converted")
+            }
             if rule.scale == 0 { table.fault("scale", "must not be 0") }
             if let low = rule.minimum, let high = rule.maximum, low > high { table.fault("min", "is above `max`") }
             return rule
@@ -39,6 +45,35 @@ extension ValueRule {
             var map: [String: Double] = [:]
             for entry in table.entries { map[entry.key] = try Read.number(entry.item, in: Bounds.amount) }
             return map
+        }
+    }
+}
+
+extension SeriesTraits {
+    /// The keys that say what a series means.
+    init(_ table: TableReader) {
+        self.init()
+        kind = table.optional(
+            "kind", .choice, unset: "as the device announces, or by name and unit",
+            "What the values mean, for averages, consumption and charts. It also applies to earlier readings.")
+        quantity = table.optional(
+            "quantity", .name, unset: "by name and unit",
+            "What is measured, as a device class of Home Assistant: `water`.")
+        name = table.optional(
+            "name", .metric, "What people call the metric. A name that is given on the page outranks it.")
+        role = table.optional("role", .choice, unset: "by name", "The page shows `main` values first.")
+        unit = table.optional(
+            "convert_to", .unit,
+            "Values in compatible units are converted to this one, before they are stored or compared.")
+        longestHold = table.optional(
+            "max_hold", .duration(.seconds(1) ... .seconds(366 * 86_400)), unset: "by the rhythm of the readings",
+            "For how long a value counts in averages and charts without a further reading.")
+        rollover = table.optional(
+            "rollover", .nonNegative, "The value at which a counter returns to zero, such as 65536.")
+        if rollover == 0 { table.fault("rollover", "must be above 0") }
+        if let unit, UnitConversion.quantity(of: unit) == nil {
+            table.fault(
+                "convert_to", "names no unit that can be converted", suggestion: "write one such as W, kWh, °C or m³")
         }
     }
 }

@@ -1,3 +1,4 @@
+import Catalogue
 import Devices
 import Model
 
@@ -31,6 +32,7 @@ struct Entity: Hashable, Sendable {
         var range: [Double] = []
         /// `true` for the will of a device that sleeps between its readings.
         var isOfSleeper = false
+        var traits = SeriesTraits()
     }
 
     var device: String
@@ -52,12 +54,12 @@ struct Entity: Hashable, Sendable {
     /// The form in which it is saved. The first releases saved only the first three lists.
     var texts: [[String]] {
         let flags = [hasDeviceName, isBasic, source.needsMember].map { $0 ? "1" : "" }
-        // Earlier versions ignore a word without its partner.
+        // Earlier versions ignore a word without its partner, and an end of the range that is no number.
         let words = source.words + (source.isOfSleeper ? [Self.sleeperMark] : [])
         return [
             [device, topic, metric, source.unit ?? ""], source.path, source.states,
             [identity, deviceIdentity, source.template ?? "", source.member ?? "", source.kind.rawValue] + flags,
-            source.range.map { "\($0)" }, words,
+            source.range.map { "\($0)" } + source.traits.words, words,
         ]
     }
 
@@ -81,6 +83,7 @@ extension Entity {
         isBasic = !more[6].isEmpty
         source.needsMember = !more[7].isEmpty
         source.range = texts[4].compactMap(Double.init)
+        source.traits = SeriesTraits(words: texts[4])
         source.isOfSleeper = !texts[5].count.isMultiple(of: 2) && texts[5].last == Self.sleeperMark
         source.words = texts[5].dropLast(source.isOfSleeper ? 1 : 0)
     }

@@ -1,11 +1,14 @@
+import Catalogue
 import Devices
 import Model
 
 /// Reads the entities that share a topic.
 struct EntityDecoder: Decoder {
     private let entities: [(metric: String, source: Entity.Source, template: ValueTemplate?)]
+    private let traits: TraitTable
 
     init(entities: [Entity]) {
+        traits = TraitTable(metrics: Dictionary(entities.map { ($0.metric, $0.source.traits) }) { $1 })
         self.entities = entities.compactMap { entity in
             let template = entity.source.template.flatMap { try? ValueTemplate($0) }
             return template == nil && entity.source.template != nil ? nil : (entity.metric, entity.source, template)
@@ -45,6 +48,7 @@ struct EntityDecoder: Decoder {
             for metric in absent { decoded.addAbsent(metric) }
             if message.payload.firstRange(of: "null".utf8) != nil { addNulls(in: message, json: json, to: &decoded) }
             decoded.sentOnChange = .flags
+            decoded.traits = traits
             decoded.isOfSleeper = entities.contains(where: \.source.isOfSleeper)
             return decoded
         }

@@ -1,3 +1,4 @@
+import Catalogue
 import Devices
 import Model
 
@@ -53,6 +54,7 @@ struct HomeAssistantAnnouncement {
                 guard let source = try Self.source(of: value, json) else { continue }
                 var entity = common
                 entity.source = source
+                entity.source.traits = Self.traits(of: value, in: component, json)
                 entity.metric = shortened(
                     value.name.isEmpty ? name : "\(name).\(value.name)", to: Limits.metricNameBytes)
                 entity.identity = json.setting("unique_id uniq_id")?.plain ?? object
@@ -62,6 +64,27 @@ struct HomeAssistantAnnouncement {
                 rejections.append(error)
             }
         }
+    }
+
+    private static func traits(of value: ComponentValue, in component: String, _ json: JSONValue) -> SeriesTraits {
+        var traits = SeriesTraits()
+        if json.setting("entity_category ent_cat") != nil { traits.role = .diagnostic }
+        if component == "number" { traits.kind = .held }
+        guard value.name.isEmpty else { return traits }
+        traits.quantity = json.setting("device_class dev_cla")?.string.flatMap { $0.utf8.count <= 64 ? $0 : nil }
+        switch json.setting("state_class stat_cla")?.string {
+        case "measurement": traits.kind = .sample
+        case "measurement_angle": traits.kind = .angle
+        case "total":
+            let resets = json.setting("last_reset_value_template lrst_val_tpl") != nil
+            traits.kind = resets ? .resettingCounter : .netCounter
+        case "total_increasing":
+            // This class is for both kinds of counters, so the name decides.
+            let series = Series(device: .derived, metric: json.text("name"), unit: "kWh")
+            traits.kind = SeriesMeaning(of: series).kind == .resettingCounter ? .resettingCounter : .counter
+        default: break
+        }
+        return traits
     }
 
     private static func source(of value: ComponentValue, _ json: JSONValue) throws(Rejection) -> Entity.Source? {

@@ -1,3 +1,4 @@
+import Catalogue
 package import Devices
 import Model
 
@@ -17,11 +18,23 @@ struct ShellyDecoder: Decoder {
     private static let sentOnChange = SentOnChange(
         ["*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos"])
 
+    /// A switch also has a temperature, which is that of its own circuit. Gen 1 counts its energy from each boot.
+    private static let traits = TraitTable(patterns: [
+        "*aenergy.total": SeriesTraits(kind: .counter), "*counts.total": SeriesTraits(kind: .counter),
+        "relay.?.energy": SeriesTraits(kind: .counter), "em:*.total_act_power": SeriesTraits(role: .main),
+        "em:*": SeriesTraits(role: .other), "humidity:*.rh": SeriesTraits(quantity: "humidity", role: .main),
+        "temperature:*.tF": SeriesTraits(role: .other), "switch:*.temperature.*": diagnostic,
+        "cover:*.temperature.*": diagnostic, "cloud.*": diagnostic, "mqtt.*": diagnostic, "sys.*": diagnostic,
+        "wifi.*": diagnostic, "ws.*": diagnostic, "devicepower:*": diagnostic,
+    ])
+    private static let diagnostic = SeriesTraits(role: .diagnostic)
+
     func decode(_ message: Message) -> Decoded {
         let levels = TopicFilter.split(message.topic)
         return Decoded { () throws(Rejection) in
             var decoded = Decoded()
             decoded.sentOnChange = Self.sentOnChange
+            decoded.traits = Self.traits
             if levels.suffix(2) == ["events", "rpc"] {
                 try notification(JSONValue(payload: message.payload), &decoded)
             } else if levels.count > 2, levels[levels.count - 2] == "status" {

@@ -1,3 +1,4 @@
+import Catalogue
 package import Devices
 import Model
 
@@ -26,6 +27,13 @@ package struct TasmotaDecoder: Decoder {
     private static let remarks: [[UInt8]] = ["", "StatusSNS.", "StatusSTS."].flatMap { prefix in
         ["Time", "TempUnit", "PressureUnit", "SpeedUnit"].map { Array((prefix + $0).utf8) }
     }
+
+    private static let traits = TraitTable(patterns: [
+        "*COUNTER.C*": SeriesTraits(kind: .counter), "*ENERGY.Total": SeriesTraits(kind: .counter),
+        "*ENERGY.Today": SeriesTraits(kind: .resettingCounter), "*ESP32.Temperature": diagnostic,
+        "Sleep*": diagnostic, "LoadAvg": diagnostic, "MqttCount": diagnostic, "Berry.*": diagnostic, "Vcc": diagnostic,
+    ])
+    private static let diagnostic = SeriesTraits(role: .diagnostic)
 
     package func decode(_ message: Message) -> Decoded {
         do throws(Rejection) {
@@ -65,7 +73,9 @@ package struct TasmotaDecoder: Decoder {
             case false: units.apply(remark)
             }
         }
-        return Decoded(leaves, time: time, units: settings.units, unit: units.unit)
+        var decoded = Decoded(leaves, time: time, units: settings.units, unit: units.unit)
+        decoded.traits = Self.traits
+        return decoded
     }
 }
 

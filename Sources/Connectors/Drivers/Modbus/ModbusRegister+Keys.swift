@@ -1,3 +1,4 @@
+import Catalogue
 import ConnectorKit
 import Devices
 import Modbus
@@ -85,6 +86,10 @@ extension ModbusRegister {
                 "scale_address", .integer(0...65_535),
                 "A register of the same table with a power of ten for the value, counted from 0.")
             unit = table.optional("unit", .unit, "The unit of the result.")
+            traits.kind = table.optional(
+                "kind", .choice, unset: "by name and unit",
+                "What the number means, as in `rules`. A `counter` loses its sign.")
+            traits.role = table.optional("role", .choice, unset: "by name", "As in `rules`.")
             return ()
         }
         missing = table.when(layout != .string, "with numbers and bits") {

@@ -1,5 +1,5 @@
+package import Catalogue
 import ConnectorKit
-import Devices
 package import Model
 package import Settings
 
@@ -54,15 +54,12 @@ package struct HomeAssistantClasses: Hashable, Sendable {
         occupancy opening plug power presence problem running safety smoke sound tamper update vibration window
         """.split(separator: " ").map(String.init))
     private static let spellings = ["l": "L", "ml": "mL", "l/min": "L/min"]
-    private static let quantities = Units.table(
-        "volume_flow_rate m³/h L/min l/min; precipitation_intensity mm/h; energy MJ GJ")
 
     package init() {}
 
-    /// - Parameter isSum: `true` if the series, should it be derived, is a sum.
-    package func of(_ series: Series, kind: Kind, isSum: Bool = false) -> Choice {
+    package func of(_ series: Series, kind: Kind, meaning: SeriesMeaning) -> Choice {
         guard kind != .text else { return Choice() }
-        var choice = kind == .number ? Self.guess(series, canFall: series.device == .derived && !isSum) : Choice()
+        var choice = Self.choice(for: meaning, kind: kind)
         let fitting = kind == .number ? Self.ofNumbers : Self.ofFlags
         if let rule = rules.first(where: { $0.pattern.matches(series) && $0.device.map(fitting.contains) ?? true }) {
             let usual =
@@ -77,39 +74,19 @@ package struct HomeAssistantClasses: Hashable, Sendable {
         return choice
     }
 
-    private static func guess(_ series: Series, canFall: Bool) -> Choice {
-        guard let unit = series.unit else { return Choice(state: "measurement") }
-        let metric = series.metric.lowercased()
-        let spaced = series.metric.map {
-            $0.isUppercase && series.metric.contains(where: \.isLowercase) ? " \($0)" : "\($0)"
+    private static func choice(for meaning: SeriesMeaning, kind: Kind) -> Choice {
+        guard kind == .number else {
+            return Choice(device: meaning.quantity.flatMap { ofFlags.contains($0) ? $0 : nil })
         }
-        let words = Set(
-            [metric, spaced.joined().lowercased()].flatMap { $0.split { !$0.isLetter && !$0.isNumber } }.map(
-                String.init))
-        func has(_ parts: String...) -> Bool { parts.contains(where: metric.contains) }
-        let isStock = has("remaining", "capacity", "stored", "level", "tank")
-        // Amounts of one period, and settings.
-        let isNoCounter =
-            has("yesterday", "period", "previous", "forecast")
-            || !words.isDisjoint(with: ["last", "max", "min", "limit"])
-        // A difference of meters, or the energy of a power that can be negative.
-        let counter =
-            isNoCounter ? nil : canFall || words.contains("net") ? "total" : "total_increasing"
-        switch Units.quantity(unit: unit, metric: series.metric) ?? quantities[unit] {
-        case "energy":
-            return isStock
-                ? Choice(device: "energy_storage", state: "measurement") : Choice(device: "energy", state: counter)
-        case let quantity?: return Choice(device: quantity, state: "measurement")
-        case nil where ["m³", "L", "l"].contains(unit):
-            if isStock { return Choice(device: "volume_storage", state: "measurement") }
-            let medium = ["gas", "water"].first { has($0) || series.device.rawValue.lowercased().contains($0) }
-            // A tank has the name of its medium, too.
-            let isTank = ["tank", "cistern"].contains(where: series.device.rawValue.lowercased().contains)
-            return medium == nil || isTank ? Choice(state: "measurement") : Choice(device: medium, state: counter)
-        case nil where ["varh", "kvarh"].contains(unit): return Choice(state: counter)
-        case nil where unit == "ppm" && has("co2"): return Choice(device: "carbon_dioxide", state: "measurement")
-        case nil where unit == "%" && words.contains("soc"): return Choice(device: "battery", state: "measurement")
-        case nil: return Choice(state: "measurement")
+        let device = meaning.quantity.flatMap { ofNumbers.contains($0) && meaning.unit != nil ? $0 : nil }
+        switch meaning.kind {
+        case .counter, .resettingCounter: return Choice(device: device, state: "total_increasing")
+        case .netCounter: return Choice(device: device, state: "total")
+        case .angle: return Choice(device: device, state: "measurement_angle")
+        case .sample, .held, .state:
+            // Home Assistant refuses measurements of these classes.
+            let isAmount = (counters + ["monetary"]).contains(meaning.quantity ?? "")
+            return Choice(device: device, state: isAmount ? nil : "measurement")
         }
     }
 

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// One series as Home Assistant sees it.
@@ -49,9 +50,12 @@ struct HomeAssistantEntity {
     }
 
     /// - Parameter availability: The topics that must all be `online`.
-    func configuration(availability: [String], classes found: HomeAssistantClasses.Choice) -> [UInt8] {
+    func configuration(availability: [String], classes found: HomeAssistantClasses.Choice, meaning: SeriesMeaning)
+        -> [UInt8]
+    {
         var texts = [
-            "name": series.metric, "unique_id": "covey_" + id, "state_topic": stateTopic, "availability_mode": "all",
+            "name": meaning.name ?? series.metric, "unique_id": "covey_" + id, "state_topic": stateTopic,
+            "availability_mode": "all",
         ]
 
         texts["device_class"] = found.device

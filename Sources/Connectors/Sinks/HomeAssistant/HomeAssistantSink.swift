@@ -1,3 +1,4 @@
+import Catalogue
 package import ConnectorKit
 import Decoders
 import Devices
@@ -146,7 +147,8 @@ package actor HomeAssistantSink: SessionSink {
         let kind = kinds[series] ?? HomeAssistantEntity.Kind(item.value)
         kinds[series] = kind
         let entity = HomeAssistantEntity(series, kind: kind, gateway: owner)
-        let choice = classes.of(series, kind: kind, isSum: context.traits.sums.contains(series.metric))
+        let meaning = context.traits.meaning(series, kind == .number)
+        let choice = classes.of(series, kind: kind, meaning: meaning)
         // A peer may have published a newer value, and Home Assistant would take the fall of a counter for a new meter.
         let isDoubtful = owner == nil && context.traits.hasPeers && choice.isTotal && (!isNews || item.time < startedAt)
         var messages = isDoubtful ? [] : [(entity.stateTopic, entity.state(of: item))]
@@ -157,7 +159,7 @@ package actor HomeAssistantSink: SessionSink {
             messages.append(
                 (
                     "\(prefix)/\(entity.component)/covey/\(entity.id)/config",
-                    entity.configuration(availability: availability, classes: choice)
+                    entity.configuration(availability: availability, classes: choice, meaning: meaning)
                 ))
         }
         for (topic, payload) in messages {

@@ -16,13 +16,16 @@ package struct AlarmChange: Hashable, Sendable {
     /// `is 1.5 °C, below 2`
     package let detail: String
     var measurement: Measurement?
+    /// What people call the series.
+    var title: String?
 
     var metric: String { AlarmRule.metric(name: rule.name, subject: series) }
     /// The command to send; empty for none.
     var command: [String] { isActive ? rule.command : rule.clearCommand }
 
     package var text: String {
-        let subject = series == rule.absence ? "" : series + " "
+        let name = title.map { "\($0) (\(series))" } ?? series
+        let subject = series == rule.absence ? "" : name + " "
         return "\(isActive ? "ALARM" : "cleared") \(rule.name): \(subject)\(detail)"
     }
 

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// Whether an alarm is active, and why.
@@ -54,6 +55,7 @@ struct AlarmEvidence: Sendable {
     /// `true` if the alarm was beyond its limit when the sensor fell silent.
     private var wasBeyondLimit = false
     private var window = Window()
+    private var timed: TimedWindow?
     var reader = Reader.thisGateway
     var missed: Missed?
 
@@ -65,8 +67,14 @@ struct AlarmEvidence: Sendable {
     func accepts(_ reading: Observation) -> Bool { !hasReading || heardAt - CurrentValues.tolerance <= reading.time }
 
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
-    mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, now: Duration) {
+    mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
+        if reading.series.unit != source.series.unit { clearWindow() }
         hear(reading)
+        if rule.aggregate.followsTime {
+            if timed == nil { timed = TimedWindow(rule, meaning: step.rules.meaning(of: source), at: heardAt) }
+            timed?.add(reading.number, at: heardAt)
+            return advance(to: heardAt, by: rule)
+        }
         guard var number = reading.number else { return }
         if let length = rule.window {
             guard let aggregate = window.add(number, at: heardAt, length: length, rule.aggregate), aggregate.isFinite
@@ -76,9 +84,24 @@ struct AlarmEvidence: Sendable {
         if rule.isViolated(by: number, isActive: false) {
             violatedSince = violatedSince ?? heardAt
         } else if let since = violatedSince.take(), mayBeMissed, heardAt - since >= rule.hold {
-            missed = Missed(detail: detail(rule, isBeyond: true), measurement: measurement, since: since, endedAt: now)
+            missed = Missed(
+                detail: detail(rule, isBeyond: true), measurement: measurement(rule), since: since, endedAt: step.now)
         }
         value = number
+    }
+
+    /// Moves a window that follows the values through time. A part of the window proves only that a sum is too large.
+    mutating func advance(to time: Duration, by rule: AlarmRule) {
+        guard let (number, isWhole) = timed?.result(at: time), number.isFinite,
+            isWhole || number > rule.above ?? .infinity
+        else { return }
+        value = number
+        violatedSince = rule.isViolated(by: number, isActive: false) ? violatedSince ?? time : nil
+    }
+
+    /// Gets the end of the value, or a sign that it still holds.
+    mutating func follow(_ news: Observation) {
+        if news.kind == .ended { timed?.add(nil, at: news.time) } else { timed?.confirm(at: news.time) }
     }
 
     mutating func repeated(at time: Duration) {
@@ -104,12 +127,15 @@ struct AlarmEvidence: Sendable {
 
     /// Compares the last value with the limits of a rule that has replaced `old`.
     mutating func adapt(to rule: AlarmRule, from old: AlarmRule, now: Duration) {
-        if rule.window != old.window || rule.aggregate != old.aggregate { clearWindow() }
+        if rule.window != old.window || rule.aggregate != old.aggregate || rule.threshold != old.threshold {
+            clearWindow()
+        }
         violatedSince = isViolated(rule) ? violatedSince ?? now : nil
     }
 
     mutating func clearWindow() {
         window = Window()
+        timed = nil
         value = nil
         violatedSince = nil
     }
@@ -142,11 +168,11 @@ struct AlarmEvidence: Sendable {
     }
 
     func detail(_ rule: AlarmRule, isBeyond: Bool) -> String {
-        rule.detail(of: value.map { ($0, source.series.unit) }, isBeyond: isBeyond)
+        rule.detail(of: value.map { ($0, rule.unit(ofSeriesIn: source.series.unit)) }, isBeyond: isBeyond)
     }
 
-    var measurement: AlarmChange.Measurement? {
-        value.map { AlarmChange.Measurement(value: $0, unit: source.series.unit, time: heardAt) }
+    func measurement(_ rule: AlarmRule) -> AlarmChange.Measurement? {
+        value.map { AlarmChange.Measurement(value: $0, unit: rule.unit(ofSeriesIn: source.series.unit), time: heardAt) }
     }
 
     /// A violation that the holder may have missed. It is returned once.

@@ -1,3 +1,4 @@
+import Catalogue
 import Duties
 import Model
 
@@ -159,6 +160,7 @@ struct AlarmMachine: Sendable {
     /// - Parameter duties: Those of the rules that match the series.
     mutating func observe(_ reading: Observation, for duties: [DutyID], _ step: inout Step) {
         let isHandedOver = !step.rules.isSite && reading.origin == .peer
+        if reading.kind.isConfirmation || reading.kind == .ended { follow(reading, for: duties) }
         guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
         for index in watches.indices where duties.contains(watches[index].duty) {
             let rule = watches[index].rule
@@ -185,8 +187,16 @@ struct AlarmMachine: Sendable {
             // The value of a condition may come later in the same message, so that the next tick decides.
             let decides = owns(index, step) && !rule.hasConditions
             watches[index].alarms[place].evidence.observe(
-                reading, by: rule, mayBeMissed: !decides && step.index.alarm(key) == nil, now: step.now)
+                reading, by: rule, mayBeMissed: !decides && step.index.alarm(key) == nil, step)
             if decides { evaluate(place, in: index, at: reading.time, &step) }
+        }
+    }
+
+    private mutating func follow(_ news: Observation, for duties: [DutyID]) {
+        for index in watches.indices
+        where watches[index].rule.aggregate.followsTime && duties.contains(watches[index].duty) {
+            guard let place = watches[index].places[news.source.description] else { continue }
+            watches[index].alarms[place].evidence.follow(news)
         }
     }
 
@@ -226,6 +236,11 @@ struct AlarmMachine: Sendable {
 
     mutating func tick(_ values: CurrentValues, _ step: inout Step) {
         for index in watches.indices where watches[index].rule.hasConditions { updateConditions(index, values, step) }
+        for (index, rule) in watches.map(\.rule).enumerated() where rule.aggregate.followsTime {
+            for place in watches[index].alarms.indices {
+                watches[index].alarms[place].evidence.advance(to: step.now, by: rule)
+            }
+        }
         guard step.isInformed || !step.rules.isSite else { return }
         for (entry, alarm) in step.index.alarms { checkSubject(of: alarm, raisedBy: entry.author, &step) }
         for watch in watches.indices where owns(watch, step) {
@@ -281,7 +296,8 @@ struct AlarmMachine: Sendable {
             watches[watch].conditions.admits(missed, by: rule)
         {
             let change = AlarmChange(
-                rule: rule, series: key.subject, isActive: true, detail: missed.detail, measurement: missed.measurement)
+                rule: rule, series: key.subject, isActive: true, detail: missed.detail, measurement: missed.measurement,
+                title: step.rules.catalogue.title(of: source.series, on: source.board))
             announcer.raise(change, key, of: source, as: .beyondLimit, &step)
         }
         guard step.rules.isSite || reconcileWithRing(place, in: watch, at: time, &step) else { return }
@@ -299,7 +315,8 @@ struct AlarmMachine: Sendable {
         }
         let change = AlarmChange(
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
-            measurement: verdict == .silent ? nil : evidence.measurement)
+            measurement: verdict == .silent ? nil : evidence.measurement(rule),
+            title: step.rules.catalogue.title(of: source.series, on: source.board))
         if verdict == .normal {
             announcer.clear(change, key, &step)
         } else {
@@ -350,7 +367,7 @@ struct AlarmMachine: Sendable {
     /// Raises the alarm that no series has matched a rule with `silent`.
     private mutating func checkAbsence(_ watch: Int, _ step: inout Step) {
         let rule = watches[watch].rule
-        guard let silence = rule.silence, watches[watch].alarms.isEmpty,
+        guard let silence = rule.silence, watches[watch].alarms.isEmpty, !rule.hasRetiredSeries,
             step.contact.heardUntil(now: step.now) - watches[watch].since > silence
         else { return }
         let key = key(rule.absence, watch, step)
@@ -385,7 +402,7 @@ struct AlarmMachine: Sendable {
         let rule = watches[watch].rule
         if key.subject == rule.absence {
             let detail: String
-            if rule.silence == nil {
+            if rule.silence == nil || rule.hasRetiredSeries {
                 detail = "\(rule.series.pattern) is not watched for silence any more"
             } else if !watches[watch].alarms.isEmpty {
                 detail = "a sensor matching \(rule.series.pattern) now reports"

@@ -11,7 +11,7 @@ struct Window: Sendable {
 
     private var steps: [Step] = []
 
-    /// `nil` for a change while the values cover less than half of the window.
+    /// `nil` for a change while the values cover less than half of the window, and for the aggregates of a ``TimedWindow``.
     mutating func add(_ value: Double, at time: Duration, length: Duration, _ aggregate: AlarmRule.Aggregate) -> Double?
     {
         if steps.last.map({ time - $0.start >= length / 20 }) ?? true { steps.append(Step(start: time, first: value)) }
@@ -31,6 +31,7 @@ struct Window: Sendable {
         case .change:
             let span = time - steps[0].start
             return span >= length / 2 ? (value - steps[0].first) * (length / span) : nil
+        case .average, .increase, .starts, .known, .timeOn, .timeAbove, .timeBelow: return nil
         }
     }
 }

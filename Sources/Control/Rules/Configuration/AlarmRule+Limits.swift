@@ -39,11 +39,32 @@ extension AlarmRule {
         guard let (number, unit) = value else { return "sends again" }
         let amount = Self.text(of: number) + (unit.map { " " + $0 } ?? "")
         let state =
-            window.map { "\(isPast ? "had" : "has") a \(aggregate.rawValue) of \(amount) in \($0.text)" }
+            window.map { "\(isPast ? "had" : "has") \(phrase(for: amount)) in \($0.text)" }
             ?? "\(isPast ? "was" : "is") \(amount)"
         guard isBeyond else { return state }
         if let above, number > above { return "\(state), above \(Self.text(of: above))" }
         return state + (below.map { ", below \(Self.text(of: $0))" } ?? "")
+    }
+
+    private func phrase(for amount: String) -> String {
+        switch aggregate {
+        case .mean, .min, .max, .change: "a \(aggregate.rawValue) of \(amount)"
+        case .average, .increase: "an \(aggregate.rawValue) of \(amount)"
+        case .starts: "\(amount) starts"
+        case .known: "a known share of \(amount)"
+        case .timeOn: "been on for \(amount)"
+        case .timeAbove: "been over \(Self.text(of: threshold)) for \(amount)"
+        case .timeBelow: "been under \(Self.text(of: threshold)) for \(amount)"
+        }
+    }
+
+    /// The unit of the value that is compared.
+    func unit(ofSeriesIn unit: String?) -> String? {
+        switch aggregate {
+        case .timeOn, .timeAbove, .timeBelow: "s"
+        case .starts, .known: nil
+        case .mean, .min, .max, .change, .average, .increase: unit
+        }
     }
 
     /// `true` if both watch the same values, so that timers and windows may go on after a change from one to the other.

@@ -1,3 +1,4 @@
+import Catalogue
 package import Model
 
 /// One `[[alarm]]`. Each series that matches has an alarm of its own.
@@ -7,6 +8,13 @@ package struct AlarmRule: Hashable, Sendable {
         case mean, min, max
         /// The rate of change, per window.
         case change
+        // These follow the values through time, and mean what they mean in queries.
+        case average, increase, starts, known
+        case timeOn = "time_on"
+        case timeAbove = "time_above"
+        case timeBelow = "time_below"
+
+        var followsTime: Bool { ![.mean, .min, .max, .change].contains(self) }
     }
 
     /// Raw values are the words of the configuration and of notifications.
@@ -43,6 +51,10 @@ package struct AlarmRule: Hashable, Sendable {
     /// `nil` compares each value.
     package var window: Duration?
     package var aggregate = Aggregate.mean
+    /// The limit of `time_above` and `time_below`.
+    package var threshold = 0.0
+    /// It ignores these devices, and watches their successors in their place.
+    var retirements = Retirements()
     /// Names of `[[notify]]` elements.
     package var notify: [String] = []
     /// The time between two notifications of an alarm that nobody has acknowledged; `nil` for one only.
@@ -70,7 +82,30 @@ package struct AlarmRule: Hashable, Sendable {
     /// The keys of shared state that its limits are read from.
     package var limitKeys: [String] { [aboveKey, belowKey].compactMap(\.self) }
 
+    package var switchesDevice: Bool { !command.isEmpty || !clearCommand.isEmpty }
+
     package func matches(_ candidate: Series) -> Bool {
-        candidate.device != .alarms && series.matches(candidate) && !except.contains { $0.matches(candidate) }
+        guard candidate.device != .alarms, !retirements.contains(candidate.device),
+            !except.contains(where: { $0.matches(candidate) })
+        else { return false }
+        return series.matches(candidate)
+            || retirements.predecessors(of: candidate.device).contains { device in
+                let former = Series(device: device, metric: candidate.metric)
+                return series.matches(former) && !except.contains { $0.matches(former) }
+            }
+    }
+
+    /// `true` if its pattern fits a device, whatever the metric.
+    func mayMatch(_ device: DeviceID) -> Bool {
+        let pattern = series.pattern
+        let slashes = pattern.indices.filter { pattern[$0] == "/" } + [pattern.endIndex]
+        return slashes.contains { Glob(String(pattern[..<$0])).matches(device.rawValue) }
+    }
+
+    /// `true` if it may have no series because their devices are retired for good.
+    package var hasRetiredSeries: Bool {
+        retirements.all.keys.contains {
+            mayMatch($0) && retirements.contains(retirements.successors(of: $0).last ?? $0)
+        }
     }
 }

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Duties
 package import Model
 
@@ -40,8 +41,21 @@ package struct RuleSet: Sendable {
     package var exists: @Sendable (SiteSeries) -> Bool = { _ in true }
     /// Returns `true` for a device of this gateway whose series belong to the site, and not to this board.
     package var isOfSite: @Sendable (DeviceID) -> Bool = { _ in true }
+    private(set) var catalogue = Catalogue(gateway: "")
 
     package init() {}
+
+    /// An alarm that switches a device goes on with a retired sensor. It may have been added after the retirement.
+    package mutating func adopt(_ catalogue: Catalogue) {
+        self.catalogue = catalogue
+        for place in alarms.indices where !alarms[place].rule.switchesDevice {
+            alarms[place].rule.retirements = catalogue.retirements
+        }
+    }
+
+    func meaning(of source: SiteSeries) -> SeriesMeaning {
+        catalogue.meaning(of: source.series, on: source.board).meaning
+    }
 
     /// The keys of shared state that the rules read, each as `BUCKET/KEY`.
     package var stateKeys: [String] {

@@ -1,3 +1,4 @@
+import Catalogue
 import Duties
 import Model
 
@@ -165,13 +166,14 @@ struct DerivationMachine: Sendable {
             return Condition(
                 .inputAmbiguous, rule.name, "derived \(rule.name) \(effect), as several boards have \(input)")
         }
-        guard rule.function.toleratesGaps, owns(index, values, step), isTrusted(rule, values, step) else { return nil }
-        let units = Set(found.flatMap(\.sources).compactMap(\.series.unit)).sorted()
-        if units.count > 1 {
-            let text =
-                "derived \(rule.name) has no result, as its inputs have the units \(units.joined(separator: " and "))"
-            return Condition(.inputMissing, rule.name, text)
+        guard owns(index, values, step), isTrusted(rule, values, step) else { return nil }
+        let usable = found.flatMap(\.sources)
+        if rule.function != .energy, converted(usable, for: rule, values) == nil {
+            let units = Set(usable.compactMap(\.series.unit)).sorted().joined(separator: " and ")
+            return Condition(
+                .inputMissing, rule.name, "derived \(rule.name) has no result, as its inputs have the units \(units)")
         }
+        guard rule.function.toleratesGaps else { return nil }
         let isEarly = step.awaitsFirstReading(
             since: derivations[index].since, for: rule.maximumAge, unless: .inputMissing, rule.name)
         let missing = found.filter { name, sources in
@@ -213,7 +215,9 @@ struct DerivationMachine: Sendable {
         derivations[index].integratedUntil = max(start, time)
         guard rule.function == .energy, time > start, let inputs = inputs(of: rule, at: start, values) else { return }
         let end = inputs.reduce(time) { min($0, $1.time + rule.maximumAge) }
-        let kilowatts = inputs.reduce(0) { $0 + ($1.number ?? 0) / ($1.series.unit == "kW" ? 1 : 1000) }
+        let kilowatts = inputs.reduce(0) {
+            $0 + ($1.number ?? 0) / (UnitConversion(from: "kW", to: $1.series.unit)?.factor ?? 1000)
+        }
         derivations[index].pending += kilowatts * ((end - start) / .seconds(3600))
     }
 
@@ -222,8 +226,25 @@ struct DerivationMachine: Sendable {
         let usable = rule.inputs.map { sources(of: $0, for: rule, at: time, values) }.compactMap {
             $0.count == 1 && $0[0].number != nil ? $0[0] : nil
         }
-        guard rule.function.toleratesGaps else { return usable.count == rule.inputs.count ? usable : nil }
-        return usable.isEmpty || Set(usable.compactMap(\.series.unit)).count > 1 ? nil : usable
+        guard rule.function.toleratesGaps ? !usable.isEmpty : usable.count == rule.inputs.count else { return nil }
+        return rule.function == .energy ? usable : converted(usable, for: rule, values)
+    }
+
+    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies. Returns `nil` if the
+    /// units measure different things. A sum accepts units that Covey does not know.
+    private func converted(_ inputs: [Observation], for rule: DerivedSeries, _ values: CurrentValues) -> [Observation]?
+    {
+        let unit = rule.inputs.lazy.flatMap { values[$0] }.compactMap(\.newest?.series.unit).first
+        let result = inputs.map { input in
+            guard input.series.unit != unit, let number = input.number,
+                let conversion = UnitConversion(from: input.series.unit, to: unit)
+            else { return input }
+            let series = Series(device: input.series.device, metric: input.series.metric, unit: unit)
+            return Observation(source: SiteSeries(series), value: .number(conversion(number)), time: input.time)
+        }
+        let units = Set(result.compactMap(\.series.unit))
+        let kinds = rule.function.toleratesGaps ? units : Set(units.compactMap(UnitConversion.quantity))
+        return kinds.count > 1 ? nil : result
     }
 
     /// A mean stands in for a sensor, so it must not make a value of unknown age look current.

@@ -1,3 +1,4 @@
+import Catalogue
 import Duties
 import Model
 
@@ -49,8 +50,12 @@ struct Interests: Sendable {
     mutating func setRules(_ rules: RuleSet) {
         let inputs =
             rules.controls.compactMap(\.series) + rules.derived.flatMap(\.rule.inputs) + rules.comparisons.map(\.series)
-        own = rules.alarms.map {
-            Interest(kind: $0.rule.hasThreshold ? .values : .silence, text: $0.rule.series.pattern)
+        own = rules.alarms.map(\.rule).flatMap { rule in
+            let retired = rule.retirements.all.keys.filter(rule.mayMatch).sorted()
+            let successors = retired.compactMap { rule.retirements.successors(of: $0).last }
+            return ([rule.series.pattern] + successors.map { "\($0)/*" }).map {
+                Interest(kind: rule.hasThreshold ? .values : .silence, text: $0)
+            }
         }
         own += Set(inputs).sorted().map { Interest(kind: .input, text: $0) }
         matches = [:]

@@ -43,7 +43,7 @@ func chunk(_ lines: [UInt8], notes: [String]) -> [UInt8] {
 
 extension GatewayParts {
     var clockAndOwners: (clock: ClockTable, owners: LogOwners) {
-        get async { await gateway.read { [node, name] in ($0.ring.clock, $0.owners(node: node, name: name)) } }
+        get async { await gateway.read { [node, context] in ($0.ring.clock, context.owners(of: $0, node: node)) } }
     }
 }
 

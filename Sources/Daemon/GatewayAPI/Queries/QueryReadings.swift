@@ -15,6 +15,8 @@ actor QueryReadings {
     private let request: QueryRequest
     /// The gateways whose readings are wanted; `nil` for all.
     private let nodes: Set<NodeID>?
+    /// Readings that peers are not asked for.
+    private let known: [LogID: OffsetRanges]
     private let mail: QueryMail
     private let id: UInt64
     private var random = SystemRandomNumberGenerator()
@@ -34,7 +36,9 @@ actor QueryReadings {
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { parts.threads.queries.asUnownedSerialExecutor() }
 
-    init(parts: GatewayParts, request: QueryRequest, nodes: Set<NodeID>?) throws(ControlError) {
+    init(parts: GatewayParts, request: QueryRequest, nodes: Set<NodeID>?, except known: [LogID: OffsetRanges] = [:])
+        throws(ControlError)
+    {
         let mail = QueryMail()
         guard let id = parts.queries.add(mail) else {
             throw ControlError(
@@ -45,6 +49,7 @@ actor QueryReadings {
         self.parts = parts
         self.request = request
         self.nodes = nodes
+        self.known = known
         pager = QueryPager(from: request.since)
     }
 
@@ -72,15 +77,14 @@ actor QueryReadings {
         }
     }
 
-    /// A plan for the readings that are not asked of peers.
-    func ownPlan(from: Milliseconds?, to: Milliseconds?) async -> QueryPlan {
-        await plan(from: from, to: to, newestFirst: false, limit: .max, begun().ownScope)
-    }
+    /// The readings that are not asked of peers.
+    func ownScope() async -> LocalScope { await begun().ownScope }
 
     private func begun() async -> ClusterQuery {
         if let query { return query }
         let nodes = nodes
         let elsewhere = await parts.gateway.read { $0.cluster?.remoteRanges(of: nodes) ?? [] }
+            .compactMap { $0.subtracting(known[$0.log.log]) }
         let wish = QueryWish(
             globs: request.globs, from: request.since, to: request.until, newestFirst: request.limit != nil)
         let begun = ClusterQuery(wish, elsewhere: elsewhere, limit: limit ?? .max)

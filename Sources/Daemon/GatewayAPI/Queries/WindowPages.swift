@@ -1,138 +1,126 @@
-import Environment
+import Catalogue
+import ControlAPI
 import GatewayCore
 import GatewayRuntime
+import GatewayStatus
 import GatewayTasks
-import History
 import Model
 import Posix
-import RingLog
+import Settings
+import Statistics
 import Threads
 
-/// The answer of a query for windows. Each page is one ``WindowTable``, with the readings of this disk and then those of peers.
+/// The lines of the answer to a query for windows.
 actor WindowPages {
-    private enum Stage {
-        case between
-        case own(WindowScan)
-        case peers(WindowTable)
+    private enum Form {
+        case windows
+        /// A single series does not repeat its name.
+        case chart(namesSeries: Bool)
     }
 
-    /// A damaged block may have a note for each of its readings.
-    private static let noteLimit = 32
+    /// Of series that are named in notes.
+    private static let noteLimit = 8
 
     private let parts: GatewayParts
-    private let format: WindowFormat
-    private let peers: QueryReadings
-    /// The times that no page has had.
-    private var rest: Range<Milliseconds>
-    /// Where the next page will probably be full. Work behind its real end is wasted.
-    private var expectedEnd: Milliseconds?
-    private var stage = Stage.between
-    private var remote: ArraySlice<QueryReading> = []
-    private var notes: [String] = []
-    private var noteCount = 0
-    /// Readings of peers that belong to an earlier page.
-    private var late = 0
-    private var isDone = false
+    private let rows: WindowRows
+    private let choice: AggregateChoice
+    private let form: Form
+    private var hasNotedApproximation = false
+    /// The first unit of each series, and the series that have had another one too.
+    private var units: [SeriesIdentity: String?] = [:]
+    private var divided: Set<SeriesIdentity> = []
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { parts.threads.queries.asUnownedSerialExecutor() }
 
-    /// - Parameter peers: It must leave out the readings of this disk.
-    init(_ format: WindowFormat, times: Range<Milliseconds>, peers: QueryReadings, parts: GatewayParts) {
-        self.format = format
-        rest = times
-        self.peers = peers
+    init(_ request: WindowRequest, of query: QueryRequest, nodes: Set<NodeID>?, parts: GatewayParts)
+        throws(ControlError)
+    {
         self.parts = parts
+        var subject = WindowRows.Subject(globs: query.globs, nodes: nodes)
+        let limits = ValueLimits(above: request.above, below: request.below)
+        let windows: TimeWindows
+        do { choice = try AggregateChoice(request.aggregates, limits: limits) } catch {
+            throw ControlError(.badRequest, error.message)
+        }
+        switch request.division {
+        case .every(let length, let name):
+            guard let zone = name == nil ? ZoneFiles.local : name.flatMap(ZoneFiles.named) else {
+                throw ControlError(
+                    .badRequest, "time_zone= names no known zone", hint: "write one such as Europe/Berlin")
+            }
+            do { windows = try TimeWindows(length, zone: zone) } catch {
+                throw ControlError(.badRequest, error.message)
+            }
+            form = .windows
+        case .steps(let length, let series):
+            windows = TimeWindows(length: length, origin: query.since ?? Milliseconds(0))
+            subject.names = series
+            form = .chart(namesSeries: series.count > 1)
+        }
+        rows = try WindowRows(
+            WindowQuery(
+                windows, choice, limits: limits, since: query.since, until: query.until, now: parts.clock.stamp.wall),
+            of: subject, parts: parts)
     }
 
     func next() async throws -> [UInt8]? {
-        if isDone { return nil }
-        let pause = parts.clock.now.advanced(by: QueryReadings.silence)
-        while parts.clock.now < pause {
-            try Task.checkCancellation()
-            if let lines = try await advance() { return chunk(lines, notes: exchange(&notes, with: [])) }
-            // Other queries have the same thread.
-            await Task.yield()
+        guard let page = try await rows.next() else { return nil }
+        let owners = await parts.clockAndOwners.owners
+        let site = parts.context.names.name
+        var notes = page.notes
+        var bytes: [UInt8] = []
+        for row in page.rows {
+            if case .chart = form, choice == .standard, !row.hasNumbers { continue }
+            var json = JSONWriter(reserving: 256)
+            json.object { write(row, owner: owners[row.storer], site: site, to: &$0) }
+            bytes += json.bytes
+            bytes.append(UInt8(ascii: "\n"))
+            notes += remarks(on: row)
         }
-        return chunk([], notes: exchange(&notes, with: []))
+        return chunk(bytes, notes: notes)
     }
 
-    /// Returns the lines of a page when it is complete.
-    private func advance() async throws -> [UInt8]? {
-        switch exchange(&stage, with: .between) {
-        case .between:
-            let times = rest.lowerBound..<min(expectedEnd ?? rest.upperBound, rest.upperBound)
-            let owners = await parts.clockAndOwners.owners
-            let plan = await peers.ownPlan(from: times.lowerBound, to: times.upperBound)
-            let table = WindowTable(format.wish, times: times)
-            stage = .own(WindowScan(table, plan: plan, index: parts.history) { owners[$0].node })
-        case .own(var scan):
-            var damage: [DamagedRange] = []
-            let progress = scan.step(on: parts.disk) { faults in
-                damage = faults.damage
-                add(faults.notes)
-            }
-            if !damage.isEmpty { await parts.gateway.handle(.damageFound(damage)) }
-            if case .needsPlan(let ranges) = progress {
-                let times = scan.table.times
-                scan.resume(
-                    with: await parts.gateway.read { core in
-                        core.ring.queryPlan(
-                            from: times.lowerBound, to: times.upperBound, newestFirst: false, limit: .max
-                        ) {
-                            .only(ranges[$0]?.ranges ?? [])
-                        }
-                    })
-            }
-            if case .done = progress { stage = .peers(scan.table) } else { stage = .own(scan) }
-        case .peers(var table):
-            let owners = await parts.clockAndOwners.owners
-            guard try await addRemote(to: &table, owners) else {
-                stage = .peers(table)
-                return nil
-            }
-            finish(table.times)
-            return format.lines(of: table, owners: owners)
+    private func write(_ row: WindowRow, owner: LogOwners.Owner, site: String?, to json: inout JSONWriter) {
+        let series = row.identity.series
+        var isChart = false
+        json.member("t", row.window.lowerBound.rawValue)
+        switch form {
+        case .windows:
+            json.member("end_t", row.window.upperBound.rawValue)
+            json.member("device", series.device.rawValue)
+            json.member("metric", series.metric)
+        case .chart(let namesSeries):
+            isChart = true
+            if namesSeries { json.member("device", series.device.rawValue) }
+            if namesSeries { json.member("metric", series.metric) }
         }
-        return nil
+        if let unit = series.unit { json.member("unit", unit) }
+        if !isChart {
+            json.member("gateway", row.identity.board == nil ? site ?? owner.name : owner.name)
+            json.member("node", owner.node.description)
+        }
+        row.writeValues(choice, asChart: isChart, to: &json)
     }
 
-    /// Adds one page of the peers' readings at most. Returns `true` when the table has all of them.
-    private func addRemote(to table: inout WindowTable, _ owners: LogOwners) async throws -> Bool {
-        if remote.isEmpty {
-            guard let page = try await peers.next() else { return true }
-            remote = page.readings[...]
-            notes += page.notes
+    private func remarks(on row: WindowRow) -> [String] {
+        var remarks: [String] = []
+        let series = row.identity.series
+        if row.isApproximate, !exchange(&hasNotedApproximation, with: true) {
+            remarks.append(
+                "some rows are approximate, as only whole hours are kept of their readings: the first is \(series) at \(row.window.lowerBound.iso8601)"
+            )
         }
-        while let entry = remote.first {
-            if entry.reading.time < table.times.lowerBound {
-                late += 1
-            } else if !table.addInOrder(entry.reading.stored, at: entry.reading.time, of: owners[entry].node) {
-                return true
-            }
-            remote.removeFirst()
+        let name = SeriesIdentity(Series(device: series.device, metric: series.metric), board: row.identity.board)
+        guard let first = units[name] else {
+            units[name] = .some(series.unit)
+            return remarks
         }
-        return false
-    }
-
-    private func finish(_ times: Range<Milliseconds>) {
-        let wasFull = times.upperBound != expectedEnd
-        rest = times.upperBound..<rest.upperBound
-        isDone = rest.isEmpty
-        if isDone, late > 0 {
-            notes.append("\(late) readings arrived after a later window had begun and are not counted")
+        if first != series.unit, divided.count < Self.noteLimit, divided.insert(name).inserted {
+            let names = [first, series.unit].map { $0 ?? "no unit" }
+            remarks.append(
+                "\(series) has readings in \(names[0]) and in \(names[1]), which cannot be converted and have rows of their own"
+            )
         }
-        // The first page may begin at the dawn of time.
-        let (length, isHuge) = times.upperBound.rawValue.subtractingReportingOverflow(times.lowerBound.rawValue)
-        expectedEnd =
-            wasFull && !isDone && !isHuge && length < 1 << 40
-            ? format.wish.windows.window(of: Milliseconds(times.upperBound.rawValue + 2 * length)).upperBound : nil
-    }
-
-    private func add(_ faults: [String]) {
-        notes += faults.prefix(max(Self.noteLimit - noteCount, 0))
-        if noteCount <= Self.noteLimit, noteCount + faults.count > Self.noteLimit {
-            notes.append("more readings are missing")
-        }
-        noteCount += faults.count
+        return remarks
     }
 }

@@ -1,3 +1,4 @@
+import Catalogue
 import ClusterLink
 import ControlAPI
 import Environment
@@ -12,7 +13,9 @@ import Model
 import Posix
 import RingLog
 import Settings
+import Statistics
 import TOMLConfiguration
+import Threads
 
 // The answers that a page needs of the other gateways, so that any gateway can show the whole site.
 
@@ -23,7 +26,18 @@ extension GatewayBackend {
         case .summary: .success(await summary())
         case .devices: .success(await devices())
         case .messages(let device, let after): await messages(of: DeviceID(device), after: after)
+        case .declarations(let hash):
+            .success([parts.context.sharedCatalogue.declarations.encoded].first { $0.stableHash != hash } ?? [])
+        case .statistics(let question): await answer(statistics: question)
+        case .dependents(let device): .success(await dependentsDocument(of: DeviceID(device)))
         }
+    }
+
+    private func answer(statistics question: [UInt8]) async -> PeerCalls.Answer {
+        let hours = parts.hours.snapshot?.hours
+        let answer = await Task(executorPreference: parts.threads.queries) { try? await hours?.answer(question) }.value
+        return answer.map { .success($0) }
+            ?? .failure(ControlError(.unavailable, "there are no hourly statistics here"))
     }
 
     /// - Parameter gateway: `nil` for this one.

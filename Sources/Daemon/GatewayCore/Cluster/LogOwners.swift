@@ -20,6 +20,7 @@ package struct LogOwners: Sendable {
     package let own: Owner
     private let others: [LogID: Owner]
     private let members: [Owner]
+    private var former: [NodeID: String] = [:]
 
     init(own: Owner, others: [LogID: Owner], members: [Owner]) {
         self.own = own
@@ -30,14 +31,30 @@ package struct LogOwners: Sendable {
     /// The owner with that node id, also if its readings are not in this ring.
     package subscript(_ node: NodeID) -> Owner {
         if node == own.node { return own }
-        return members.first { $0.node == node } ?? others.values.first { $0.node == node }
-            ?? Owner(node: node, name: "")
+        let known = members.first { $0.node == node } ?? others.values.first { $0.node == node }
+        return named(known ?? Owner(node: node, name: ""))
+    }
+
+    /// The same, with the names of gateways that the cluster has forgotten.
+    package func naming(_ former: [NodeID: String]) -> LogOwners {
+        var owners = self
+        owners.former = former
+        return owners
+    }
+
+    private func named(_ owner: Owner) -> Owner {
+        owner.name.isEmpty ? Owner(node: owner.node, name: former[owner.node] ?? "") : owner
+    }
+
+    /// The gateways that were members.
+    package var forgotten: [Owner] {
+        former.filter { node, _ in !all.contains { $0.node == node } }.map { Owner(node: $0.key, name: $0.value) }
     }
 
     /// This gateway and all other members.
     package var all: [Owner] { [own] + members }
 
-    package subscript(_ log: LogID) -> Owner { others[log] ?? own }
+    package subscript(_ log: LogID) -> Owner { others[log].map(named) ?? own }
 }
 
 extension GatewayCore {

@@ -54,7 +54,8 @@ extension GatewayCore {
         if stored.contains(where: { $0.reading.series.device == .alarms }) { uploadable.isUrgent = true }
         commits.countStored(stored.count, now: now)
         cluster?.statusPublisher.note(stored, now: now)
-        let fresh = maintenance.downsampling == nil ? stored : stored.filter { !$0.reading.series.isDownsampled }
+        let hasWindows = maintenance.downsampling != nil || stored.contains(where: \.reading.series.isUploadWindow)
+        let fresh = hasWindows ? stored.filter { !$0.reading.series.isDownsampled } : stored
         for reading in fresh { latest.note(reading, now: now) }
         if !fresh.isEmpty { directives.append(.stored(fresh)) }
         if stored.count > announced {

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Environment
 package import Model
 
@@ -43,6 +44,11 @@ package actor Device {
         if let confirmation = state.confirm(sample) { report([confirmation]) }
     }
 
+    /// See ``DeviceState/lastSample(of:stored:)``.
+    package func lastSample(of metric: String, stored: [Reading]) -> Double? {
+        state.lastSample(of: metric, stored: stored)
+    }
+
     private func reported(_ outcome: DeviceOutcome) -> DeviceOutcome {
         if !outcome.sourceReports.isEmpty { report(outcome.sourceReports) }
         return outcome
@@ -70,6 +76,9 @@ package actor Device {
 
     /// See ``DeviceState/retainedReadings``.
     package var retainedReadings: [Reading] { state.retainedReadings }
+
+    /// See ``DeviceState/traits``.
+    package var traits: [String: SeriesTraits] { state.traits }
 
     package var status: DeviceStatus { state.status }
 }

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Environment
 package import Model
 
@@ -25,6 +26,7 @@ package struct DeviceState: Sendable {
     private var hasDecoded = false
     private var times = MessageTimes()
     private var source: SourceWatch
+    private var declared: DeclaredTraits
     /// Retained values of series that have no reading yet, by slot.
     private var retained: [Int: Reading] = [:]
     /// Number of messages that lacked each configured path, while the path has never had a value.
@@ -47,6 +49,7 @@ package struct DeviceState: Sendable {
         self.pressure = pressure
         createdAt = now
         source = SourceWatch(id, policy)
+        declared = DeclaredTraits(rules: policy.rules)
         series = SeriesTable(device: id, budget: budget)
         bucket = policy.quota.map { TokenBucket($0) }
     }
@@ -56,6 +59,7 @@ package struct DeviceState: Sendable {
         if policy.quota != self.policy.quota { bucket = policy.quota.map { TokenBucket($0) } }
         self.policy = policy
         source.adopt(policy)
+        declared.replace(rules: policy.rules)
         mixing = nil
         series.forgetSenders()
     }
@@ -76,6 +80,7 @@ package struct DeviceState: Sendable {
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
             let rules = input.rules.apply(to: &decoded)
+            declared.add(decoded.traits, rules: input.rules)
             if input.message.isRetained {
                 remember(decoded, input.stamp)
             } else {
@@ -116,6 +121,7 @@ package struct DeviceState: Sendable {
             defer { outcome.ends.append(outcome.readings.count) }
             var value = Measurement(metric: sample.metric, unit: sample.unit, value: sample.value)
             let rule = policy.rules.rule(for: sample.metric)
+            declared.add(sample.traits, rules: [])
             do throws(Rejection) { try rule?.convert(&value) } catch {
                 note(error, &outcome, now)
                 continue
@@ -135,6 +141,18 @@ package struct DeviceState: Sendable {
             }
         }
         return finished(outcome, now)
+    }
+
+    /// The number that the driver has sent for the last reading of a metric; `nil` if there is none.
+    ///
+    /// - Parameter stored: The newest readings of this device on the disk, which may be of an earlier process.
+    package func lastSample(of metric: String, stored: [Reading]) -> Double? {
+        let name = policy.rules.storedName(of: metric)
+        let last = [name, metric].lazy.compactMap { name in
+            series.latest(metric: name) ?? stored.last { $0.series.metric == name }
+        }.first
+        guard let last, case .number(let number) = last.value else { return nil }
+        return policy.rules.rule(for: metric)?.reverted(number, unit: last.series.unit) ?? number
     }
 
     /// Compares a value that the driver has read again with the last reading. Returns `nil` if they differ, as a limit may have
@@ -455,6 +473,14 @@ package struct DeviceState: Sendable {
 
     /// Retained values of series that have no reading yet.
     package var retainedReadings: [Reading] { retained.values.sorted { $0.series < $1.series } }
+
+    /// What is declared about each metric that has had a reading since the start.
+    package var traits: [String: SeriesTraits] {
+        let readings = series.slots.compactMap(\.latest)
+        return Dictionary(readings.map { ($0.series.metric, declared.traits(of: $0, changes: source.declarations)) }) {
+            $1
+        }
+    }
 
     package var seriesCount: Int { series.slots.count }
 

@@ -45,4 +45,7 @@ package struct ChangeDeclarations: Hashable, Sendable {
         if let declared = (renaming ?? rules.rule(for: metric))?.isSentOnChange { return declared }
         return decoders.contains { $0.includes(renaming?.pattern.pattern ?? metric, value) }
     }
+
+    /// The name that the decoder has given to a stored metric.
+    func decodedName(of metric: String) -> String { rules.first { $0.rename == metric }?.pattern.pattern ?? metric }
 }

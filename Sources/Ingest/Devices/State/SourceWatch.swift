@@ -62,7 +62,7 @@ struct SourceWatch: Sendable {
 
     private let device: DeviceID
     private var sleeps = false
-    private var declarations = ChangeDeclarations()
+    private(set) var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
     private var failedReads = 0
     private var heardAt: Microseconds?

@@ -1,3 +1,4 @@
+package import Catalogue
 package import Model
 
 /// Converts, checks and thins out the values of the metrics that match a pattern, in the order of its members.
@@ -14,18 +15,25 @@ package struct ValueRule: Hashable, Sendable {
     /// A number is stored if it differs from the last stored one by more than this; other values, if they differ.
     package var deadband: Double?
     package var minimumInterval: Duration?
-    /// `nil` leaves it to the decoder.
-    package var isSentOnChange: Bool?
+    /// What the rule says about the meaning of the values. Its unit is also the one in which new values are stored.
+    package var traits = SeriesTraits()
 
     package init(_ pattern: String) {
         self.pattern = Glob(pattern)
+    }
+
+    /// `nil` leaves it to the decoder.
+    package var isSentOnChange: Bool? {
+        get { traits.isSentOnChange }
+        set { traits.isSentOnChange = newValue }
     }
 
     /// Equal on all gateways with the same rule.
     package var fingerprint: String {
         let numbers = [scale, offset, minimum, maximum, deadband, minimumInterval?.inSeconds].map { "\($0 ?? .nan)" }
         let words = map.map { "\($0.key)=\($0.value)" }.sorted() + (isSentOnChange.map { ["on_change=\($0)"] } ?? [])
-        return ([pattern.pattern, rename ?? "", unit ?? ""] + numbers + words).joined(separator: " ")
+        let conversion = traits.unit.map { ["convert_to=\($0)"] } ?? []
+        return ([pattern.pattern, rename ?? "", unit ?? ""] + numbers + words + conversion).joined(separator: " ")
     }
 
     func convert(_ measurement: inout Measurement) throws(Rejection) {
@@ -40,8 +48,18 @@ package struct ValueRule: Hashable, Sendable {
             measurement.value = .number(number)
             // The device's unit is wrong for a scaled value.
             measurement.unit = unit ?? (scale.magnitude == 1 ? measurement.unit : nil)
+            if let target = traits.unit, let conversion = UnitConversion(from: measurement.unit, to: target) {
+                measurement.value = .number(conversion(number))
+                measurement.unit = target
+            }
         }
         if let rename { measurement.metric = rename }
+    }
+
+    /// The number that this rule converts to a stored one. A stored number in another unit is from before the rule.
+    func reverted(_ stored: Double, unit storedUnit: String?) -> Double {
+        guard let conversion = UnitConversion(from: storedUnit, to: unit) else { return stored }
+        return (conversion(stored) - offset) / scale
     }
 
     private func number(of measurement: Measurement) throws(Rejection) -> Double? {
@@ -79,6 +97,17 @@ extension [ValueRule] {
     /// The rule with exactly this name, or else the first that matches.
     package func rule(for metric: String) -> ValueRule? {
         first { $0.pattern.pattern == metric } ?? first { $0.pattern.matches(metric) }
+    }
+
+    /// What the rules say about the metric that is stored under this name.
+    package func traits(ofStored metric: String) -> SeriesTraits {
+        guard let rule = first(where: { $0.rename == metric }) ?? rule(for: metric) else { return SeriesTraits() }
+        var traits = rule.traits
+        // Earlier readings without a unit have the same scale only if the rule has none.
+        if rule.scale == 1, rule.offset == 0 { traits.impliedUnit = rule.unit }
+        traits.unit = traits.unit ?? rule.unit
+        if rule.deadband != nil { traits.isSentOnChange = traits.isSentOnChange ?? true }
+        return traits
     }
 
     /// The name under which a metric is stored.

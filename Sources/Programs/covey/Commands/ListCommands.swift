@@ -23,7 +23,8 @@ func list(
 
 struct DevicesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "devices", abstract: "The state of all devices, configured and discovered.")
+        commandName: "devices", abstract: "The state of all devices, configured and discovered.",
+        subcommands: [RetireCommand.self, ReplaceCommand.self, SeriesCommand.self])
 
     @OptionGroup var daemon: DaemonOptions
 

@@ -1,11 +1,12 @@
 import ArgumentParser
+import Catalogue
 import Console
 import ControlAPI
 import ControlClient
-import History
 import Model
-import Settings
 import RingTools
+import Settings
+import Statistics
 
 struct QueryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -29,16 +30,23 @@ struct QueryCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Print one line per series and window of this length (5min, 1h, 1d) instead of the readings.",
+            "Print one line per series and window of this length (5min, 1h, 1d, \"1 month\") instead of the readings.",
             valueName: "duration"))
     var every: String?
 
     @Option(
         help: ArgumentHelp(
-            "With --every: values to print per window, separated by commas: count, min, max, mean, first, last "
-                + "(default: mean,min,max,count). The mean of flags is the share that was true.",
+            "With --every: values to print per window, separated by commas. Weighted by time: average, lowest, highest, "
+                + "increase, time_on, starts, time_above, time_below, known. Of the readings: count, min, max, mean, first, last. "
+                + "Default: what fits each series in a table, and mean,min,max,count in files.",
             valueName: "list"))
     var aggregate: String?
+
+    @Option(parsing: .unconditional, help: ArgumentHelp("With --every: the limit of time_above.", valueName: "number"))
+    var above: Double?
+
+    @Option(parsing: .unconditional, help: ArgumentHelp("With --every: the limit of time_below.", valueName: "number"))
+    var below: Double?
 
     @Option(
         help: ArgumentHelp(
@@ -75,6 +83,10 @@ struct QueryCommand: ParsableCommand {
             throw ValidationError("--limit cannot be combined with --every: narrow the range with --since")
         }
         if aggregate != nil, every == nil { throw ValidationError("--aggregate needs --every") }
+        for case (let name, let limit?) in [("--above", above), ("--below", below)] {
+            if every == nil { throw ValidationError("\(name) needs --every") }
+            if !limit.isFinite { throw ValidationError("\(name) must be a number") }
+        }
         if format != .spreadsheet, wide || locale != nil {
             throw ValidationError("\(wide ? "--wide" : "--locale") needs --format spreadsheet")
         }
@@ -82,34 +94,48 @@ struct QueryCommand: ParsableCommand {
 
     func run() throws {
         let now = Milliseconds.now
-        let (windows, aggregates) = try windowsAndAggregates()
         var request = try range.request(now: now, limit: limit, gateways: gateway)
+        let windows = try windowQuery(for: request, now: now)
         // Days of a zone without a name are computed here.
-        if let every, let windows, case let zone = windows.areLocalDays ? SystemZone.name : nil,
-            zone != nil || !windows.areLocalDays
+        if let every, let windows, case let zone = windows.windows.areLocalDays ? SystemZone.name : nil,
+            zone != nil || !windows.windows.areLocalDays, dataDir == nil
         {
-            request.windows = .every(every, aggregates: aggregates.map(\.rawValue).joined(separator: ","), zone: zone)
+            request.windows = WindowRequest(
+                .every(every, zone: zone), aggregates: windows.choice.text, above: above, below: below)
         }
-        let query = ReadingQuery(request: request, isForPerson: format == .table || format == .spreadsheet)
+        let query = ReadingQuery(
+            request: request, windows: windows, isForPerson: format == .table || format == .spreadsheet)
         let output = Output()
-        let sheet = try format == .spreadsheet ? spreadsheet(windows, aggregates, to: output) : nil
+        let aggregates = windows?.choice.aggregates(for: .sample) ?? []
+        let sheet = try format == .spreadsheet ? spreadsheet(windows?.windows, aggregates, to: output) : nil
         let file = dataDir.map(RingFile.init(directory:))
         let source = { try file.map { try StoppedRing($0) as any ReadingSource } ?? daemon.client }
         if let windows {
             try query.run(
-                source,
-                WindowPrinter(windows, aggregates, format, to: output, sheet: sheet, terminal: .current, now: now), now)
+                source, WindowPrinter(windows, format, to: output, sheet: sheet, terminal: .current, now: now), now)
         } else {
             try query.run(source, ReadingPrinter(format, to: output, sheet: sheet, terminal: .current, now: now), now)
         }
     }
 
-    private func windowsAndAggregates() throws(Failure) -> (TimeWindows?, [Aggregate]) {
-        do throws(WindowError) {
-            let windows = try every.map { (text) throws(WindowError) in try TimeWindows(text, zone: SystemZone()) }
-            // A text has no mean, so its column has the last value.
-            return (windows, try aggregate.map(Aggregate.list) ?? (wide ? [.mean, .last] : Aggregate.usual))
+    private func windowQuery(for request: QueryRequest, now: Milliseconds) throws(Failure) -> WindowQuery? {
+        guard let every else { return nil }
+        let limits = ValueLimits(above: above, below: below)
+        let windows: TimeWindows
+        var choice: AggregateChoice
+        do {
+            windows = try TimeWindows(every, zone: SystemZone())
+            choice = try AggregateChoice(aggregate, limits: limits)
         } catch { throw Failure(.usage, printable(error.message)) }
+        switch (choice, format) {
+        case (.standard, .table): choice = .automatic
+        case (.listed, _), (_, .json), (_, .jsonLines), (_, .table): break
+        // A text has no mean, so its column has the last value.
+        case (.standard, _): choice = .listed(wide ? [.mean, .last] : Aggregate.usual)
+        case (.automatic, _):
+            throw Failure(.usage, "a file needs the same columns for all series: list them in --aggregate")
+        }
+        return WindowQuery(windows, choice, limits: limits, since: request.since, until: request.until, now: now)
     }
 
     private func spreadsheet(_ windows: TimeWindows?, _ aggregates: [Aggregate], to output: Output) throws
@@ -128,7 +154,8 @@ struct QueryCommand: ParsableCommand {
         }
         return SpreadsheetWriter(
             try SpreadsheetLocale.chosen(option: locale), to: output, isWide: wide,
-            aggregates: windows == nil ? nil : aggregates, mergesAggregates: aggregate == nil)
+            aggregates: windows == nil ? nil : aggregates,
+            mergesAggregates: aggregate == nil && above == nil && below == nil)
     }
 }
 
@@ -165,132 +192,5 @@ struct RangeOptions: ParsableArguments {
             throw Failure(.usage, "--since (\(LocalTime(since).full)) is in the future")
         }
         return QueryRequest(globs: globs.map(Glob.init), since: since, until: until, limit: limit, gateways: gateways)
-    }
-}
-
-/// Reads the requested readings from any source and passes them on as they arrive.
-struct ReadingQuery {
-    let request: QueryRequest
-    /// `true` if an empty result is reported in words.
-    let isForPerson: Bool
-
-    func run(
-        _ open: () throws -> any ReadingSource, _ consumer: some ReadingConsumer, _ now: Milliseconds
-    ) throws {
-        var consumer = consumer
-        defer { Progress.end() }
-        do {
-            let source = try open()
-            try source.read(request, begin: { try consumer.begin() }) { line in
-                try consumer.consume(line)
-                Progress.update { source.progress(consumer, request, now: now) }
-            }
-            Progress.end()
-            try consumer.end()
-            if consumer.count == 0, consumer.notes.failure == nil {
-                try reportNoMatch(source, isWhole: !consumer.notes.wasNoted)
-            }
-        } catch let failure as Failure {
-            Progress.end()
-            // Readings that arrived before the failure stay valid: the JSON array is closed, then the failure is
-            // reported.
-            try consumer.end()
-            throw consumer.notes.failure ?? failure
-        }
-        if let failure = consumer.notes.failure { throw failure }
-    }
-
-    /// Reports an empty result. It is an error only if the request could not match anything, else a valid answer.
-    ///
-    /// - Parameter isWhole: `true` if all gateways that may have readings were asked.
-    private func reportNoMatch(_ source: any ReadingSource, isWhole: Bool) throws {
-        let globs = request.globs.map(\.pattern)
-        let complaints = try source.names().messagesForUnmatched(about: globs)
-        // This gateway does not know the names of devices that only other gateways have. A name is certainly wrong only
-        // if they were searched, too, over all of time.
-        let isAlone = try source.isAlone()
-        let isCertain = isAlone || (isWhole && request.since == nil && request.until == nil)
-        if isCertain, !complaints.isEmpty, complaints.count == globs.count {
-            throw Failure(.usage, complaints.joined(separator: "; "))
-        }
-        if isAlone, let until = request.until, let oldest = try source.oldest(), until <= oldest {
-            throw Failure(
-                .usage,
-                "--until (\(LocalTime(until).full)) is before the oldest reading held (\(LocalTime(oldest).full))")
-        }
-        if isForPerson {
-            printMessage(request.since == nil && request.until == nil ? "no readings" : "no readings in that time")
-        }
-        complaints.forEach(printMessage)
-    }
-}
-
-/// The source of a query's readings: a daemon, or the ring file of a stopped gateway.
-protocol ReadingSource {
-    /// Calls `begin` once there is an answer, then `line` with the JSON of each reading, oldest first, and of each note
-    /// about the stream.
-    func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void) throws
-    /// Devices and series that may be queried.
-    func names() throws -> KnownNames
-    /// `true` if there are no other gateways that may have readings.
-    func isAlone() throws -> Bool
-    /// The time of the oldest reading held; `nil` if there is none or it is unknown.
-    func oldest() throws -> Milliseconds?
-    /// The progress of a query, in words.
-    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: Milliseconds) -> String
-}
-
-extension DaemonClient: ReadingSource {
-    func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void) throws {
-        Progress.begin("waiting for the daemon")
-        var hasBegun = false
-        do {
-            try lines(
-                request.target,
-                begin: {
-                    hasBegun = true
-                    try begin()
-                }, line: line)
-        } catch let failure as Failure where failure.code == .usage && !hasBegun && request.windows != nil {
-            // An older gateway knows no windows. They are then computed from its readings.
-            var plain = request
-            plain.windows = nil
-            try lines(plain.target, begin: begin, line: line)
-        }
-    }
-
-    func names() throws -> KnownNames { try KnownNames(self) }
-
-    func isAlone() throws -> Bool { try document("/v1/peers").elements.isEmpty }
-
-    func oldest() throws -> Milliseconds? {
-        try document("/v1/status")["ring"]?["oldest_t"]?.integer.map(Milliseconds.init)
-    }
-
-    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: Milliseconds) -> String {
-        var text = "\(grouped(printer.count)) readings"
-        guard let reached = printer.reached else { return text }
-        text += ", at \(LocalTime(reached).brief(now: now))"
-        guard let since = request.since else { return text }
-        let span = (request.until ?? now).rawValue - since.rawValue
-        let part = Double(reached.rawValue - since.rawValue) / Double(max(span, 1))
-        return text + " (\(Int(min(max(part, 0), 1) * 100)) %)"
-    }
-}
-
-extension QueryRequest {
-    /// The request target that asks a daemon for this query.
-    var target: String {
-        var others: [(name: String, value: String)] = []
-        if let since { others.append(("since", String(since.rawValue))) }
-        if let until { others.append(("until", String(until.rawValue))) }
-        if let limit { others.append(("limit", String(limit))) }
-        others += gateways.map { ("gateway", $0) }
-        if case .every(let length, let aggregates, let zone) = windows {
-            for case (let name, let value?) in [("every", length), ("aggregate", aggregates), ("time_zone", zone)] {
-                others.append((name, value))
-            }
-        }
-        return ControlClient.target("/v1/query", globs: globs.map(\.pattern), others)
     }
 }

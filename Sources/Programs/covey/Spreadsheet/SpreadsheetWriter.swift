@@ -1,6 +1,6 @@
 import Console
-import History
 import Model
+import Statistics
 
 /// Writes `--format spreadsheet`: a row for each reading or window, or with `--wide` a column for each series.
 final class SpreadsheetWriter {
@@ -43,7 +43,7 @@ final class SpreadsheetWriter {
         try wide?.add(locale.field(row.value), at: row.time, to: WideTable.Column(series, aggregate: nil))
     }
 
-    func add(_ row: WindowRow) throws {
+    func add(_ row: WindowLine) throws {
         let start = row.window.lowerBound
         guard wide != nil else { return try write(start, row.series, row.values.map(\.value), quality: []) }
         let values = row.values.filter { $0.value != nil }

@@ -1,6 +1,6 @@
 import Console
-import History
 import Model
+import Statistics
 
 /// Collects values in a column for each series and a row for each second. The heading needs all series, so the table
 /// stays in memory until the query has ended.

@@ -1,8 +1,8 @@
 import Console
-import History
 import Model
 import Posix
 import Settings
+import Statistics
 
 /// The time zone of this process, as the C library has it.
 struct SystemZone: WindowZone {

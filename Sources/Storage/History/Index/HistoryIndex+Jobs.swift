@@ -92,13 +92,3 @@ extension HistoryIndex {
         add(try writer.finish(clocks: files.flatMap(\.clocks).filter { known.insert($0).inserted }))
     }
 }
-
-extension SeriesPoint {
-    init(_ reading: Reading, at offset: Offset, clocks: ClockTable) {
-        let time = clocks.time(of: reading.stamp)
-        self.init(
-            offset: offset, time: time.time, value: reading.value,
-            quality: !time.isTrusted && reading.quality == .good ? .clockUnsynced : reading.quality,
-            deviceTime: reading.deviceTime)
-    }
-}

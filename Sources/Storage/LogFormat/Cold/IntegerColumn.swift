@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A column of integers. A ``Predictor`` guesses each integer from those before it, and only the errors are stored, in
 /// as few bits as possible. The writer tries all predictors and keeps the shortest result.
@@ -15,7 +15,7 @@ import Model
 /// |               |               | with form & 0x80, no error is negative, and they are not zigzag-encoded         |
 ///
 /// The low 4 bits of a form above 0 are the index in ``Predictor/kinds``, plus 1.
-enum IntegerColumn {
+package enum IntegerColumn {
     private static let sparse: UInt8 = 0x10
     private static let sloped: UInt8 = 0x20
     private static let divided: UInt8 = 0x40
@@ -64,7 +64,7 @@ enum IntegerColumn {
         bytes.append(contentsOf: writer.bytes)
     }
 
-    static func write(
+    package static func write(
         _ numbers: [Int64], isSteady: Bool = false, mayRise: Bool = false, to bytes: inout [UInt8]
     ) {
         var hint: Int64 = 0
@@ -218,7 +218,7 @@ enum IntegerColumn {
         return numbers
     }
 
-    static func read(_ count: Int, from reader: inout ByteReader) throws(FormatError) -> [Int64] {
+    package static func read(_ count: Int, from reader: inout ByteReader) throws(FormatError) -> [Int64] {
         var hint: Int64 = 0
         return try read(count, hint: &hint, from: &reader)
     }

@@ -29,6 +29,13 @@ extension QueryPlan {
         }
     }
 
+    /// Keeps the blocks for which `isWanted` returns `true`. It gets their times if those are certain.
+    package mutating func keep(where isWanted: (LogID, Range<Offset>, ClosedRange<Milliseconds>?) -> Bool) {
+        candidates.removeAll {
+            !isWanted($0.log, $0.range, $0.isTrusted ? $0.earliest...max($0.earliest, $0.latest) : nil)
+        }
+    }
+
     /// Removes the blocks whose readings are all at `end` or later. Then removes the first blocks, which hold about so many
     /// readings, and returns a plan for them.
     package mutating func removeFirst(readings: Int, before end: Milliseconds) -> QueryPlan {

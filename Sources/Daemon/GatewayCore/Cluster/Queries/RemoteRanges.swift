@@ -34,6 +34,14 @@ package struct RemoteRanges: Hashable, Sendable {
         self.log = log
         self.holders = holders
     }
+
+    /// `nil` if nothing is left.
+    package func subtracting(_ offsets: OffsetRanges?) -> RemoteRanges? {
+        guard let offsets else { return self }
+        let rest = holders.map { Holder(node: $0.node, ranges: $0.ranges.subtracting(offsets), standing: $0.standing) }
+        return rest.allSatisfy(\.ranges.isEmpty)
+            ? nil : RemoteRanges(log: log, holders: rest.filter { !$0.ranges.isEmpty })
+    }
 }
 
 extension Cluster {

@@ -3,10 +3,10 @@ package import Model
 /// The least, the greatest and the mean of finite numbers. Flags count as 1 and 0.
 package struct NumberSummary: Sendable {
     package private(set) var count = 0
-    private(set) var least = Double.infinity
-    private(set) var greatest = -Double.infinity
+    package private(set) var least = Double.infinity
+    package private(set) var greatest = -Double.infinity
     /// `true` while all were flags. The least and the greatest are then flags, too.
-    private(set) var areFlags = true
+    package private(set) var areFlags = true
     // Compensated summation (Neumaier): the mean of a million readings of 0.1 is 0.1.
     private var roughSum = 0.0
     private var error = 0.0
@@ -17,7 +17,7 @@ package struct NumberSummary: Sendable {
 
     package init() {}
 
-    init(count: Int, least: Double, greatest: Double, sum: Double, areFlags: Bool) {
+    package init(count: Int, least: Double, greatest: Double, sum: Double, areFlags: Bool) {
         self.count = count
         self.least = least
         self.greatest = greatest
@@ -26,7 +26,13 @@ package struct NumberSummary: Sendable {
         scaledSum = sum * Self.scale
     }
 
-    var sum: Double { roughSum + error }
+    /// For numbers whose sum may overflow.
+    package init(count: Int, least: Double, greatest: Double, mean: Double, areFlags: Bool) {
+        self.init(count: count, least: least, greatest: greatest, sum: mean * Double(count), areFlags: areFlags)
+        scaledSum = mean * Self.scale * Double(count)
+    }
+
+    package var sum: Double { roughSum + error }
 
     /// Ignores texts.
     @inline(__always)

@@ -3,25 +3,24 @@ import LogFormat
 package import Model
 package import RingLog
 
-/// Fills a ``WindowTable`` with the readings of this disk, in steps of bounded work. It takes summaries from the index where they
-/// lie within one window, points from the index at the borders of windows, and from the ring what no file has.
-package struct WindowScan {
+/// Fills a ``PointTable`` with the readings of this disk, in steps of bounded work. It takes them from the index, and from the ring
+/// what no file has.
+package struct PointScan {
     package enum Progress {
         case working
-        /// The ring has moved or evicted these readings. Pass a new plan for them to ``WindowScan/resume(with:)``.
+        /// The ring has moved or evicted these readings. Pass a new plan for them to ``PointScan/resume(with:)``.
         case needsPlan([LogID: OffsetRanges])
         case done
     }
 
-    private typealias OpenFile = (reader: IndexReader, log: LogID, offsets: OffsetRanges)
+    private typealias OpenFile = (reader: IndexReader, offsets: OffsetRanges)
 
     /// About so many are decoded in one step.
     private static let stepReadings = 65_536
 
-    package private(set) var table: WindowTable
+    package private(set) var table: PointTable
     private let index: HistoryIndex
-    private let owner: (LogID) -> NodeID
-    private let empty: WindowTable
+    private let empty: PointTable
     private let plan: QueryPlan
     /// The next one is last.
     private var files: [(file: IndexFile, offsets: OffsetRanges)] = []
@@ -33,13 +32,12 @@ package struct WindowScan {
     private var overwritten: [LogID: OffsetRanges] = [:]
 
     /// - Parameter plan: For the table's times, oldest first.
-    package init(_ table: WindowTable, plan: QueryPlan, index: HistoryIndex, owner: @escaping (LogID) -> NodeID) {
+    package init(_ table: PointTable, plan: QueryPlan, index: HistoryIndex) {
         self.table = table
         empty = table
         self.plan = plan
         rest = plan
         self.index = index
-        self.owner = owner
         begin()
     }
 
@@ -52,6 +50,7 @@ package struct WindowScan {
         overwritten = [:]
         openFile = nil
         rest.exclude(Dictionary(files.map { ($0.file.log, $0.offsets) }) { $0.union($1) })
+        rest.keep(where: empty.mayWant)
     }
 
     /// Blocks the thread.
@@ -73,10 +72,10 @@ package struct WindowScan {
         guard part.blocks > 0 else {
             return overwritten.isEmpty ? .done : .needsPlan(exchange(&overwritten, with: [:]))
         }
-        let (faults, missed) = part.forEach(on: disk, where: empty.wish.selection.matches) { log, offset, reading in
+        let (faults, missed) = part.forEach(on: disk, where: empty.selection.matches) { log, offset, reading in
             let point = SeriesPoint(reading, at: offset, clocks: part.clocks)
             guard table.times.contains(point.time) else { return }
-            table.add(CollectionOfOne(point), of: table.source(reading.series, owner(log)), in: log)
+            table.add(CollectionOfOne(point), of: table.source(reading.series, in: log))
         }
         overwritten.merge(missed) { $0.union($1) }
         report(faults)
@@ -86,27 +85,26 @@ package struct WindowScan {
     package mutating func resume(with plan: QueryPlan) { rest = plan }
 
     private mutating func open(_ file: IndexFile, _ offsets: OffsetRanges) throws(FileFault) {
-        guard file.times.overlaps(table.times) else { return }
+        guard file.times.overlaps(table.times), table.mayWant(file.log, file.offsets, file.times) else { return }
         let reader = try IndexReader(file.name, in: index.folder)
-        let roots = try reader.roots(of: file, empty.wish.selection)
-        nodes = roots.reversed().map { ($0.node, table.source($0.series, owner(file.log))) }
-        openFile = (reader, file.log, offsets)
+        let roots = try reader.roots(of: file, empty.selection)
+        nodes = roots.reversed().map { ($0.node, table.source($0.series, in: file.log)) }
+        openFile = (reader, offsets)
     }
 
     private mutating func readNodes(of file: OpenFile) throws(FileFault) {
         var decoded = 0
         while decoded < Self.stepReadings {
             guard let (node, source) = nodes.popLast() else { return openFile = nil }
-            guard node.times.overlaps(table.times) else { continue }
+            guard table.wants(node.offsets, node.times, of: source) else { continue }
             let isHeld = file.offsets.contains(node.offsets)
-            if isHeld, table.add(summaryOf: node, of: source) { continue }
             guard isHeld || !file.offsets.intersection(node.offsets).isEmpty else { continue }
             if node.height > 0 {
                 nodes += try file.reader.children(of: node).reversed().map { ($0, source) }
             } else {
                 let points = try file.reader.points(of: node)
                 table.add(
-                    isHeld ? points : points.filter { file.offsets.contains($0.offset) }, of: source, in: file.log)
+                    isHeld ? points : points.filter { file.offsets.contains($0.offset) }, of: source)
                 decoded += points.count
             }
         }

@@ -1,11 +1,13 @@
-import History
 import Model
+import Statistics
 
 /// The aggregates of one series in one window.
-struct WindowRow {
+struct WindowLine {
     let window: Range<Milliseconds>
     let series: WindowSeries
     let values: [(aggregate: Aggregate, value: JSONValue?)]
+    /// The line as the gateway has written it.
+    let json: [UInt8]
 
     static func csvHeader(_ aggregates: [Aggregate]) -> String {
         (["time", "t", "end_t", "device", "metric", "unit", "gateway", "node"] + aggregates.map(\.rawValue))
@@ -38,48 +40,23 @@ struct WindowRow {
         if let unit = series.unit, !unit.isEmpty { line += ",unit=" + ReadingRow.escaped(unit, ",= ") }
         return line + " " + fields.joined(separator: ",") + " \(window.lowerBound.rawValue)000000"
     }
-
-    var json: [UInt8] {
-        var json = JSONWriter(reserving: 256)
-        json.object { json in
-            json.key("t")
-            json.integer(window.lowerBound.rawValue)
-            json.key("end_t")
-            json.integer(window.upperBound.rawValue)
-            let names = [
-                ("device", series.device), ("metric", series.metric), ("unit", series.unit),
-                ("gateway", series.gateway), ("node", series.node),
-            ]
-            for case (let name, let text?) in names {
-                json.key(name)
-                json.string(text)
-            }
-            for (aggregate, value) in values {
-                json.key(aggregate.rawValue)
-                switch value {
-                case .number(let text)?: json.raw(text.utf8)
-                case .flag(let flag)?: json.flag(flag)
-                case .text(let text)?: json.string(text)
-                default: json.null()
-                }
-            }
-        }
-        return json.bytes
-    }
 }
 
-extension WindowRow {
+extension WindowLine {
     /// `nil` unless the line is a window.
-    init?(_ json: JSONValue, _ aggregates: [Aggregate]) {
+    ///
+    /// - Parameter aggregates: `nil` for those that the line has.
+    init?(_ line: ArraySlice<UInt8>, _ json: JSONValue, _ aggregates: [Aggregate]?) {
+        let aggregates = aggregates ?? Aggregate.allCases.filter { json[$0.rawValue] != nil }
         guard let start = json["t"]?.integer, let end = json["end_t"]?.integer, start <= end else { return nil }
         self.init(
             window: Milliseconds(start)..<Milliseconds(end), series: WindowSeries(json),
-            values: aggregates.map { ($0, json[$0.rawValue].flatMap { $0 == .null ? nil : $0 }) })
+            values: aggregates.map { ($0, json[$0.rawValue].flatMap { $0 == .null ? nil : $0 }) }, json: Array(line))
     }
 }
 
 /// One metric of one device at one gateway.
-struct WindowSeries: Hashable, Comparable {
+struct WindowSeries: Hashable {
     let device: String
     let metric: String
     let unit: String?
@@ -98,12 +75,4 @@ struct WindowSeries: Hashable, Comparable {
 
     /// The gateway's name, or the start of its node id if the name is unknown.
     var gatewayText: String { gateway.isEmpty ? String(node.prefix(8)) : gateway }
-
-    static func < (left: WindowSeries, right: WindowSeries) -> Bool {
-        if left.device != right.device { return left.device < right.device }
-        if left.metric != right.metric { return left.metric < right.metric }
-        if left.node != right.node { return left.node < right.node }
-        if left.gateway != right.gateway { return left.gateway < right.gateway }
-        return (left.unit ?? "") < (right.unit ?? "")
-    }
 }

@@ -1,0 +1,67 @@
+package import Model
+
+/// The end of a device's service.
+package struct Retirement: Hashable, Sendable {
+    package let time: Milliseconds
+    /// The device that continues its history from ``time`` on.
+    package let successor: DeviceID?
+
+    package init(at time: Milliseconds, successor: DeviceID? = nil) {
+        self.time = time
+        self.successor = successor
+    }
+
+    /// The form in which gateways share it.
+    package var json: String {
+        var json = JSONWriter()
+        json.object { json in
+            json.key("t")
+            json.integer(time.rawValue)
+            guard let successor else { return }
+            json.key("successor")
+            json.string(successor.rawValue)
+        }
+        return String(decoding: json.bytes, as: UTF8.self)
+    }
+
+    package init?(json text: String) {
+        guard let json = JSONValue(Array(text.utf8)), let time = json["t"]?.integer, time.magnitude < 1 << 53 else {
+            return nil
+        }
+        self.init(at: Milliseconds(time), successor: json["successor"]?.string.flatMap { DeviceID(validating: $0) })
+    }
+}
+
+/// The devices that are out of service, and their successors.
+package struct Retirements: Hashable, Sendable {
+    package let all: [DeviceID: Retirement]
+    private let predecessors: [DeviceID: DeviceID]
+
+    package init(_ all: [DeviceID: Retirement] = [:]) {
+        self.all = all
+        // Two separated gateways may have given one successor to two devices. The earlier order holds.
+        let ordered = all.sorted { ($0.value.time, $0.key) < ($1.value.time, $1.key) }
+        predecessors = Dictionary(ordered.compactMap { old, end in end.successor.map { ($0, old) } }) { first, _ in
+            first
+        }
+    }
+
+    package subscript(device: DeviceID) -> Retirement? { all[device] }
+
+    package func contains(_ device: DeviceID) -> Bool { !all.isEmpty && all[device] != nil }
+
+    /// The devices whose history this one continues, the latest first.
+    package func predecessors(of device: DeviceID) -> [DeviceID] { chain(from: device) { predecessors[$0] } }
+
+    /// The devices that continue the history of this one, the earliest first.
+    package func successors(of device: DeviceID) -> [DeviceID] {
+        chain(from: device) { old in all[old]?.successor.flatMap { predecessors[$0] == old ? $0 : nil } }
+    }
+
+    /// Separated gateways may also have closed a circle.
+    private func chain(from device: DeviceID, next: (DeviceID) -> DeviceID?) -> [DeviceID] {
+        var chain: [DeviceID] = []
+        while let found = next(chain.last ?? device), found != device, !chain.contains(found) { chain.append(found) }
+        return chain
+    }
+}

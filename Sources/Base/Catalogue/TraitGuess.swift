@@ -1,0 +1,91 @@
+import Model
+
+/// What the name and the unit of a series suggest. Every declaration outranks it.
+struct TraitGuess {
+    private let series: Series
+    private let metric: String
+    private let words: Set<String>
+
+    init(_ series: Series) {
+        self.series = series
+        metric = series.metric.lowercased()
+        let hasLowercase = series.metric.contains(where: \.isLowercase)
+        let spaced = series.metric.map { $0.isUppercase && hasLowercase ? " \($0)" : "\($0)" }.joined().lowercased()
+        words = Set([metric, spaced].flatMap { $0.split { !$0.isLetter && !$0.isNumber } }.map(String.init))
+    }
+
+    var traits: SeriesTraits {
+        let quantity = quantity
+        return SeriesTraits(kind: kind(of: quantity), quantity: quantity, role: role)
+    }
+
+    private func has(_ parts: String...) -> Bool { parts.contains(where: metric.contains) }
+    private func hasWord(_ list: String...) -> Bool { !words.isDisjoint(with: list) }
+    private func deviceHas(_ part: String) -> Bool { series.device.rawValue.lowercased().contains(part) }
+
+    private var isStock: Bool { has("remaining", "capacity", "stored", "level", "tank") }
+    private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm") }
+
+    private var quantity: String? {
+        guard let unit = series.unit else { return nil }
+        switch UnitConversion.quantity(of: unit) {
+        case "energy": return isStock ? "energy_storage" : "energy"
+        case "volume":
+            if isStock { return "volume_storage" }
+            // A tank has the name of its medium, too.
+            if deviceHas("tank") || deviceHas("cistern") { return nil }
+            return ["gas", "water"].first { has($0) || deviceHas($0) }
+        case "distance": return isRain ? "precipitation" : nil
+        // Kelvin is also the colour of a lamp.
+        case "temperature": return unit == "K" ? nil : "temperature"
+        case "duration", "conductivity": return nil
+        case let quantity?: return quantity
+        case nil where unit == "%":
+            return ["humidity", "moisture", "battery"].first { has($0) } ?? (hasWord("soc") ? "battery" : nil)
+        case nil: return unit == "ppm" && has("co2") ? "carbon_dioxide" : nil
+        }
+    }
+
+    private func kind(of quantity: String?) -> SeriesKind {
+        if isAngle { return .angle }
+        if hasWord("setpoint", "target") { return .held }
+        guard accumulates(quantity) else { return .sample }
+        // Amounts of one period, and settings.
+        if has("yesterday", "period", "previous", "forecast") || hasWord("last", "max", "min", "limit") { return .held }
+        if hasWord("net") { return .netCounter }
+        let hasPeriod =
+            has("today", "daily", "weekly", "monthly", "yearly", "session", "event") || hasWord("day", "month")
+        return hasPeriod || isRain && !has("total") ? .resettingCounter : .counter
+    }
+
+    private var isAngle: Bool {
+        let isDirection = hasWord("direction", "dir", "bearing", "heading", "azimuth") || has("winddir")
+        return isDirection && (series.unit == "°" || series.unit == nil && has("wind"))
+    }
+
+    private func accumulates(_ quantity: String?) -> Bool {
+        // The rain of the last hour, or of the last 24, rises and falls.
+        if isRain, has("rate", "hour", "24", "1h", "intensity", "probability") { return false }
+        if let quantity { return ["energy", "reactive_energy", "gas", "water", "precipitation"].contains(quantity) }
+        guard !isStock else { return false }
+        guard let unit = series.unit else {
+            guard !has("power", "current", "volt", "factor", "rate", "flow") else { return false }
+            return hasWord("energy", "kwh", "pulses", "counter") || isRain
+        }
+        return UnitConversion.quantity(of: unit) == "volume" && hasWord("total", "counter", "meter", "consumption")
+    }
+
+    private var role: SeriesRole {
+        let last = metric.split { !$0.isLetter }.last ?? ""
+        let isAboutSensor =
+            hasWord("linkquality", "rssi", "snr", "uptime", "tamper", "heap", "wifi", "update")
+            || has("last_seen", "device_temperature") || ["online", "availability", "lwt"].contains(metric)
+            || last.hasPrefix("batt") || has("battery.", "battery_low", "battery_ok", "battery_state")
+        if isAboutSensor { return .diagnostic }
+        if has("apparent", "reactive", "factor", "external", "setpoint", "calibration") { return .other }
+        let isMain =
+            has("moisture", "temperature", "humidity", "level", "leak", "contact", "smoke", "occupancy")
+            || last.hasSuffix("power") || last == "output"
+        return isMain ? .main : .other
+    }
+}

@@ -1,0 +1,108 @@
+import Catalogue
+import Model
+
+/// A sliding window for the aggregates that follow values through time. It has 60 steps, and takes a share of the oldest.
+struct TimedWindow: Sendable {
+    /// Times are seconds.
+    private struct Step: Sendable {
+        let number: Int64
+        var known = 0.0
+        /// The integral of the values, their time beyond the threshold, or their starts.
+        var amount = 0.0
+    }
+
+    private static let stepCount = 60.0
+    private static let usualHold = Duration.seconds(2 * 86_400)
+
+    private let aggregate: AlarmRule.Aggregate
+    private let threshold: Double
+    private let length: Double
+    private let longestHold: Double
+    private let since: Double
+    private var steps: [Step] = []
+    /// All time before it is in the steps.
+    private var position: Double
+    private var last: (value: Double, holdsUntil: Double)?
+    private var counter: CounterFilter?
+
+    init(_ rule: AlarmRule, meaning: SeriesMeaning, at time: Duration) {
+        aggregate = rule.aggregate
+        threshold = rule.aggregate == .timeOn ? 0 : rule.threshold
+        length = (rule.window ?? .seconds(1)).inSeconds
+        longestHold = (meaning.longestHold ?? Self.usualHold).inSeconds
+        since = time.inSeconds
+        position = since
+        if aggregate == .increase {
+            counter = CounterFilter(meaning.counterKind ?? .netCounter, rollover: meaning.rollover)
+        }
+    }
+
+    private var stepLength: Double { length / Self.stepCount }
+
+    /// - Parameter value: `nil` ends the last one.
+    mutating func add(_ value: Double?, at time: Duration) {
+        advance(to: time.inSeconds)
+        guard let value else { return last = last.map { ($0.value, position) } }
+        let place = place(of: position)
+        if aggregate == .starts, let last, last.value <= 0, value > 0 { steps[place].amount += 1 }
+        counter?.add(Levels.Level(value: value), hour: Int64(position / 3600), window: steps[place].number)
+        last = (value, position + longestHold)
+    }
+
+    /// The source has shown that the last value still holds.
+    mutating func confirm(at time: Duration) {
+        advance(to: time.inSeconds)
+        if let last, last.holdsUntil > position { self.last = (last.value, position + longestHold) }
+    }
+
+    /// `isWhole` is `false` while it has watched for less than its length. A sum may then be too small.
+    mutating func result(at time: Duration) -> (value: Double, isWhole: Bool)? {
+        advance(to: time.inSeconds)
+        var counter = counter
+        var sums = (known: 0.0, amount: 0.0)
+        for step in steps {
+            let share = min(1, (Double(step.number + 1) * stepLength - (position - length)) / stepLength)
+            sums.known += step.known * share
+            // A start is within the window or not.
+            let weight = aggregate == .starts ? share.rounded(.down) : share
+            sums.amount += (counter?.takeIncrease(of: step.number) ?? step.amount) * weight
+        }
+        let isWhole = position - since >= length
+        switch aggregate {
+        case .average: return position - since >= length / 2 && sums.known > 0 ? (sums.amount / sums.known, true) : nil
+        case .known: return (min(1, sums.known / length).rounded(digits: 9, of: 1), isWhole)
+        default: return sums.known > 0 || sums.amount > 0 ? (sums.amount, isWhole) : nil
+        }
+    }
+
+    private mutating func advance(to time: Double) {
+        position = max(position, time - length)
+        while let last, position < min(time, last.holdsUntil) {
+            let place = place(of: position)
+            let end = min(time, last.holdsUntil, max(Double(steps[place].number + 1) * stepLength, position.nextUp))
+            steps[place].known += end - position
+            steps[place].amount += amountPerSecond(of: last.value) * (end - position)
+            position = end
+        }
+        position = max(position, time)
+        while let first = steps.first, Double(first.number + 1) * stepLength <= position - length {
+            _ = counter?.takeIncrease(of: first.number)
+            steps.removeFirst()
+        }
+    }
+
+    private func amountPerSecond(of value: Double) -> Double {
+        switch aggregate {
+        case .average: value
+        case .timeOn, .timeAbove: value > threshold ? 1 : 0
+        case .timeBelow: value < threshold ? 1 : 0
+        default: 0
+        }
+    }
+
+    private mutating func place(of time: Double) -> Int {
+        let number = Int64((time / stepLength + 1e-6).rounded(.down))
+        if steps.last.map({ $0.number < number }) ?? true { steps.append(Step(number: number)) }
+        return steps.count - 1
+    }
+}

@@ -1,0 +1,57 @@
+package import Model
+
+/// A rule that reads a device.
+package struct Dependent: Hashable, Sendable {
+    /// Such as `control heating` or `control heating, through derived/air`.
+    package let text: String
+    package let switchesRelay: Bool
+
+    package init(_ text: String, switchesRelay: Bool) {
+        self.text = text
+        self.switchesRelay = switchesRelay
+    }
+}
+
+extension RuleSet {
+    /// The rules that would lack an input or their relay without the device. Alarms that only notify are left out, as they end
+    /// with it.
+    ///
+    /// - Parameter known: The series that the device has had.
+    package func dependents(on device: DeviceID, series known: [Series]) -> [Dependent] {
+        let isOfDevice = { (name: String) in name.hasPrefix(device.rawValue + "/") }
+        var found = readers(of: isOfDevice, relay: device.rawValue) { rule in
+            known.isEmpty ? rule.mayMatch(device) : known.contains(where: rule.matches)
+        }
+        var affected: [Series] = []
+        // A derived series may be the input of another.
+        while let next = derived.map(\.rule).first(where: { rule in
+            !affected.contains { $0.metric == rule.name }
+                && rule.inputs.contains { input in isOfDevice(input) || affected.contains { $0.description == input } }
+        }) {
+            let series = Series(device: .derived, metric: next.name)
+            affected.append(series)
+            found.append(Dependent("derived \(next.name)", switchesRelay: false))
+            found += readers(of: { $0 == series.description }, relay: nil) { $0.matches(series) }.map {
+                Dependent("\($0.text), through \(series)", switchesRelay: $0.switchesRelay)
+            }
+        }
+        return found
+    }
+
+    private func readers(of isInput: (String) -> Bool, relay: String?, watches: (AlarmRule) -> Bool) -> [Dependent] {
+        let controls = controls.filter { $0.series.map(isInput) == true || relay.map($0.devices.contains) == true }
+        let protected = relays.filter { other in
+            other.device != relay
+                && (other.protections.comparisons.contains { isInput($0.series) }
+                    || relay.map(other.protections.interlock.contains) == true)
+        }
+        let alarms = alarms.map(\.rule).filter { rule in
+            let targets = [rule.command.first, rule.clearCommand.first].compactMap(\.self)
+            return (rule.when + rule.unless).contains { isInput($0.series) }
+                || rule.switchesDevice && (watches(rule) || relay.map(targets.contains) == true)
+        }
+        return controls.map { Dependent("control \($0.name)", switchesRelay: true) }
+            + protected.map { Dependent("the protection of \($0.device)", switchesRelay: true) }
+            + alarms.map { Dependent("alarm \($0.name)", switchesRelay: $0.switchesDevice) }
+    }
+}

@@ -1,0 +1,176 @@
+import Catalogue
+import ControlAPI
+import Environment
+import GatewayControl
+import GatewayCore
+import GatewayRuntime
+import GatewaySetup
+import GatewayStatus
+import GatewayTasks
+import Logging
+import Model
+import Posix
+import RingLog
+import Rules
+import Statistics
+
+extension GatewayBackend {
+    /// `GET /v1/retired` lists the retired devices. `PUT /v1/retired/DEVICE` retires one, perhaps with `successor=` and `t=`, and
+    /// `DELETE` takes that back.
+    func retirement(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
+        var parameters = request.parameters
+        guard request.path.count > 1 else {
+            try parameters.finish()
+            guard request.method == "GET" else { return .methodNotAllowed("GET, HEAD") }
+            let all = parts.context.sharedCatalogue.retirements.all.sorted { $0.key < $1.key }
+            return .json {
+                $0.array { json in for (device, end) in all { json.object { Self.write(device, end, to: &$0) } } }
+            }
+        }
+        guard request.method == "PUT" || request.method == "DELETE" else { return .methodNotAllowed("PUT, DELETE") }
+        let device = try await knownDevice(request.path.dropFirst().joined(separator: "/"))
+        guard request.method == "PUT" else {
+            try parameters.finish()
+            guard parts.context.sharedCatalogue.retirements.contains(device) else {
+                throw ControlError(.notFound, "\(device) is not retired")
+            }
+            try await set(nil, of: device)
+            logger.notice("device \(device) is in service again, as requested")
+            return .json { $0.object { $0.member("device", device.rawValue) } }
+        }
+        let name = parameters.text("successor")
+        let time = try parameters.integer("t", in: 0...parts.clock.stamp.wall.rawValue + 60_000).map(Milliseconds.init)
+        try parameters.finish()
+        let successor: DeviceID? = if let name { try await knownDevice(name) } else { nil }
+        return try await retire(device, for: successor, at: time)
+    }
+
+    private func retire(_ device: DeviceID, for successor: DeviceID?, at time: Milliseconds?) async throws(ControlError)
+        -> ResourceResponse
+    {
+        if let successor { try check(successor, replacing: device) }
+        var notes: [String] = []
+        let dependents = await dependentsInCluster(of: device, notes: &notes)
+        let blocking = Set(dependents.filter(\.switchesRelay).map(\.text)).sorted()
+        guard blocking.isEmpty else {
+            throw ControlError(
+                .conflict, "a relay depends on \(device): \(blocking.joined(separator: "; "))",
+                hint: "first give these rules another device, or leave this one out with `except`")
+        }
+        notes += Set(dependents.map(\.text)).sorted().map {
+            "\($0) still reads \(device): change it in the configuration"
+        }
+        let readings = await newestReadings(of: device)
+        // A successor that was installed after the old device had failed continues from its first reading.
+        let last = successor == nil ? nil : readings.map { Milliseconds($0.time.rawValue + 1) }.max()
+        let earlier = parts.context.sharedCatalogue.retirements[device]?.time
+        let now = parts.clock.stamp.wall
+        let end = Retirement(at: time ?? min(last ?? now, earlier ?? now, now), successor: successor)
+        if let successor {
+            let metrics = Set(await newestReadings(of: successor).map(\.series.metric))
+            let missing = Set(readings.map(\.series.metric)).subtracting(metrics).sorted()
+            if !metrics.isEmpty, !missing.isEmpty {
+                let names = missing.prefix(5).joined(separator: ", ") + (missing.count > 5 ? " and others" : "")
+                notes.append(
+                    "\(successor) has not sent \(names); if it calls them otherwise, use `rename` in its `rules`")
+            }
+        }
+        try await set(end, of: device)
+        logger.notice("device \(device) is \(successor.map { "replaced by \($0)" } ?? "retired"), as requested")
+        return .json { json in
+            json.object { json in
+                Self.write(device, end, to: &json)
+                json.list("notes", notes)
+            }
+        }
+    }
+
+    private func check(_ successor: DeviceID, replacing device: DeviceID) throws(ControlError) {
+        let retirements = parts.context.sharedCatalogue.retirements
+        guard successor != device else { throw ControlError(.badRequest, "a device cannot replace itself") }
+        guard !retirements.contains(successor) else {
+            throw ControlError(.conflict, "\(successor) is retired", hint: "covey devices retire \(successor) --undo")
+        }
+        if let other = retirements.predecessors(of: successor).first, other != device {
+            throw ControlError(
+                .conflict, "\(successor) has replaced \(other) already", hint: "covey devices replace \(other) --undo")
+        }
+    }
+
+    private func set(_ retirement: Retirement?, of device: DeviceID) async throws(ControlError) {
+        try await parts.control.retirements.set(device.bucketKey, to: retirement?.json)
+        await CatalogueTask(parts: parts).readRetirements()
+    }
+
+    private static func write(_ device: DeviceID, _ retirement: Retirement, to json: inout JSONWriter) {
+        json.member("device", device.rawValue)
+        json.member("t", retirement.time.rawValue)
+        json.member("successor", retirement.successor?.rawValue)
+    }
+
+    /// Accepts an id, or a name that was given on the page.
+    private func knownDevice(_ name: String) async throws(ControlError) -> DeviceID {
+        let catalogue = parts.context.catalogue
+        let named = catalogue.names.filter { $0.value.device == name }.map(\.key)
+        let summarized = Set(parts.hours.snapshot?.hours.series.map(\.series.device) ?? [])
+        for device in [DeviceID(validating: name)].compactMap(\.self) + (named.count == 1 ? named : []) {
+            guard !DeviceID.reserved(hasDerivedSeries: parts.directory[.derived] == nil).contains(device) else {
+                continue
+            }
+            if parts.directory[device] != nil || catalogue.retirements.contains(device) || summarized.contains(device) {
+                return device
+            }
+            if await !newestReadings(of: device).isEmpty { return device }
+        }
+        throw ControlError(
+            .notFound, "no device is called \"\(name.prefix(60))\"",
+            hint: "covey latest shows the names; a new device must have sent something, or be configured")
+    }
+
+    private func newestReadings(of device: DeviceID) async -> [(series: Series, time: Milliseconds)] {
+        await parts.context.latestOfAll().filter { $0.item.series.device == device }.map {
+            ($0.item.series, $0.item.time)
+        }
+    }
+
+    // MARK: Rules that read a device
+
+    private func dependents(of device: DeviceID) async -> [Dependent] {
+        parts.live.current.ruleSet.dependents(on: device, series: await newestReadings(of: device).map(\.series))
+    }
+
+    func dependentsDocument(of device: DeviceID) async -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(list: await dependents(of: device)) { bytes, dependent in
+            bytes.append(text: dependent.text)
+            bytes.append(flag: dependent.switchesRelay)
+        }
+        return bytes
+    }
+
+    /// A gateway that cannot be asked is no obstacle, as its rules for relays go on with a retired device.
+    private func dependentsInCluster(of device: DeviceID, notes: inout [String]) async -> [Dependent] {
+        var all = await dependents(of: device)
+        let own = Set(all)
+        let answers = await withTaskGroup(of: (peer: String, answer: [UInt8]?).self) {
+            [calls = parts.control.calls] group in
+            for peer in parts.control.link.names.known {
+                group.addTask { (peer, try? await calls.ask(peer, .dependents(device: device.rawValue)).get()) }
+            }
+            return await group.reduce(into: []) { $0.append($1) }
+        }
+        for (peer, answer) in answers.sorted(by: { $0.peer < $1.peer }) {
+            var reader = ByteReader(answer ?? [])
+            let theirs = try? reader.list(limit: 4096, "rules") {
+                Dependent(try $0.text(limit: 1024, "rule"), switchesRelay: try $0.flag())
+            }
+            if theirs == nil {
+                notes.append("gateway \(peer) gave no answer, so the rules of its own file were not checked")
+            }
+            all += (theirs ?? []).filter { !own.contains($0) }.map {
+                Dependent("\($0.text) (on \(peer))", switchesRelay: $0.switchesRelay)
+            }
+        }
+        return all
+    }
+}

@@ -1,0 +1,105 @@
+package import Catalogue
+import Devices
+import Drivers
+package import GatewayCore
+import GatewaySetup
+package import Model
+import Rules
+import Synchronization
+import TOMLConfiguration
+
+/// The present ``Catalogue`` of a gateway. For any thread.
+package final class SharedCatalogue: Sendable {
+    private struct State {
+        var catalogue: Catalogue
+        var sharedBrokers: Set<String> = []
+        var revision = 0
+    }
+
+    private let state: Mutex<State>
+
+    init(gateway: String) { state = Mutex(State(catalogue: Catalogue(gateway: gateway))) }
+
+    /// Increases with each change.
+    package var revision: Int { state.withLock { $0.revision } }
+    package var retirements: Retirements { state.withLock { $0.catalogue.retirements } }
+    package var declarations: Declarations { state.withLock { $0.catalogue.declarations } }
+    /// Without the configuration.
+    fileprivate var catalogue: Catalogue { state.withLock { $0.catalogue } }
+
+    /// The brokers that a peer has ever read too. Without a site, only their devices are the same on all gateways.
+    package var sharedBrokers: Set<String> {
+        get { state.withLock { $0.sharedBrokers } }
+        set { state.withLock { $0.sharedBrokers = newValue } }
+    }
+
+    package func change(_ body: (inout Catalogue) -> Void) {
+        state.withLock { state in
+            let old = state.catalogue
+            body(&state.catalogue)
+            let new = state.catalogue
+            if old.declarations != new.declarations || old.retirements != new.retirements || old.names != new.names {
+                state.revision += 1
+            }
+        }
+    }
+}
+
+extension GatewayContext {
+    /// With what the present configuration says.
+    package var catalogue: Catalogue {
+        var catalogue = sharedCatalogue.catalogue
+        catalogue.configured = { [configuration, directory] series in
+            guard series.device != .derived || directory[.derived] != nil else {
+                return configuration.traits(ofDerived: series)
+            }
+            return configuration.elements(of: series.device, in: directory).reduce(SeriesTraits()) {
+                $0.over($1.rules.traits(ofStored: series.metric))
+            }
+        }
+        return catalogue
+    }
+
+    /// The gateway whose hardware a device is; `nil` if it is the same device whichever gateway has stored its readings.
+    package func board(of device: DeviceID, storedBy owner: LogOwners.Owner) -> String? {
+        let configuration = configuration
+        let brokers = sharedCatalogue.sharedBrokers
+        let isCommon =
+            configuration.site != nil
+            ? names.isCommon(device, storedBy: owner.name)
+            : !brokers.isEmpty
+                && configuration.elements(of: device, in: directory).contains {
+                    $0.mqtt.map { brokers.contains($0.broker) } == true
+                }
+        if isCommon { return nil }
+        return owner.name.isEmpty ? owner.node.description : owner.name
+    }
+
+    /// The owners of the ring's logs, also those that the cluster has forgotten.
+    package func owners(of core: GatewayCore, node: NodeID) -> LogOwners {
+        core.owners(node: node, name: names.gateway).naming(sharedCatalogue.declarations.gateways)
+    }
+}
+
+extension GatewayConfiguration {
+    /// The element of a device, or all that fit if this gateway has not met it.
+    func elements(of device: DeviceID, in directory: DeviceDirectory) -> [DeviceConfiguration] {
+        let id = directory[device]?.pattern ?? device.rawValue
+        if let own = self.device(configuredAs: id) { return [own] }
+        return devices.filter { element in
+            let parts =
+                element.isPattern ? element.id.split(separator: "{device}", omittingEmptySubsequences: false) : []
+            return parts.count == 2 && id.hasPrefix(parts[0]) && id.hasSuffix(parts[1])
+        }
+    }
+
+    /// A difference of meters may fall, and so may the energy of a power that can be negative.
+    fileprivate func traits(ofDerived series: Series) -> SeriesTraits {
+        switch monitoring.derived.first(where: { $0.name == series.metric })?.function {
+        case .energy: SeriesTraits(kind: .netCounter)
+        case .sum, nil: SeriesTraits()
+        case .difference, .mean, .min, .max:
+            SeriesTraits(kind: SeriesMeaning(of: series).kind.isCounter ? .netCounter : nil)
+        }
+    }
+}

@@ -1,0 +1,133 @@
+import ArgumentParser
+import Console
+import ControlClient
+import Model
+
+struct RetireCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "retire", abstract: "Take a device out of service on all gateways, or list the retired ones.",
+        discussion: """
+            Its alarms end, and it leaves covey latest and the page. Its readings stay, and further ones are still stored. It is \
+            refused while a rule that switches a relay depends on the device.
+            """)
+
+    @Argument(help: "The device's id, or its name on the page.", completion: Completion.series)
+    var device: String?
+
+    @OptionGroup var options: RetirementOptions
+    @OptionGroup var parent: DevicesCommand
+
+    func validate() throws {
+        if device == nil, options.undo || options.at != nil { throw ValidationError("name the device") }
+    }
+
+    func run() throws {
+        guard let device else {
+            return try list(parent.daemon, "/v1/retired", asJSON: parent.json, empty: "no device is retired") {
+                retired, _ in
+                var table = Table([.left("DEVICE", least: 16), .left("RETIRED"), .left("SUCCESSOR")])
+                table.rows = retired.map {
+                    [Cell($0.text("device")), Cell(RetirementOptions.time(of: $0)), Cell($0.text("successor"))]
+                }
+                return table
+            }
+        }
+        try options.send(device, successor: nil, parent)
+    }
+}
+
+struct ReplaceCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "replace", abstract: "Retire a device, and let another continue its history and its alarms.",
+        discussion: """
+            Windows and charts of the new device then begin with the readings of the old one, metric by metric. The difference \
+            between two meters is no consumption. Without --at, the new device counts from the last reading of the old one.
+            """)
+
+    @Argument(help: "The device that goes.", completion: Completion.series)
+    var old: String
+
+    @Argument(help: "The device that takes its place.", completion: Completion.series)
+    var new: String?
+
+    @OptionGroup var options: RetirementOptions
+    @OptionGroup var parent: DevicesCommand
+
+    func validate() throws {
+        if new == nil, !options.undo { throw ValidationError("name the old and the new device") }
+    }
+
+    func run() throws { try options.send(old, successor: new, parent) }
+}
+
+struct RetirementOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("When it happened, such as \"yesterday 14:00\".", valueName: "time"))
+    var at: String?
+
+    @Flag(help: "Put the retired device into service again.")
+    var undo = false
+
+    func validate() throws {
+        if undo, at != nil { throw ValidationError("--undo has no --at") }
+    }
+
+    static func time(of retirement: JSONValue) -> String { LocalTime(Milliseconds(retirement["t"]?.integer ?? 0)).full }
+
+    func send(_ device: String, successor: String?, _ parent: DevicesCommand) throws {
+        let time = try at.map { try Milliseconds.moment($0, now: .now) }
+        if let time, time > .now { throw Failure(.usage, "--at (\(LocalTime(time).full)) is in the future") }
+        let parameters = [("successor", successor), ("t", time.map { "\($0.rawValue)" })].compactMap { name, value in
+            value.map { (name: name, value: $0) }
+        }
+        let path = "/v1/retired/" + device.percentEncoded(keeping: "")
+        let answer = try parent.daemon.client.exchange(
+            undo ? "DELETE" : "PUT", target(path, globs: [], undo ? [] : parameters))
+        if let failure = answer.failure { throw failure }
+        let json = answer.json
+        let output = Output()
+        let name = printable(json.text("device"))
+        if parent.json {
+            try output.write(answer.bytes)
+            try output.write("\n")
+        } else if undo {
+            try output.line("\(name) is in service again")
+        } else if let successor = json["successor"]?.string {
+            try output.line("\(printable(successor)) continues \(name) from \(Self.time(of: json))")
+        } else {
+            try output.line("\(name) is retired")
+        }
+        try output.flush()
+        for note in json["notes"]?.elements ?? [] { printMessage(printable(note.plain)) }
+    }
+}
+
+struct SeriesCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "series", abstract: "The catalogue: what Covey takes each series for.",
+        discussion: "Correct an entry in the `rules` of its [[device]], such as rules.volume = { kind = \"counter\" }.")
+
+    @Argument(help: "Patterns for DEVICE/METRIC or for DEVICE. Default: all.", completion: Completion.series)
+    var globs: [String] = []
+
+    @OptionGroup var parent: DevicesCommand
+
+    func run() throws {
+        let path = target("/v1/catalogue", globs: globs)
+        try list(
+            parent.daemon, path, asJSON: parent.json, empty: globs.isEmpty ? "no readings yet" : "no series matches"
+        ) { entries, _ in
+            var table = Table([
+                .left("DEVICE", least: 8), .left("METRIC", least: 8), .left("KIND"),
+                .left("QUANTITY", isOptional: true),
+                .left("UNIT"), .left("ROLE", isOptional: true), .left("NAME", isOptional: true),
+            ])
+            table.rows = entries.map { entry in
+                let name = ["device_name", "name"].compactMap { entry[$0]?.string }.joined(separator: ", ")
+                return ["device", "metric", "kind", "quantity", "unit", "role"].map { Cell(entry.text($0)) } + [
+                    Cell(name)
+                ]
+            }
+            return table
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package import Model
+package import RingLog
+
+/// Decides when a gateway summarizes readings, saves its hours, and compares them with those of its peers. Pure.
+///
+/// The ring has the readings, so summaries need the disk only before it gives them up. A quiet site saves once a day.
+package struct HourSchedule: Sendable {
+    private struct Peer: Sendable {
+        var due: Duration
+        var pause = HourSchedule.firstPause
+    }
+
+    /// Of rows in memory, about 250 bytes each.
+    package static let unsavedRowLimit = 32_768
+    private static let batchReadings: UInt64 = 4096
+    private static let batchTime = Duration.seconds(60)
+    private static let saveInterval = Duration.seconds(86_400)
+    /// The pause between two comparisons doubles from this one on.
+    private static let firstPause = Duration.seconds(2)
+
+    /// Readings that the ring has given up before they were summarized.
+    package private(set) var missedReadings: UInt64 = 0
+
+    private let ringBytes: UInt64
+    private var summarizedAt: Duration?
+    private var savedAt: Duration
+    private var backlog: [LogID: OffsetRanges] = [:]
+    private var heldReadings: UInt64 = 0
+    /// The readings of held logs that this gateway has never had.
+    private var unseenReadings: UInt64 = 0
+    private var peers: [String: Peer] = [:]
+
+    package init(ringBytes: Int, now: Duration) {
+        self.ringBytes = UInt64(ringBytes)
+        savedAt = now
+    }
+
+    /// Call it before the other functions of each round.
+    ///
+    /// - Parameter alive: The peers that can be asked.
+    package mutating func observe(
+        _ logs: [HeldLog], backlog new: [LogID: OffsetRanges], hours: HourStore, alive: [String], now: Duration
+    ) {
+        let held = Dictionary(logs.map { ($0.log, $0.ranges) }) { $1 }
+        func had(_ log: LogID) -> OffsetRanges {
+            (held[log] ?? OffsetRanges()).union(hours.summarized[log] ?? OffsetRanges())
+        }
+        missedReadings += backlog.reduce(0) { $0 + $1.value.subtracting(had($1.key)).readings }
+        backlog = new
+        heldReadings = logs.reduce(0) { $0 + $1.ranges.readings }
+        let unseen = held.keys.map(had).reduce(0) { $0 + $1.end.rawValue - $1.readings }
+        // A peer has summarized what this gateway has missed.
+        if unseen > exchange(&unseenReadings, with: unseen) { compareSoon(now: now) }
+        peers = Dictionary(alive.map { ($0, peers[$0] ?? Peer(due: now)) }) { $1 }
+    }
+
+    package var backlogReadings: UInt64 { backlog.values.reduce(0) { $0 + $1.readings } }
+
+    package func shouldSummarize(now: Duration) -> Bool {
+        guard backlogReadings > 0, let summarizedAt else { return backlogReadings > 0 }
+        return backlogReadings >= Self.batchReadings || now - summarizedAt >= Self.batchTime
+    }
+
+    package mutating func summarized(now: Duration) { summarizedAt = now }
+
+    /// A quarter of the ring's readings is far from its end, whatever their size.
+    package func shouldSave(_ hours: HourStore, now: Duration) -> Bool {
+        hours.unsavedRows >= Self.unsavedRowLimit || hours.hasUnsaved && now - savedAt >= Self.saveInterval
+            || hours.unsavedReadings >= min(ringBytes / 64, max(heldReadings / 4, 16_384))
+    }
+
+    package mutating func saved(now: Duration) { savedAt = now }
+
+    package mutating func compareSoon(now: Duration) {
+        peers = peers.mapValues { Peer(due: min($0.due, now + Self.firstPause)) }
+    }
+
+    package func isComparisonDue(now: Duration) -> Bool { peers.values.contains { $0.due <= now } }
+
+    /// Returns a peer with which to compare now. `isRecent` is `true` if it has just appeared, or this gateway has just missed
+    /// readings: then only it may have had the readings of what is adopted.
+    ///
+    /// - Parameter lacksCopies: `true` if peers have readings that this gateway does not get.
+    package mutating func nextComparison(lacksCopies: Bool, now: Duration) -> (peer: String, isRecent: Bool)? {
+        guard let (name, peer) = peers.filter({ $0.value.due <= now }).min(by: { $0.key < $1.key }) else { return nil }
+        let longest = lacksCopies ? Duration.seconds(3600) : Self.saveInterval
+        peers[name] = Peer(due: now + min(peer.pause, longest), pause: min(peer.pause * 2, longest))
+        return (name, peer.pause <= Self.batchTime)
+    }
+}

@@ -1,0 +1,285 @@
+package import KeyValue
+package import Model
+
+/// The hourly summaries of all series: those in a key-value store, and newer ones in memory. A copy is a snapshot.
+///
+/// | space | key | value |
+/// |---|---|---|
+/// | `chunks` | period and series | an ``HourChunk`` |
+/// | `directory` | the same | the series, the period, and its ``Entry`` |
+/// | `recipes` | series | the series, and the ``Recipe`` for which its hours were last checked |
+/// | `state` | `progress` | the byte 1, the first period that is kept, and the summarized offsets of each log |
+///
+/// Invariant: the rows have exactly the readings of ``summarized``, apart from foreign rows and from removed periods. One transaction
+/// writes both. So a power cut loses only what is in memory, and that is computed again from the ring.
+package struct HourStore: Sendable {
+    /// A chunk cannot be read. The rest of the store is intact.
+    package struct DamagedChunk: Error, Hashable, Sendable {
+        package let series: StoredSeries
+        let period: Int64
+    }
+
+    struct Entry: Sendable {
+        let digest: UInt64
+        let bytes: Int
+        let lastHour: Int64
+    }
+
+    private static let chunks = KeySpace("chunks")
+    private static let directorySpace = KeySpace("directory")
+    private static let recipeSpace = KeySpace("recipes")
+    private static let state = KeySpace("state")
+    /// Each start of a gateway begins a log. The oldest are long gone from all rings.
+    private static let logLimit = 8192
+
+    private let store: any KeyValueStore
+    /// The offsets whose readings are in the rows.
+    package private(set) var summarized: [LogID: OffsetRanges] = [:]
+    /// Oldest first.
+    private var logs: [LogID] = []
+    /// Earlier periods were removed, and are not accepted.
+    private(set) var firstPeriod = -WindowQuery.farthest / Hour.length / HourChunk.hours - 1024
+    private(set) var directory: [StoredSeries: [Int64: Entry]] = [:]
+    /// The rows that replace or extend the stored ones, by hour.
+    private(set) var unsaved: [StoredSeries: [Int64: Summary]] = [:]
+    private(set) var recipes: [StoredSeries: Recipe] = [:]
+    private var unsavedRecipes: Set<StoredSeries> = []
+    package private(set) var unsavedRows = 0
+    package private(set) var unsavedReadings: UInt64 = 0
+
+    /// It is empty until ``load()``.
+    package init(_ store: any KeyValueStore) { self.store = store }
+
+    package var series: [StoredSeries] { Array(Set(directory.keys).union(unsaved.keys)) }
+    package var bytes: Int { directory.values.reduce(0) { $0 + $1.values.reduce(0) { $0 + $1.bytes } } }
+    package var hasUnsaved: Bool { unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty }
+    /// The earliest reading that a power cut would take out of the rows.
+    package var oldestUnsaved: Milliseconds? { unsaved.values.flatMap(\.values).map { Milliseconds($0.start) }.min() }
+    /// The start of the oldest period with rows.
+    package var oldest: Milliseconds? { periods.first.map { Hour.times(HourChunk.hours(of: $0)).lowerBound } }
+
+    /// Ascending.
+    var periods: [Int64] { Set(series.flatMap(periods)).sorted() }
+
+    func periods(of series: StoredSeries) -> [Int64] {
+        Set((unsaved[series] ?? [:]).keys.map(HourChunk.period)).union((directory[series] ?? [:]).keys).sorted()
+    }
+
+    func lastHour(of series: StoredSeries) -> Int64? {
+        [directory[series]?.values.map(\.lastHour).max(), unsaved[series]?.keys.max()].compactMap(\.self).max()
+    }
+
+    // MARK: Reading
+
+    /// Ascending. Throws a ``DamagedChunk`` or a ``KeyValueError``.
+    func rows(of series: StoredSeries, in hours: Range<Int64>) async throws -> [Summary] {
+        var rows: [Summary] = []
+        for (period, entry) in (directory[series] ?? [:]).sorted(by: { $0.key < $1.key })
+        where hours.overlaps(period * HourChunk.hours..<entry.lastHour + 1) {
+            let chunk = try await chunk(of: series, period: period)
+            do { rows += try chunk.rows(in: hours) } catch { throw DamagedChunk(series: series, period: period) }
+        }
+        return rows.replacing((unsaved[series] ?? [:]).values.filter { hours.contains($0.hour) })
+    }
+
+    /// The last rows before an hour, however old they are.
+    func rows(of series: StoredSeries, before hour: Int64, count: Int) async throws -> [Summary] {
+        var rows: [Summary] = []
+        for period in periods(of: series).reversed() where rows.count < count && period * HourChunk.hours < hour {
+            let all = HourChunk.hours(of: period).clamped(to: .min..<hour)
+            let near = all.clamped(to: all.upperBound - Int64(count)..<all.upperBound)
+            rows = try await self.rows(of: series, in: near) + rows
+            if rows.count < count {
+                rows = try await self.rows(of: series, in: all.lowerBound..<near.lowerBound) + rows
+            }
+        }
+        return rows.suffix(count)
+    }
+
+    /// Without the rows in memory.
+    func chunk(of series: StoredSeries, period: Int64) async throws -> HourChunk {
+        guard directory[series]?[period] != nil else { return HourChunk(period: period) }
+        let bytes = try await store.get(Self.key(series, period), in: Self.chunks)
+        do { return try HourChunk(bytes ?? [], period: period) } catch {
+            throw DamagedChunk(series: series, period: period)
+        }
+    }
+
+    /// The chunks of one period are neighbours, so that a save writes few pages.
+    private static func key(_ series: StoredSeries, _ period: Int64) -> String { "\(period)\n\(series.name)" }
+
+    // MARK: Changes in memory
+
+    /// Each row replaces that of its hour.
+    mutating func put(_ rows: [Summary], of series: StoredSeries) {
+        for row in rows where HourChunk.period(of: row.hour) >= firstPeriod {
+            if unsaved[series, default: [:]].updateValue(row, forKey: row.hour) == nil { unsavedRows += 1 }
+        }
+    }
+
+    mutating func markSummarized(_ ranges: [LogID: OffsetRanges]) {
+        for (log, offsets) in ranges.sorted(by: { $0.key < $1.key }) where !offsets.isEmpty {
+            if summarized[log] == nil { logs.append(log) }
+            summarized[log, default: OffsetRanges()].formUnion(offsets)
+            unsavedReadings += offsets.readings
+        }
+    }
+
+    mutating func setRecipe(_ recipe: Recipe, of series: StoredSeries) {
+        recipes[series] = recipe
+        unsavedRecipes.insert(series)
+    }
+
+    /// Gives up a chunk. Its hours are computed again as far as their readings exist, and peers have the others.
+    package mutating func discard(_ chunk: DamagedChunk) {
+        directory[chunk.series]?[chunk.period] = nil
+        setRecipe(Recipe(packed: 0), of: chunk.series)
+    }
+
+    // MARK: The store
+
+    /// Entries that cannot be read are left out. Unreadable progress is an error, as the store would count readings twice.
+    package mutating func load() async throws(KeyValueError) {
+        self = HourStore(store)
+        for var reader in try await values(in: Self.directorySpace) {
+            guard let series = try? StoredSeries(from: &reader), let period = try? reader.signed(),
+                let digest = try? reader.fixed(UInt64.self), let bytes = try? reader.count(limit: 1 << 20, "bytes"),
+                let last = try? reader.signed(), HourChunk.period(of: last) == period, period.magnitude < 1 << 26
+            else { continue }
+            directory[series, default: [:]][period] = Entry(digest: digest, bytes: bytes, lastHour: last)
+        }
+        for var reader in try await values(in: Self.recipeSpace) {
+            guard let series = try? StoredSeries(from: &reader), let packed = try? reader.signed() else { continue }
+            recipes[series] = Recipe(packed: packed)
+        }
+        guard let progress = try await store.get("progress", in: Self.state) else { return }
+        do { try readProgress(progress) } catch {
+            throw KeyValueError(.failed, "the progress of the statistics cannot be read")
+        }
+    }
+
+    private func values(in space: KeySpace) async throws(KeyValueError) -> [ByteReader] {
+        var values: [ByteReader] = []
+        var last: String?
+        while case let page = try await store.scan(space, prefix: "", after: last, limit: 4096), !page.isEmpty {
+            values += page.map { ByteReader($0.value) }
+            last = page.last?.key
+        }
+        return values
+    }
+
+    /// Writes all that is in memory, in one transaction. Returns the bytes of its values.
+    ///
+    /// - Parameter held: The logs that the ring has.
+    @discardableResult
+    package mutating func save(held: Set<LogID>) async throws -> Int {
+        var saved = self
+        var writes: [KeyValueWrite] = []
+        for (series, rows) in unsaved.sorted(by: { $0.key < $1.key }) {
+            for (period, rows) in Dictionary(grouping: rows.values, by: { HourChunk.period(of: $0.hour) }) {
+                var chunk = try await chunk(of: series, period: period)
+                guard (try? chunk.update(with: rows)) != nil, let all = try? chunk.rows() else {
+                    throw DamagedChunk(series: series, period: period)
+                }
+                let bytes = chunk.encoded
+                let entry = Entry(digest: all.digest, bytes: bytes.count, lastHour: all[all.count - 1].hour)
+                saved.directory[series, default: [:]][period] = entry
+                writes.append(.put(Self.chunks, key: Self.key(series, period), value: bytes))
+                writes.append(
+                    .put(Self.directorySpace, key: Self.key(series, period), value: entry.encoded(series, period)))
+            }
+        }
+        for series in unsavedRecipes {
+            var bytes = series.encoded
+            bytes.append(signed: recipes[series]?.packed ?? 0)
+            writes.append(.put(Self.recipeSpace, key: series.name, value: bytes))
+        }
+        saved.forgetOldLogs(except: held)
+        writes.append(.put(Self.state, key: "progress", value: saved.progress))
+        try await store.apply(writes)
+        self = saved
+        unsaved = [:]
+        unsavedRecipes = []
+        unsavedRows = 0
+        unsavedReadings = 0
+        return writes.reduce(0) { if case .put(_, _, let value) = $1 { $0 + value.count } else { $0 } }
+    }
+
+    /// Removes the oldest period if it is too old, or if the store is too large. Returns `false` if there is no need. Call it after
+    /// ``save(held:)``.
+    ///
+    /// - Parameter now: `nil` if the clock is not trusted.
+    package mutating func removeOldest(keeping age: Duration, now: Milliseconds?, byteLimit: Int)
+        async throws(KeyValueError) -> Bool
+    {
+        let periods = periods
+        guard !hasUnsaved, periods.count > 1, let oldest = periods.first else { return false }
+        let hours = age.nanoseconds / 1_000_000 / Hour.length
+        // A clock that jumps ahead by years must remove nothing.
+        let isOld =
+            now.map { (oldest + 1) * HourChunk.hours <= Hour.of($0.rawValue) - hours } == true
+            && Int64(periods.count - 1) * HourChunk.hours > hours
+        guard isOld || bytes > byteLimit else { return false }
+        var rest = self
+        rest.firstPeriod = oldest + 1
+        var writes = [KeyValueWrite.put(Self.state, key: "progress", value: rest.progress)]
+        for series in directory.keys where rest.directory[series]?.removeValue(forKey: oldest) != nil {
+            writes += [Self.chunks, Self.directorySpace].map { .delete($0, key: Self.key(series, oldest)) }
+            guard rest.directory[series]?.isEmpty == true else { continue }
+            rest.directory[series] = nil
+            if rest.recipes.removeValue(forKey: series) != nil {
+                writes.append(.delete(Self.recipeSpace, key: series.name))
+            }
+        }
+        for start in stride(from: 0, to: writes.count, by: KeyValueLimits.batchWrites) {
+            try await store.apply(Array(writes[start...].prefix(KeyValueLimits.batchWrites)))
+        }
+        self = rest
+        return true
+    }
+
+    private mutating func forgetOldLogs(except held: Set<LogID>) {
+        let old = Set(logs.filter { !held.contains($0) }.prefix(max(0, logs.count - Self.logLimit)))
+        logs.removeAll(where: old.contains)
+        for log in old { summarized[log] = nil }
+    }
+
+    private var progress: [UInt8] {
+        var bytes: [UInt8] = [1]
+        bytes.append(signed: firstPeriod)
+        bytes.append(list: logs) { bytes, log in
+            bytes.append(fixed: log.rawValue)
+            bytes.append(list: summarized[log]?.ranges ?? []) { bytes, range in
+                bytes.append(varint: range.lowerBound.rawValue)
+                bytes.append(varint: range.length)
+            }
+        }
+        return bytes
+    }
+
+    private mutating func readProgress(_ bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes)
+        guard try reader.byte() == 1 else { throw FormatError.invalid("format") }
+        firstPeriod = min(max(try reader.signed(), firstPeriod), 1 << 26)
+        logs = try reader.list(limit: bytes.count, "logs") { reader in
+            let log = LogID(try reader.fixed(UInt64.self))
+            _ = try reader.list(limit: bytes.count, "ranges") { reader in
+                let first = Offset(UInt64(try reader.count(limit: 1 << 60, "offset")))
+                let range = first..<first.advanced(by: try reader.count(limit: 1 << 60, "offsets"))
+                summarized[log, default: OffsetRanges()].insert(range)
+            }
+            return log
+        }
+    }
+}
+
+extension HourStore.Entry {
+    fileprivate func encoded(_ series: StoredSeries, _ period: Int64) -> [UInt8] {
+        var result = series.encoded
+        result.append(signed: period)
+        result.append(fixed: digest)
+        result.append(varint: UInt64(bytes))
+        result.append(signed: lastHour)
+        return result
+    }
+}

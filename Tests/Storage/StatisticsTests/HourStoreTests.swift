@@ -1,0 +1,95 @@
+import Catalogue
+import KeyValue
+import Model
+import Statistics
+import Testing
+
+@Suite struct HourStoreTests {
+    private func board(days: Int64) async throws -> SummarizingBoard {
+        let board = try SummarizingBoard()
+        try board.store((0..<days).map { reading("air/t", .number(Double($0)), at: $0 * day) })
+        try await board.summarize()
+        try await board.save()
+        return board
+    }
+
+    @Test func `old hours go in whole periods, but not because of a clock that has jumped ahead`() async throws {
+        let board = try await board(days: 300)
+        try board.evictAll()
+        let keep = Duration.seconds(100 * 86_400)
+        while try await board.summarizer.hours.removeOldest(
+            keeping: keep, now: Milliseconds(newYear + 9000 * day), byteLimit: .max)
+        {}
+        try await board.cutPower()
+        #expect((86...143).contains(try await board.numbers("1d", .count).count))
+        while try await board.summarizer.hours.removeOldest(keeping: keep, now: nil, byteLimit: 0) {}
+        #expect((1...43).contains(try await board.numbers("1d", .count).count))
+    }
+
+    @Test func `readings whose hours are not kept any more are answered from the ring, and not fetched from peers`()
+        async throws
+    {
+        let (board, peer) = (try await board(days: 300), try await board(days: 300))
+        while try await board.summarizer.hours.removeOldest(keeping: .zero, now: nil, byteLimit: 0) {}
+        try await board.fetch(from: peer)
+        #expect(!board.summarizer.hours.hasUnsaved)
+        #expect(try await board.numbers("1d", .count).count == 300)
+    }
+
+    @Test func `a damaged chunk is named, and is restored from a peer`() async throws {
+        let (board, peer) = (try await board(days: 100), try await board(days: 100))
+        try board.evictAll()
+        let chunk = try #require(try await board.store.scan(KeySpace("chunks")).first)
+        var bytes = chunk.value
+        bytes[bytes.count / 2] ^= 1
+        try await board.store.put(bytes, for: chunk.key, in: KeySpace("chunks"))
+        #expect(try await board.numbers("1d", .count).count < 100)
+        #expect(
+            board.notes == ["the answer may be partial: hourly statistics cannot be read: those of air/t are damaged"])
+        try await board.summarize()
+        try await board.fetch(from: peer)
+        #expect(try await board.numbers("1d", .count).count == 100)
+    }
+
+    @Test func `two boards that have each stored a part of an hour agree on the whole`() async throws {
+        let boards = [try SummarizingBoard(), try SummarizingBoard(seed: 2)]
+        for (board, minutes) in zip(boards, [0..<20, 20..<60] as [Range<Int64>]) {
+            try board.store(
+                minutes.map { reading("meter/energy", .number(Double(100 + $0)), at: $0 * 60_000, unit: "kWh") })
+            try await board.summarize()
+            try board.evictAll()
+        }
+        for round in 0..<4 { try await boards[round % 2].fetch(from: boards[1 - round % 2]) }
+        for board in boards {
+            let row = try #require(try await board.rows(SummarizingBoard.query("1h", "count,increase", to: hour)).first)
+            #expect(row.count == 60 && row.value(.increase) == .number(59) && !row.isApproximate)
+        }
+    }
+
+    @Test func `a late reading of an hour whose readings are gone is counted once, and the hour is approximate`()
+        async throws
+    {
+        let board = try SummarizingBoard()
+        try board.store([0, 600_000].map { reading("air/t", .number(5), at: $0) })
+        try await board.summarize()
+        try board.evictAll()
+        try board.store([reading("air/t", .number(-1), at: 300_000)])
+        for _ in 0..<2 {
+            let row = try #require(try await board.rows(SummarizingBoard.query("1h", "count,min")).first)
+            #expect(row.count == 3 && row.value(.min) == .number(-1) && row.isApproximate)
+            try await board.summarize()
+        }
+    }
+
+    @Test func `readings that leave the ring unsummarized are counted`() async throws {
+        let board = try SummarizingBoard()
+        for first in stride(from: Int64(0), to: 5000, by: 500) {
+            try board.store((first..<first + 500).map { reading("air/t", .number(1), at: $0) })
+        }
+        try await board.summarize(rounds: 1)
+        let summarized = board.summarizer.hours.unsavedReadings
+        try board.evictAll()
+        try await board.summarize()
+        #expect(summarized < 5000 && board.missedReadings == 5000 - summarized)
+    }
+}
