@@ -47,7 +47,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: screenshots modbus-soak spreadsheets reference test-only test-program check-example lint-scripts docs
+.PHONY: screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill
 
 help:
@@ -70,6 +70,7 @@ help:
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
 	@echo "make modbus-soak  an hour on a Modbus line with late, damaged and missing answers"
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
+	@echo "make test-statistics  compares averages and consumption with Home Assistant's; needs micromamba"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
 	@echo "make reference  writes the pages of the configuration and the conditions from their declarations"
 	@echo "make docs     the DocC pages of the Swift libraries, in $(BUILD)/docs"
@@ -233,6 +234,13 @@ screenshots: test-program lab-python
 spreadsheets: test-program
 	$(call apt_install,libreoffice-calc)
 	/usr/bin/python3 -Bu Tests/Scripts/Tools/spreadsheets.py "$(TESTED)/covey"
+
+# Home Assistant needs a newer Python than Debian has.
+HOME_ASSISTANT ?= $(CACHE)/home-assistant
+test-statistics: test-program
+	[ -d "$(HOME_ASSISTANT)" ] || micromamba create -y -q -p "$(HOME_ASSISTANT)" -c conda-forge python=3.14 pip
+	"$(HOME_ASSISTANT)/bin/python" -m pip install -q homeassistant==2026.12.3 SQLAlchemy fnv-hash-fast psutil-home-assistant
+	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant.py "$(TESTED)/covey"
 
 IMAGES ?= 1000000
 

@@ -15,7 +15,7 @@ from greenhouse import Relays
 
 DOCUMENTS = """
     status devices messages?device=cellar uploads peers ring version latest state state/setpoints state/setpoints/low alarms alarms/history
-    relays site session rules gateways page
+    relays site session rules gateways page catalogue
     """.split()
 STREAMS = ["query", "query?every=1h", "series?device=cellar&metric=DS18B20.Temperature&since=0&until=9000000000000"]
 COMMANDS = ["latest --json", "query --format json", "alarms --json", "relays --json"]

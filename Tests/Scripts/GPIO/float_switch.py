@@ -5,8 +5,8 @@ import os
 import pathlib
 import subprocess
 import sys
-import tempfile
-import time
+
+from simulated_chip import make_chip, run_in_guest, until
 
 program = str(pathlib.Path(sys.argv[1]).resolve())
 CONFIGURATION = """
@@ -44,25 +44,8 @@ silent = "20 s"
 """
 
 
-def until(what, condition):
-    """The limit only ends a hang."""
-    end = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < end, f"waited too long until {what}"
-        time.sleep(0.2)
-
-
-def make_chip():
-    """Returns the folder of its lines."""
-    chip = pathlib.Path("/sys/kernel/config/gpio-sim/chip")
-    (chip / "bank").mkdir(parents=True)
-    (chip / "bank/num_lines").write_text("3")
-    (chip / "live").write_text("1")
-    return pathlib.Path("/sys/devices/platform", (chip / "dev_name").read_text().strip(), "gpiochip0")
-
-
 def in_guest():
-    lines = make_chip()
+    lines = make_chip(3)
     os.mkdir("/run/covey")
     pathlib.Path("/run/covey.toml").write_text(CONFIGURATION)
     for command in "outputs", "run":
@@ -90,12 +73,4 @@ def in_guest():
     print("passed")
 
 
-if sys.argv[2:] == ["--in-guest"]:
-    in_guest()
-else:
-    with tempfile.TemporaryDirectory() as folder:
-        runner = pathlib.Path(__file__).resolve().parents[2] / "Lab/run-in-guest.sh"
-        command = [runner, folder, sys.executable, "-Bu", os.path.abspath(__file__), program, "--in-guest"]
-        code = subprocess.call(command, env={**os.environ, "COVEY_LAB_TIMEOUT": "540"})
-        print(pathlib.Path(folder, "output").read_text())
-    sys.exit(code)
+run_in_guest(in_guest)

@@ -1,6 +1,5 @@
 """Windows and charts of a cluster whose readings are in the index, in the ring, and on a peer."""
 
-import json
 import os
 import socket
 import subprocess
@@ -20,12 +19,6 @@ south.store("mode", [("name", "", f"m{n}", start // 1000 + 3000 * n) for n in ra
 until("north has an index", lambda: north.get("/v1/ring")["index"]["readings"] >= 32_768)
 
 
-def lines(board, target):
-    response = board.request("GET", target)
-    assert response.status == 200, response.read()
-    return [json.loads(line) for line in response if line.strip()]
-
-
 def windows(readings, length):
     groups = {}
     for reading in readings:
@@ -34,14 +27,14 @@ def windows(readings, length):
 
 
 def check(board):
-    until("it knows all readings", lambda: len(lines(board, "/v1/query")) == COUNT + 160)
-    readings = lines(board, "/v1/query")
-    assert lines(board, "/v1/query?glob=tank") == [reading for reading in readings if reading["device"] == "tank"]
+    until("it knows all readings", lambda: len(board.lines("/v1/query")) == COUNT + 160)
+    readings = board.lines("/v1/query")
+    assert board.lines("/v1/query?glob=tank") == [reading for reading in readings if reading["device"] == "tank"]
     # Windows of 30 s need several pages.
     for every, length in ("30s", 30_000), ("5h", 5 * HOUR):
-        rows = lines(board, f"/v1/query?every={every}&aggregate=count,first,last,max")
+        rows = board.lines(f"/v1/query?every={every}&aggregate=count,first,last,max")
         assert [(row["t"], row["device"], row["count"], row["first"], row["last"], row["max"]) for row in rows] == windows(readings, length)
-    chart = lines(board, f"/v1/series?device=tank&metric=level&device=door&metric=open&since={start}&until={start + 100 * HOUR}&points=1")
+    chart = board.lines(f"/v1/series?device=tank&metric=level&device=door&metric=open&since={start}&until={start + 100 * HOUR}&points=1")
     assert [{key: row[key] for key in row if key in "t device metric min max mean count".split()} for row in chart] == [
         dict(t=start, device="door", metric="open", min=0, max=1, mean=0.25, count=60),
         dict(t=start, device="tank", metric="level", min=0, max=99.9, mean=49.95, count=COUNT),

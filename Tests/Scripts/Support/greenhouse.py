@@ -12,7 +12,7 @@ import urllib.parse
 from collections.abc import Callable
 from typing import Any
 
-from gateways import CONTROL, SECURE, Broker, Gateway, fix_date, folder, free_port, now, program, until, wait_until_settled
+from gateways import CONTROL, SECURE, Broker, Gateway, fix_date, folder, free_port, gateway_prefix, now, program, until, wait_until_settled
 
 HOUR, DAY = 3600, 86400
 RELAYS = ["heater", "pump", "vent"]
@@ -125,19 +125,20 @@ RULES = """
 class Board(Gateway):
     """A gateway that reads SenML, in which readings have units and times of their own."""
 
-    def __init__(self, name: str, more: str) -> None:
+    def __init__(self, name: str, more: str, ring_size: str = "64 MiB", device_keys: str = "") -> None:
         self.name, self.is_secure = name, True
         self.port, self.inlet, self.web_port = free_port(), free_port(), free_port()
         self.socket = str(folder / f"{name}.sock")
         (folder / f"{name}.toml").write_text(f"""
             gateway = {{ name = "{name}", data_dir = "{name}", clock = "always" }}
-            storage = {{ ring_size = "64 MiB", commit_window = "50 ms" }}
+            storage = {{ ring_size = "{ring_size}", commit_window = "50 ms" }}
             log.level = "error"
             [[device]]
             id = "{{device}}"
             driver = "http"
             decoder = "senml"
             listen = "127.0.0.1:{self.inlet}"
+            {device_keys}
             [api]
             socket = "{self.socket}"
             listen = "127.0.0.1:{self.port}"
@@ -159,6 +160,15 @@ class Board(Gateway):
         records = [{"n": metric, label.get(type(value), "v"): value, "t": t} | ({"u": unit} if unit else {}) for metric, unit, value, t in readings]
         for first in range(0, len(records), 3000):
             assert self.post(device, json.dumps(records[first : first + 3000])) == 200
+
+    def lines(self, target: str) -> list[Any]:
+        response = self.request("GET", target)
+        assert response.status == 200, response.read()
+        return [json.loads(line) for line in response if line.strip()]
+
+    def covey(self, *words: str) -> subprocess.CompletedProcess[str]:
+        command = [*gateway_prefix(), program, *words, "--socket", self.socket]
+        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def put(self, target: str, text: str) -> None:
         until(f"{target} is written", lambda: self.request("PUT", target, text.encode(), token=CONTROL).status == 200)
