@@ -128,9 +128,9 @@ import Testing
             [door[0], meter[0], door[1], meter[1]], ["--every", "1h", "--until", "1970-01-01T01:00Z"])
         #expect(
             table.output == """
-                FROM                 DEVICE  METRIC  INCREASE  TIME ON  STARTS  KNOWN  COUNT  UNIT
-                1970-01-01 05:45:00  door    m                 0:01:30       0  100 %      2
-                1970-01-01 05:45:00  meter   energy       2.5                   100 %      2
+                FROM            DEVICE  METRIC  INCREASE  TIME ON  STARTS  KNOWN  COUNT  UNIT
+                01-01 05:45:00  door    m                 0:01:30       0  100 %      2
+                01-01 05:45:00  meter   energy       2.5                   100 %      2
 
                 """)
     }

@@ -88,7 +88,8 @@ function chooseSeries() {
 function valueAtCursor(trace, cursor, range) {
   const step = stepAt(trace, cursor, range);
   if (!step) return "no reading";
-  if (step.min === step.max) return valueText({ ...trace.series, unit: trace.unit }, trace.kind === "flag" ? step.min > 0 : step.min);
+  const value = step.min === step.max ? step.min : step.reading;
+  if (value != null) return valueText({ ...trace.series, unit: trace.unit }, trace.kind === "flag" ? value > 0 : value);
   return trace.kind === "flag" ? "changing" : `${number(step.min)} to ${amount(step.max, trace.unit)}`;
 }
 

@@ -31,7 +31,7 @@ const cursorIn = ({ since, until }) => gesture.cursor != null && gesture.cursor 
  * @param {Trace[]} traces
  * @param {{since: number, until: number}} range
  */
-const cursorStops = (traces, { since, until }) => [...new Set(traces.flatMap(trace => trace.steps.map(step => step.t)))]
+const cursorStops = (traces, { since, until }) => [...new Set(traces.flatMap(trace => trace.steps.filter((step, index) => !index || !step.isHeld).map(step => step.t)))]
   .filter(time => time >= since && time <= until).sort((one, other) => one - other);
 
 /** @param {Trace[]} traces @param {TimeRange} range @param {TimeScale} scale @param {number} width @returns {Attributes} */

@@ -2,7 +2,16 @@
 
 /** @typedef {{device: string, metric: string, gateway: string}} Series An empty gateway means all gateways. */
 /** @typedef {{value: number, t: number}} Extreme */
-/** @typedef {{t: number, end?: number, min: number, max: number, mean: number}} Step Only the bars of a counter have an end. */
+/**
+ * @typedef {object} Step
+ * @property {number} t
+ * @property {number} [end] Only the bars of a counter have one.
+ * @property {number} min
+ * @property {number} max
+ * @property {number} mean
+ * @property {boolean} [isHeld] It has no reading, and shows the value of an earlier one.
+ * @property {number} [reading] The value of its only reading.
+ */
 /**
  * @typedef {object} Trace
  * @property {Series} series
@@ -76,9 +85,12 @@ async function loadWindows(series, path, members) {
  */
 async function loadSteps(series, since, until, points) {
   const { device, metric } = series, isAngle = meaningOf(series)?.kind === "angle";
-  const { rows, notes } = await loadWindows(series, "v1/series", { device, metric, since, until, points, aggregate: "average,lowest,highest" });
-  const steps = rows.flatMap(({ t, average, lowest, highest }) => lowest == null || highest == null ? []
-    : [isAngle && average != null ? { t, min: average, max: average, mean: average } : { t, min: lowest, max: highest, mean: average ?? highest }]);
+  const { rows, notes } = await loadWindows(series, "v1/series", { device, metric, since, until, points, aggregate: "average,lowest,highest,count,max" });
+  const steps = rows.flatMap(({ t, average, lowest, highest, count, max }) => {
+    if (lowest == null || highest == null) return [];
+    const mean = average ?? highest, band = isAngle && average != null ? { min: mean, max: mean } : { min: lowest, max: highest };
+    return [{ t, ...band, mean, isHeld: !count, reading: count === 1 ? max ?? undefined : undefined }];
+  });
   return { rows: steps, notes };
 }
 

@@ -14,7 +14,7 @@
  */
 /**
  * @typedef {{t: number, end_t: number, device?: string, metric?: string, unit?: string, average?: number | null, lowest?: number | null,
- *   highest?: number | null, increase?: number | null, time_on?: number | null}} WindowRow
+ *   highest?: number | null, count?: number, max?: number | null, increase?: number | null, time_on?: number | null}} WindowRow
  */
 /** @typedef {{code: string, severity: string, subject: string, text: string, remedy: string, since_t: number, peer: string | null}} Condition */
 /** @typedef {{name: string, node: string, address: string, state: string, since_s: number}} Peer */

@@ -75,7 +75,9 @@ struct WindowTable {
                 shown.first { $0.aggregate == aggregate }.map { $0.value.map { Self.text($0, of: aggregate) } ?? "–" }
                     ?? "")
         }
-        return [Cell(time, short: String(time.dropFirst(5)))] + (hasOneGateway ? [] : [Cell(row.series.gatewayText)])
+        let isDays = row.window.upperBound.rawValue - row.window.lowerBound.rawValue >= 23 * 3_600_000
+        let short = isDays && time.hasSuffix("00:00:00") ? time.prefix(10) : time.dropFirst(5)
+        return [Cell(time, short: String(short))] + (hasOneGateway ? [] : [Cell(row.series.gatewayText)])
             + [Cell(row.series.device), Cell(row.series.metric)]
             + values + [Cell(row.series.unit ?? "")]
     }
