@@ -87,8 +87,10 @@ paths:
         - { name: until, in: query, schema: { type: integer }, example: 9000000000000, description: 'Excluded' }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100000000 }, example: 10, description: 'Only the newest' }
         - { name: gateway, in: query, schema: { type: string }, example: north, description: 'Name, or start of a node id' }
-        - { name: every, in: query, schema: { type: string }, description: 'Windows of this length, such as 5min, in place of readings; not with limit' }
-        - { name: aggregate, in: query, schema: { type: string, default: 'mean,min,max,count' }, description: 'With every: some of count, min, max, mean, first and last' }
+        - { name: every, in: query, schema: { type: string }, description: 'Windows of this length, such as 5min or 1month, in place of readings; not with limit' }
+        - { name: aggregate, in: query, schema: { type: string, default: 'mean,min,max,count' }, description: 'With every: auto, or some of average, lowest, highest, increase, starts, known, time_on, time_above, time_below, count, min, max, mean, first and last. Without it, rows also have average, known and those that fit their kind' }
+        - { name: above, in: query, schema: { type: number }, description: 'With every: the limit of time_above' }
+        - { name: below, in: query, schema: { type: number }, description: 'With every: the limit of time_below' }
         - { name: time_zone, in: query, schema: { type: string }, description: 'With every: the zone of whole days, such as Europe/Berlin' }
       responses:
         '200': { description: Success, content: { application/x-ndjson: { schema: { anyOf: [{ $ref: '#/components/schemas/Reading' }, { $ref: '#/components/schemas/Window' }] } } } }
@@ -103,9 +105,44 @@ paths:
         - { name: since, in: query, required: true, schema: { type: integer, minimum: 0, maximum: 9007199254740992 }, example: 0 }
         - { name: until, in: query, required: true, schema: { type: integer, minimum: 1, maximum: 9007199254740992 }, example: 9000000000000, description: 'Excluded, and after since' }
         - { name: points, in: query, schema: { type: integer, minimum: 1, maximum: 2000 }, example: 300, description: 'The number of steps' }
+        - { name: aggregate, in: query, schema: { type: string }, description: 'As for /v1/query' }
         - { name: gateway, in: query, schema: { type: string }, example: north, description: 'Name, or start of a node id' }
       responses:
         '200': { description: Success, content: { application/x-ndjson: { schema: { $ref: '#/components/schemas/Step' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/catalogue:
+    get:
+      tags: [read]
+      summary: What each series with a newest value means
+      parameters:
+        - { name: glob, in: query, schema: { type: string, minLength: 1, maxLength: 300 }, example: tank, description: 'Pattern for DEVICE/METRIC or DEVICE; may be repeated' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Meaning' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/retired:
+    get:
+      tags: [read]
+      summary: The retired devices
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Retirement' } } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/retired/{device}:
+    parameters:
+      - { name: device, in: path, required: true, schema: { type: string, minLength: 1, maxLength: 128 }, example: tank, description: 'Its id, or its name on the page' }
+    put:
+      tags: [control]
+      summary: Retire a device on all gateways. The answer is 409 while a relay depends on it
+      parameters:
+        - { name: successor, in: query, schema: { type: string }, description: 'The device that continues its history' }
+        - { name: t, in: query, schema: { type: integer, minimum: 0 }, description: 'When it happened; not in the future' }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Retirement' } } } }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [control]
+      summary: Put a retired device into service again
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/tail:
     get:
@@ -683,9 +720,15 @@ components:
         interval_ms: { type: integer, description: 'With history: the longest usual time between two readings' }
     Step:
       type: object
-      required: [t, min, max, mean, count]
+      description: With aggregate, it has a member for each of those in place of min, max, mean, count, average and known.
+      required: [t]
       properties:
         t: { type: integer }
+        average: { type: [number, 'null'] }
+        known: { type: [number, 'null'] }
+        unit: { type: string }
+        kind: { type: string }
+        approximate: { type: boolean }
         min: { type: number }
         max: { type: number }
         mean: { type: number }
@@ -704,6 +747,30 @@ components:
         unit: { type: string }
         gateway: { type: string }
         node: { type: string }
+        kind: { type: string, description: 'Unless aggregates are listed' }
+        approximate: { type: boolean, description: 'Present if it needs more than the hourly statistics have kept' }
+    Meaning:
+      type: object
+      required: [device, metric, gateway, kind, quantity, unit, device_name, name, role, max_hold_s]
+      properties:
+        device: { type: string }
+        metric: { type: string }
+        gateway: { type: string }
+        kind: { enum: [sample, held, state, counter, resetting-counter, net-counter, angle] }
+        quantity: { type: [string, 'null'], description: 'A device class of Home Assistant' }
+        unit: { type: [string, 'null'], description: 'That of windows and charts' }
+        device_name: { type: [string, 'null'] }
+        name: { type: [string, 'null'] }
+        role: { enum: [main, other, diagnostic] }
+        max_hold_s: { type: [number, 'null'], description: 'Null if the rhythm of the readings decides' }
+    Retirement:
+      type: object
+      required: [device, t, successor]
+      properties:
+        device: { type: string }
+        t: { type: integer }
+        successor: { type: [string, 'null'] }
+        notes: { type: array, items: { type: string }, description: 'In the answer to PUT: what is left to do' }
     Status:
       type: object
       required: [gateway, node, version, health, reasons, conditions, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
@@ -802,6 +869,15 @@ components:
         newest_t: { type: [integer, 'null'] }
         segments: { type: array }
         logs: { type: array }
+        statistics:
+          type: [object, 'null']
+          properties:
+            series: { type: integer }
+            bytes: { type: integer }
+            oldest_t: { type: [integer, 'null'] }
+            backlog: { type: integer, description: 'Readings that are not summarized yet' }
+            missed: { type: integer, description: 'Readings that left the ring before that, since the start' }
+            written_bytes: { type: integer }
         index:
           type: [object, 'null']
           properties:
