@@ -325,6 +325,7 @@ bench: setup-test
 	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
 	Benchmarks/Browsers/browsers.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 	Benchmarks/History/history.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
+	Benchmarks/History/years.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 
 # Clusters of real gateways, then membership compared with serf, in network namespaces (root): DURABLE seconds at each rate, TAKEOVERS, and
 # the readings of each of the REPAIRS; for membership SECONDS without kills, and KILLS.
