@@ -747,6 +747,7 @@ components:
         unit: { type: string }
         gateway: { type: string }
         node: { type: string }
+        leap: { type: number, description: 'A rise of a counter that was taken for another meter, and is not in increase' }
         kind: { type: string, description: 'Unless aggregates are listed' }
         approximate: { type: boolean, description: 'Present if it needs more than the hourly statistics have kept' }
     Meaning:

@@ -16,6 +16,8 @@ package struct SeriesMeaning: Hashable, Sendable {
     package let rollover: Double?
     /// `false` if only the name and the unit suggest the kind.
     package let isKindDeclared: Bool
+    /// `false` if only the kind suggests ``longestHold``.
+    package let isHoldDeclared: Bool
 
     /// A door may stay closed for weeks. After more than a month, its sensor is more likely dead.
     package static let longestHoldOfChanges = Duration.seconds(35 * 86_400)
@@ -36,6 +38,7 @@ package struct SeriesMeaning: Hashable, Sendable {
         longestHold = declared.longestHold ?? (isSentOnChange ? Self.longestHoldOfChanges : nil)
         rollover = declared.rollover
         isKindDeclared = declared.kind != nil
+        isHoldDeclared = declared.longestHold != nil || declared.isSentOnChange == true
     }
 
     /// The rules by which an `increase` is computed; `nil` if the series has none. Who asks for the increase of an unknown

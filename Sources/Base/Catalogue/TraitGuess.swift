@@ -24,7 +24,7 @@ struct TraitGuess {
     private func deviceHas(_ part: String) -> Bool { series.device.rawValue.lowercased().contains(part) }
 
     private var isStock: Bool { has("remaining", "capacity", "stored", "level", "tank") }
-    private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm") }
+    private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm", "drain_piezo") }
 
     private var quantity: String? {
         guard let unit = series.unit else { return nil }
@@ -60,7 +60,7 @@ struct TraitGuess {
 
     private var isAngle: Bool {
         let isDirection = hasWord("direction", "dir", "bearing", "heading", "azimuth") || has("winddir")
-        return isDirection && (series.unit == "°" || series.unit == nil && has("wind"))
+        return isDirection && (series.unit.map(["°", "deg"].contains) ?? has("wind"))
     }
 
     private func accumulates(_ quantity: String?) -> Bool {
@@ -68,11 +68,16 @@ struct TraitGuess {
         if isRain, has("rate", "hour", "24", "1h", "intensity", "probability") { return false }
         if let quantity { return ["energy", "reactive_energy", "gas", "water", "precipitation"].contains(quantity) }
         guard !isStock else { return false }
+        if hasWord("hours") && hasWord("operating", "run", "running") || hasWord("runtime") && hasWord("total") {
+            return true
+        }
         guard let unit = series.unit else {
             guard !has("power", "current", "volt", "factor", "rate", "flow") else { return false }
-            return hasWord("energy", "kwh", "pulses", "counter") || isRain
+            return hasWord("energy", "kwh", "pulses", "counter", "xtotal", "consumed") || isRain
+                || hasWord("total") && hasWord("in", "out")
         }
-        return UnitConversion.quantity(of: unit) == "volume" && hasWord("total", "counter", "meter", "consumption")
+        return UnitConversion.quantity(of: unit) == "volume"
+            && hasWord("total", "counter", "meter", "consumption", "consumed")
     }
 
     private var role: SeriesRole {

@@ -16,6 +16,7 @@ extension Milliseconds {
             return Milliseconds(now.rawValue - ago.nanoseconds / 1_000_000)
         }
         if let time = local(text) ?? monthsAgo(length, now: now) ?? dayAndClock(words, now: now) { return time }
+        if let time = startOfPeriod(words, now: now) { return time }
         // As Unix times, 202610250230 would be in 1976, and 20261025023000 in 2612.
         let isCompactDate = text.hasPrefix("20") && [12, 14].contains(text.utf8.count)
         if let number = Int64(text), text.utf8.count >= 10, !isCompactDate {
@@ -38,6 +39,17 @@ extension Milliseconds {
         let month = today.year * 12 + today.month - 1 - count * factor
         let days = stride(from: today.day, through: Swift.min(today.day, 28), by: -1)
         return days.compactMap { local(date(month / 12, month % 12 + 1, $0) + "T" + LocalTime(now).clock) }.first
+    }
+
+    /// The first midnight of `this month`, `last year` or `2026-11`.
+    private static func startOfPeriod(_ words: [String], now: Milliseconds) -> Milliseconds? {
+        if words.count == 1 { return local(words[0] + "-01T00:00") }
+        guard words.count == 2, let back = ["this", "last"].firstIndex(of: words[0]),
+            let length = ["month": 1, "year": 12][words[1]]
+        else { return nil }
+        let today = civilDate(daysBefore: 0, now)
+        let month = ((today.year * 12 + today.month - 1) / length - back) * length
+        return local(date(month / 12, month % 12 + 1, 1) + "T00:00")
     }
 
     private static func dayAndClock(_ words: [String], now: Milliseconds) -> Milliseconds? {

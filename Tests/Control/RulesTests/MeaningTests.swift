@@ -65,7 +65,7 @@ import Testing
         var catalogue = Catalogue(gateway: "north")
         catalogue.configured = { _ in SeriesTraits(kind: .counter) }
         rules.reload { $0.adopt(catalogue) }
-        send([(1000, 5), (1001, 5), (0, 5), (1002, 5), (65_535, 5), (1003, 5)], to: &rules)
+        send([(1000, 2), (1500, 1), (1000, 2), (1001, 5), (0, 5), (1002, 5), (65_535, 5), (1003, 5)], to: &rules)
         #expect(rules.log.isEmpty)
         send([(1050, 5), (1110, 5)], to: &rules)
         #expect(rules.log == ["35 ALARM a: air/t has an increase of 110 °C in 1 min, above 100"])

@@ -96,7 +96,11 @@ import Testing
             ([0, 12_000, 12_000.1, 0, 12_000.2], 0.2), ([65_530, 65_535, 3, 8], 14), ([99_998, 99_999, 2], 4),
             ([1000, 1001, 54_000, 54_001], 2), ([54_000, 54_001, 1200, 1201], 2), ([1000, 1001, 1500, 1002], 2),
             ([1000, 1001, 65_535], 1), ([1000, 1001, -1, 1002], 2), ([0, 5, 0, 3], 8),
-            ([1000, 1001, 1000.7, 1000.9, 1002], 2),
+            ([1000, 1001, 1000.7, 1000.9, 1002], 2), ([0.5, 0.501, 0.502, 2.002, 2.003], 1.503),
+            ([0, 0, 812.3, 812.3], 0),
+            ([0, 812.3, 812.3, 813.3, 814.3], 2), ([1008, 1009, 10_100, 10_110, 1013, 1014], 6),
+            ([1008, 1009, 1665, 1666, 1012, 1013], 5), ([30_008, 30_009, 54_000, 54_001], 2),
+            ([0, 200, 400, 600], 600),
         ] as [([Double], Double)])
     func `a lifetime counter`(values: [Double], expected: Double) async throws {
         for step in [minute, 25 * minute, 3 * hour] {
@@ -110,13 +114,38 @@ import Testing
     @Test(
         arguments: [
             ([0, 5, 0], 5), ([0, 5, 0, 5, 0, 0, 2], 12), ([2, 5, 0.2, 5.2], 8.2), ([4.8, 5, 0, 5.2], 0.4),
-            ([1.8, 2, 999, 2.2], 0.4),
+            ([1.8, 2, 999, 2.2], 0.4), ([0, 5, 10, 10, 0, 10, 10], 10), ([0, 5, 10, 0, 0, 0, 0, 0, 10, 0, 3], 13),
         ] as [([Double], Double)])
     func `a daily rain counter`(values: [Double], expected: Double) async throws {
         let readings = series(
             "weather/rain_today", unit: "mm", values.enumerated().map { (Int64($0) * 25 * minute, $1) })
         try await inAllStates(readings) { (board) async throws in
             #expect(try await board.numbers("1d", .increase, to: day) == [expected])
+        }
+    }
+
+    @Test func `a leap that does not count is named`() async throws {
+        let readings = series(
+            "meter/water", unit: "L",
+            [(0, 100), (hour, 101), (2 * hour, 1601), (3 * hour, 1602), (day, 900_000), (day + hour, 900_001)])
+        try await inAllStates(readings) { (board) async throws in
+            let rows = try await board.rows(SummarizingBoard.query("1d", "increase", to: 2 * day))
+            #expect(rows.map { $0.value(.increase)?.asNumber } == [1502, 1] && rows.map(\.leap) == [nil, 898_398])
+        }
+    }
+
+    @Test func `what a meter has counted after a reset in an outage is consumption`() async throws {
+        let readings = series(
+            "meter/energy", unit: "kWh", [(0, 1000), (hour, 1001), (7 * day, 150), (7 * day + hour, 151)])
+        try await inAllStates(readings) { (board) async throws in
+            #expect(try await board.numbers("1 month", .increase) == [152])
+        }
+    }
+
+    @Test func `a pump that was reported each minute does not run on after its last report`() async throws {
+        let readings = (0...180).map { reading("pump/running", .flag(true), at: $0 * minute) }
+        try await inAllStates(readings) { (board) async throws in
+            #expect(try await board.numbers("1d", .timeOn) == [4 * 3600])
         }
     }
 

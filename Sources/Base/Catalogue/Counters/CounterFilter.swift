@@ -10,10 +10,11 @@
 /// | 1001, 1, 2 | a reset | 2 |
 /// | 65534, 65535, 2 | a rollover | 4 |
 /// | 1001, 950, 951 | another meter | 1 |
-/// | 1000, 1001, 54000, 54001 | another meter: the leap is more than the total, and than 1,000 steps | 2 |
+/// | 1000, 1001, 54000, 54001 | another meter, as no site consumes that much | 2 |
 /// | 1001, 0, 0.1, 1002 | a false excursion; what it has counted is taken back | 1 |
+/// | 100, 101, 130, 131, 102 | the same | 2 |
 ///
-/// For a resetting counter, each fall by more than a tenth is a reset, unless a zero is taken back at once.
+/// For a resetting counter, each fall by more than a tenth is a reset, unless a zero is taken back at once, or exactly.
 ///
 /// Invariant: it uses only values and whole hours, so ``Levels`` give the same result as the readings.
 package struct CounterFilter: Sendable {
@@ -26,6 +27,7 @@ package struct CounterFilter: Sendable {
         let window: Int64?
         let firstHour: Int64
         var lastHour: Int64
+        var isRepeated = false
 
         var value: Double { level.value }
     }
@@ -37,6 +39,8 @@ package struct CounterFilter: Sendable {
         let hour: Int64
         /// What was credited from the break until the next one, by window.
         var credits: [Int64: Double] = [:]
+        /// The window of the break, if that was a leap which has not counted.
+        var leapWindow: Int64?
     }
 
     private static let formerLimit = 8
@@ -44,30 +48,47 @@ package struct CounterFilter: Sendable {
 
     private let kind: SeriesKind
     private let rollover: Double?
+    /// 50 kWh or 20 m³: an amount that a small site may consume in any hour. It is `nil` for other units.
+    private let plausibleHour: Double?
     private var accepted: Mark?
     private var candidate: Mark?
     /// The last rise.
     private var step: Double?
+    /// The hours that it took, at least 1.
+    private var stepHours = 1.0
     private var formers: [Former] = []
     /// By the start of the window.
     private var credits: [Int64: Double] = [:]
+    private var leaps: [Int64: Double] = [:]
     /// The size of the values, which limits the digits of their differences.
     private var size = 0.0
 
-    package init(_ kind: SeriesKind, rollover: Double?) {
+    package init(_ kind: SeriesKind, of meaning: SeriesMeaning) {
         self.kind = kind
-        self.rollover = rollover
+        rollover = meaning.rollover
+        let unit = kind == .counter ? meaning.unit : nil
+        plausibleHour = UnitConversion(from: "kWh", to: unit)?(50) ?? UnitConversion(from: "m³", to: unit)?(20)
     }
 
     package mutating func add(_ level: Levels.Level, hour: Int64, window: Int64?) {
         guard level.value >= 0 || kind == .netCounter else { return }
         if level.value == candidate?.value {
             candidate?.lastHour = hour
+            confirm()
             return
         }
         let next = Mark(level: level, window: window, firstHour: hour, lastHour: hour)
         if let mark = candidate { judge(mark, next: hour - mark.firstHour <= Self.horizon ? next : nil) }
         candidate = next
+    }
+
+    /// The last value still holds.
+    package mutating func confirm() { candidate?.isRepeated = true }
+
+    /// Forgets the last value if it may be a spike. That is for those who cannot take back a result.
+    package mutating func dropUnconfirmedLeap() {
+        guard kind == .counter, let mark = candidate, let last = accepted, !mark.isRepeated else { return }
+        if Levels.isBreak(from: last.value, to: mark.value) { candidate = nil }
     }
 
     /// Another meter begins.
@@ -89,27 +110,43 @@ package struct CounterFilter: Sendable {
         return kind == .netCounter ? increase : max(increase, 0)
     }
 
+    /// Returns the last rise of a window that was too large to count. Call it after ``takeIncrease(of:)``.
+    package mutating func takeLeap(of window: Int64) -> Double? {
+        leaps.removeValue(forKey: window).map { $0.rounded(digits: 9, of: $0) }
+    }
+
     private mutating func judge(_ mark: Mark, next: Mark?) {
         guard let last = accepted, mark.value != last.value else { return accepted = mark }
         guard kind != .netCounter else { return judgeNet(mark, after: last, next: next) }
         if !mark.level.isGradual, let next, isGlitch(mark, between: last, and: next) { return }
         let following = next.flatMap { $0.value > mark.value ? $0.value - mark.value : nil }
         let usual = step.map { max($0, following ?? 0) } ?? following
-        // What the counter usually adds between two readings that far apart.
-        let expected = usual.map { $0 * Double(max(1, mark.firstHour - last.lastHour)) }
-        if mark.value < last.value, last.value - mark.value < min(step ?? 0, last.value / 10) { return }
+        let hours = Double(max(1, mark.firstHour - last.lastHour))
+        let rise = mark.value - last.value
+        if rise < 0, -rise < min(step ?? 0, last.value / 10) { return }
         let isBreak = !mark.level.isGradual && Levels.isBreak(from: last.value, to: mark.value)
         if isBreak, returns(to: mark, from: last, usual: usual) { return }
-        if mark.value < last.value {
-            remember(last, at: mark)
-            credit(amountOfFall(from: last.value, to: mark.value, expected: expected, usual: usual), to: mark)
-        } else if isBreak, let expected, mark.value - last.value > 1000 * expected {
-            remember(last, at: mark)
-        } else {
-            step = mark.value - last.value
-            credit(mark.value - last.value, to: mark)
-        }
         accepted = mark
+        if rise < 0 {
+            remember(last, at: mark)
+            credit(amountOfFall(from: last.value, to: mark.value, hours: hours, usual: usual), to: mark)
+        } else if isBreak, isOtherMeter(from: last.value, to: mark.value, hours: hours, usual: usual) {
+            remember(last, at: mark)
+            formers[formers.count - 1].leapWindow = mark.window
+            if let window = mark.window { leaps[window] = rise }
+        } else {
+            if isBreak, let step, rise > 20 * step { remember(last, at: mark) }
+            step = rise
+            stepHours = hours
+            credit(rise, to: mark)
+        }
+    }
+
+    /// A young meter doubles its total in ordinary use. So a leap must also be large for its unit, if that is known.
+    private func isOtherMeter(from last: Double, to value: Double, hours: Double, usual: Double?) -> Bool {
+        let (perHour, doubles) = ((value - last) / hours, value > 2 * last)
+        guard let plausibleHour else { return doubles && perHour > 1000 * (usual ?? .infinity) }
+        return perHour > (doubles ? 1 : 10) * plausibleHour && perHour > 20 * (usual ?? 0)
     }
 
     private mutating func judgeNet(_ mark: Mark, after last: Mark, next: Mark?) {
@@ -131,8 +168,11 @@ package struct CounterFilter: Sendable {
             // After a reset, a counter that was still small regains its value in one step.
             return next.value - mark.value > (mark.value == 0 ? 2 : 10) * (step ?? 0) || mark.value >= last.value / 2
         }
-        return mark.value == 0 && next.firstHour - mark.firstHour <= 1 && last.value >= 10 * (step ?? 0)
-            && next.value <= 1.1 * last.value
+        guard mark.value == 0 else { return false }
+        let hours = next.firstHour - mark.firstHour
+        // An inverter that wakes up may repeat its last total.
+        if next.value == last.value, last.value > (step ?? 0), hours <= 24 { return true }
+        return hours <= 1 && last.value >= 10 * (step ?? 0) && next.value <= 1.1 * last.value
     }
 
     /// Takes back an excursion if the counter leaps back to where it was before.
@@ -144,6 +184,7 @@ package struct CounterFilter: Sendable {
         }
         guard kind == .counter, let place else { return false }
         for (window, amount) in formers[place...].flatMap(\.credits) { credits[window, default: 0] -= amount }
+        for case let window? in formers[place...].map(\.leapWindow) { leaps[window] = nil }
         let former = formers[place]
         formers.removeSubrange(place...)
         step = former.step
@@ -152,11 +193,12 @@ package struct CounterFilter: Sendable {
         return true
     }
 
-    private func amountOfFall(from last: Double, to value: Double, expected: Double?, usual: Double?) -> Double {
+    private func amountOfFall(from last: Double, to value: Double, hours: Double, usual: Double?) -> Double {
         if let rollover, last < rollover, rollover - last + value < rollover / 2 { return rollover - last + value }
         guard kind == .counter else { return value < 0.9 * last ? value : 0 }
-        let isSmall = value < last / 10 && value <= 100 * (expected ?? .infinity)
-        guard isSmall || value < last / 2 && value <= 3 * (usual ?? 0) else { return 0 }
+        let isSmall = value < last / 10 && value <= 100 * hours * (usual ?? .infinity)
+        let expected = (usual ?? 0) * max(1, hours / stepHours)
+        guard isSmall || value < last / 2 && value <= 3 * expected else { return 0 }
         let top = Self.usualRollovers.first { $0 > last && $0 - last <= min($0 / 100, 4 * (usual ?? $0 / 4000)) }
         return value + (rollover == nil ? (top ?? last) - last : 0)
     }

@@ -1,7 +1,7 @@
 /// The values of a counter in the order of time, as far as a ``CounterFilter`` needs them.
 ///
-/// The filter judges only *breaks*, where a value falls or more than doubles, and looks at three values on each side. So the
-/// middle of a long rise is left out: 1, 2, 3 … 99, 100 becomes 1, 2, 3, 98, 99, 100.
+/// The filter judges only *breaks*, where a value falls or rises by more than a tenth, and looks at three values on each side. So the
+/// middle of a long rise is left out: 11, 12, 13 … 98, 99 becomes 11, 12, 13, 97, 98, 99.
 package struct Levels: Sendable {
     package struct Level: Sendable {
         package var value: Double
@@ -22,7 +22,9 @@ package struct Levels: Sendable {
 
     package init() {}
 
-    static func isBreak(from value: Double, to next: Double) -> Bool { next < value || next > 2 * value }
+    static func isBreak(from value: Double, to next: Double) -> Bool { next < value || next > 1.1 * value }
+
+    package mutating func reserveCapacity(_ count: Int) { if count > 0 { all.reserveCapacity(count) } }
 
     /// No counter is negative.
     package mutating func append(_ level: Level) {

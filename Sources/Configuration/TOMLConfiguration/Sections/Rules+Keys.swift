@@ -93,6 +93,9 @@ extension AlarmRule {
             table.findings.fault(at: table.position, "\(table.title) needs `above`, `below` or `silent`")
         }
         table.require("window", with: "aggregate")
+        for (key, limit) in [("above", above), ("below", below)] where aggregate == .known && (limit ?? 0) > 1 {
+            table.fault(key, "is compared with a share from 0 to 1", suggestion: "write 0.9 for 90 %")
+        }
         if let above, let below, above < below {
             table.fault(
                 "above", "must exceed `below`: the alarm is active above the one, and below the other",

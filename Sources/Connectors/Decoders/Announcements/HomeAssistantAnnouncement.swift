@@ -73,7 +73,12 @@ struct HomeAssistantAnnouncement {
         guard value.name.isEmpty else { return traits }
         traits.quantity = json.setting("device_class dev_cla")?.string.flatMap { $0.utf8.count <= 64 ? $0 : nil }
         switch json.setting("state_class stat_cla")?.string {
-        case "measurement": traits.kind = .sample
+        case "measurement":
+            // Many wind vanes are older than the class for angles.
+            let unit = json.setting("unit_of_measurement unit_of_meas")?.string
+            let series = Series(device: .derived, metric: json.text("name"), unit: unit)
+            let isAngle = traits.quantity == "wind_direction" || SeriesMeaning(of: series).kind == .angle
+            traits.kind = isAngle ? .angle : .sample
         case "measurement_angle": traits.kind = .angle
         case "total":
             let resets = json.setting("last_reset_value_template lrst_val_tpl") != nil

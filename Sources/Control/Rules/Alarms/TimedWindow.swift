@@ -33,7 +33,7 @@ struct TimedWindow: Sendable {
         since = time.inSeconds
         position = since
         if aggregate == .increase {
-            counter = CounterFilter(meaning.counterKind ?? .netCounter, rollover: meaning.rollover)
+            counter = CounterFilter(meaning.counterKind ?? .netCounter, of: meaning)
         }
     }
 
@@ -52,6 +52,7 @@ struct TimedWindow: Sendable {
     /// The source has shown that the last value still holds.
     mutating func confirm(at time: Duration) {
         advance(to: time.inSeconds)
+        counter?.confirm()
         if let last, last.holdsUntil > position { self.last = (last.value, position + longestHold) }
     }
 
@@ -59,6 +60,7 @@ struct TimedWindow: Sendable {
     mutating func result(at time: Duration) -> (value: Double, isWhole: Bool)? {
         advance(to: time.inSeconds)
         var counter = counter
+        counter?.dropUnconfirmedLeap()
         var sums = (known: 0.0, amount: 0.0)
         for step in steps {
             let share = min(1, (Double(step.number + 1) * stepLength - (position - length)) / stepLength)

@@ -25,6 +25,7 @@ actor WindowPages {
     private let rows: WindowRows
     private let choice: AggregateChoice
     private let form: Form
+    private var leaping: Set<SeriesIdentity> = []
     private var hasNotedApproximation = false
     /// The first unit of each series, and the series that have had another one too.
     private var units: [SeriesIdentity: String?] = [:]
@@ -108,6 +109,12 @@ actor WindowPages {
         if row.isApproximate, !exchange(&hasNotedApproximation, with: true) {
             remarks.append(
                 "some rows are approximate, as only whole hours are kept of their readings: the first is \(series) at \(row.window.lowerBound.iso8601)"
+            )
+        }
+        if let leap = row.leap, leaping.count < Self.noteLimit, leaping.insert(row.identity).inserted {
+            let amount = String(decoding: Value.number(leap).plainText, as: UTF8.self)
+            remarks.append(
+                "\(series) leaps by \(amount) in the window of \(row.window.lowerBound.iso8601), which is taken for a fault or another meter, and is not counted"
             )
         }
         let name = SeriesIdentity(Series(device: series.device, metric: series.metric), board: row.identity.board)

@@ -117,7 +117,7 @@ struct SeriesCommand: ParsableCommand {
             parent.daemon, path, asJSON: parent.json, empty: globs.isEmpty ? "no readings yet" : "no series matches"
         ) { entries, _ in
             var table = Table([
-                .left("DEVICE", least: 8), .left("METRIC", least: 8), .left("KIND"),
+                .left("DEVICE", least: 8), .left("METRIC", least: 24), .left("KIND"),
                 .left("QUANTITY", isOptional: true),
                 .left("UNIT"), .left("ROLE", isOptional: true), .left("NAME", isOptional: true),
             ])

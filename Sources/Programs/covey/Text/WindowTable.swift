@@ -32,12 +32,14 @@ struct WindowTable {
     }
 
     private static func table(_ aggregates: [Aggregate], hasOneGateway: Bool) -> Table {
-        Table(
-            [.left("FROM")] + (hasOneGateway ? [] : [.left("GATEWAY", least: 6)]) + [
-                .left("DEVICE", least: 8), .left("METRIC", least: 8),
-            ] + aggregates.map { .right($0.rawValue.uppercased().replacing("_", with: " "), isOptional: true) } + [
-                .left("UNIT", isOptional: true)
-            ])
+        // Without its unit and its known share, a number could be misread.
+        let values = aggregates.map { aggregate in
+            let title = aggregate.rawValue.uppercased().replacing("_", with: " ")
+            return Table.Column.right(title, isOptional: aggregate != .known)
+        }
+        let names: [Table.Column] = [.left("DEVICE", least: 8), .left("METRIC", least: 8)]
+        return Table(
+            [.left("FROM")] + (hasOneGateway ? [] : [.left("GATEWAY", least: 6)]) + names + values + [.left("UNIT")])
     }
 
     mutating func add(_ row: WindowLine) -> [String] {

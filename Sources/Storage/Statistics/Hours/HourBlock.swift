@@ -206,6 +206,7 @@ enum HourBlock {
             nextHour = cell(.hour) + 1
             var row = try row(cell, scale, storers)
             var level = cell(.opening) &+ cell(.least)
+            row.levels.reserveCapacity(Int(cell(.levels)))
             for _ in 0..<cell(.levels) {
                 guard let (step, flag) = steps.next() else { break }
                 level &+= step

@@ -75,11 +75,16 @@ struct HourChunk: Sendable {
 
     func rows(in hours: Range<Int64> = .min ..< .max) throws -> [Summary] {
         var rows: [Summary] = []
+        try appendRows(in: hours, to: &rows)
+        return rows
+    }
+
+    func appendRows(in hours: Range<Int64>, to rows: inout [Summary]) throws {
+        rows.reserveCapacity(rows.count + hours.clamped(to: Self.hours(of: period)).count)
         for (number, bytes) in zip((period * Self.blockCount)..., blocks)
         where hours.overlaps(number * HourBlock.hours..<(number + 1) * HourBlock.hours) {
             try HourBlock.decode(bytes, block: number, hours: hours, into: &rows)
         }
-        return rows
     }
 
     /// Replaces the rows of their hours.

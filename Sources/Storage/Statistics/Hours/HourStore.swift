@@ -77,7 +77,9 @@ package struct HourStore: Sendable {
         for (period, entry) in (directory[series] ?? [:]).sorted(by: { $0.key < $1.key })
         where hours.overlaps(period * HourChunk.hours..<entry.lastHour + 1) {
             let chunk = try await chunk(of: series, period: period)
-            do { rows += try chunk.rows(in: hours) } catch { throw DamagedChunk(series: series, period: period) }
+            do { try chunk.appendRows(in: hours, to: &rows) } catch {
+                throw DamagedChunk(series: series, period: period)
+            }
         }
         return rows.replacing((unsaved[series] ?? [:]).values.filter { hours.contains($0.hour) })
     }

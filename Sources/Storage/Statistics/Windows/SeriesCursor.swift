@@ -23,12 +23,24 @@ package struct SeriesDescription: Sendable {
 ///
 /// | series | time |
 /// |---|---|
+/// | a flag that is true, and was repeated in both hours before that of its last reading | as other regular ones |
 /// | with `max_hold`, a state, or sent on change | as its ``SeriesMeaning`` says |
 /// | at zero, as an idle machine reports nothing | as one that is sent on change |
 /// | with readings in both hours before that of its last | twelve of their intervals, and at least an hour |
 /// | any other | two days |
 struct SeriesCursor: Sendable {
+    /// What the cursor still needs of a summary. It has no references, so it is cheap to copy.
+    private struct Consumed: Sendable {
+        let start: Int64
+        let end: Int64
+        let time: TimeTally
+        let numbers: NumberSummary
+        let storer: NodeID
+    }
+
     private static let missedIntervals: Int64 = 12
+    /// With fewer in an hour, a flag may have come along with other values of its device.
+    private static let regularRepeats = 4
     private static let irregularHold = 48 * Hour.length
 
     let description: SeriesDescription
@@ -40,9 +52,9 @@ struct SeriesCursor: Sendable {
     private var summaries: ArraySlice<Summary> = []
     private var points: ArraySlice<Point> = []
     /// The last consumed one, which may reach beyond ``position``.
-    private var current: Summary?
+    private var current: Consumed?
     private var lastNumber: Double?
-    /// The readings in the hour of ``current``, and in the two before it.
+    /// The readings in the hour of ``current``, and in the two before it. The changes of a flag are not counted.
     private var counts = (now: 0, before: 0, earlier: 0)
     /// The end of what is known of the series so far.
     private(set) var holdsUntil = Int64.min
@@ -58,7 +70,7 @@ struct SeriesCursor: Sendable {
         recipe = query.recipe(for: meaning)
         handovers = description.handovers[...]
         if query.choice.aggregates(for: meaning.kind).contains(.increase) {
-            counter = meaning.counterKind.map { CounterFilter($0, rollover: meaning.rollover) }
+            counter = meaning.counterKind.map { CounterFilter($0, of: meaning) }
         }
     }
 
@@ -94,6 +106,7 @@ struct SeriesCursor: Sendable {
 
     mutating func complete(_ row: inout WindowRow) {
         row.increase = counter?.takeIncrease(of: row.window.lowerBound.rawValue)
+        row.leap = counter?.takeLeap(of: row.window.lowerBound.rawValue)
     }
 
     /// Consumes what begins before `end`. Without an open window, that only changes the state of the series.
@@ -118,25 +131,21 @@ struct SeriesCursor: Sendable {
             handovers.removeFirst()
             counter?.restart()
         }
-        if row != nil { record(summary) }
+        let isStart = beginsWithStart(summary)
+        row?.add(summary, beginsWithStart: isStart)
+        noteRhythm(of: summary)
         if summary.hasNumbers {
             count(summary)
             lastNumber = summary.closing
         }
-        noteRhythm(of: summary)
-        current = summary
+        current = Consumed(
+            start: summary.start, end: summary.end, time: summary.time, numbers: summary.totals.good,
+            storer: summary.storer)
         holdsUntil = summary.holds ? max(summary.end, min(endOfHold(after: summary), query.now)) : summary.end
     }
 
-    private mutating func record(_ summary: Summary) {
-        guard var row = row.take() else { return }
-        if row.count == 0 { row.first = summary.first }
-        row.last = summary.last
-        row.totals.add(summary.totals)
-        if summary.hasNumbers, let lastNumber, lastNumber <= 0, summary.opening > 0 { row.totals.starts += 1 }
-        row.storer = summary.storer
-        row.isApproximate = row.isApproximate || summary.isApproximate
-        self.row = row
+    private func beginsWithStart(_ summary: Summary) -> Bool {
+        summary.hasNumbers && summary.opening > 0 && (lastNumber ?? 1) <= 0
     }
 
     private mutating func count(_ summary: Summary) {
@@ -154,17 +163,20 @@ struct SeriesCursor: Sendable {
     // MARK: Time
 
     private mutating func noteRhythm(of summary: Summary) {
-        switch current.map({ summary.hour - $0.hour }) {
-        case 0: counts.now += summary.count
-        case 1: counts = (summary.count, counts.now, counts.before)
-        default: counts = (summary.count, 0, 0)
+        let starts = summary.totals.starts + (beginsWithStart(summary) ? 1 : 0)
+        let count = summary.count - (description.meaning.kind == .state ? 2 * starts : 0)
+        switch current.map({ summary.hour - Hour.of($0.start) }) {
+        case 0: counts.now += count
+        case 1: counts = (count, counts.now, counts.before)
+        default: counts = (count, 0, 0)
         }
     }
 
     private func endOfHold(after summary: Summary) -> Int64 {
         let rhythm = Int64(min(counts.before, counts.earlier))
+        let isRepeatedFlag = summary.totals.good.areFlags && summary.closing > 0 && rhythm >= Self.regularRepeats
         var length = Self.irregularHold
-        if let longest = description.meaning.longestHold {
+        if let longest = description.meaning.longestHold, description.meaning.isHoldDeclared || !isRepeatedFlag {
             length = longest.nanoseconds / 1_000_000
         } else if summary.closing == 0, description.meaning.quantity != "temperature" {
             length = SeriesMeaning.longestHoldOfChanges.nanoseconds / 1_000_000
@@ -177,10 +189,11 @@ struct SeriesCursor: Sendable {
 
     /// Adds the time from ``position`` on to the row: what is left of the current summary, and then its last value.
     private mutating func advance(to time: Int64) {
-        guard row != nil, time > position else { return }
+        guard isOpen, time > position else { return }
         defer { position = time }
-        guard let (start, end) = current.map({ ($0.start, $0.end) }) else { return }
-        if end > position, let summary = current {
+        guard let summary = current else { return }
+        let (start, end) = (summary.start, summary.end)
+        if end > position {
             let share = Double(min(end, time) - max(start, position)) / Double(end - start)
             row?.time.add(summary.time, share: share)
             if share < 1 { noteSplit(summary) }
@@ -189,18 +202,28 @@ struct SeriesCursor: Sendable {
         guard held > 0, let value = lastNumber else { return }
         let (recipe, limits) = (recipe, query.limits)
         row?.time.hold(value, for: Double(held), recipe, limits)
-        noteHeld(value...value)
+        row?.noteHeld(value...value)
     }
 
     /// A window has only a part of an hour whose readings are gone.
-    private mutating func noteSplit(_ summary: Summary) {
+    private mutating func noteSplit(_ summary: Consumed) {
         row?.isApproximate = true
-        if summary.hasNumbers { noteHeld(summary.totals.good.least...summary.totals.good.greatest) }
+        if summary.numbers.count > 0 { row?.noteHeld(summary.numbers.least...summary.numbers.greatest) }
+    }
+}
+
+extension WindowRow {
+    fileprivate mutating func add(_ summary: Summary, beginsWithStart: Bool) {
+        if count == 0 { first = summary.first }
+        last = summary.last
+        totals.add(summary.totals)
+        if beginsWithStart { totals.starts += 1 }
+        storer = summary.storer
+        isApproximate = isApproximate || summary.isApproximate
     }
 
-    private mutating func noteHeld(_ values: ClosedRange<Double>) {
-        guard let (lowest, highest) = row.map({ ($0.lowestHeld, $0.highestHeld) }) else { return }
-        row?.lowestHeld = min(lowest, values.lowerBound)
-        row?.highestHeld = max(highest, values.upperBound)
+    fileprivate mutating func noteHeld(_ values: ClosedRange<Double>) {
+        lowestHeld = min(lowestHeld, values.lowerBound)
+        highestHeld = max(highestHeld, values.upperBound)
     }
 }

@@ -29,6 +29,7 @@ package struct WindowReader {
         case emitting
     }
 
+    /// A page of few series has at most two chunks of each, so that it fits the processor's cache.
     private static let rowsPerPage = 32_768
 
     /// For people.
@@ -137,7 +138,7 @@ package struct WindowReader {
         let first = isFirstPage ? max(start, Hour.of(query.range.lowerBound)) : start
         let next = selected.compactMap { store.periods(of: $0).first { HourChunk.hours(of: $0).upperBound > first } }
             .min()
-        let length = Int64(max(4, Self.rowsPerPage / max(selected.count, 1)))
+        let length = min(Int64(max(4, Self.rowsPerPage / max(selected.count, 1))), 2 * HourChunk.hours)
         let limit = Hour.of(min(rest.upperBound, expectedEnd ?? rest.upperBound).rawValue + Hour.length - 1)
         let end = min(limit, next.map { max(first, $0 * HourChunk.hours) + length } ?? limit)
         var page = WindowPage(query, lens, store)

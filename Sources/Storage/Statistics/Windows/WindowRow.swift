@@ -29,6 +29,8 @@ package struct WindowRow: Sendable {
     package internal(set) var storer: NodeID
     /// `true` if it needs more than the hourly statistics have kept.
     package internal(set) var isApproximate = false
+    /// A rise of a counter that was taken for another meter, and is not in `increase`.
+    package internal(set) var leap: Double?
 
     /// The milliseconds of the window that are within the query's range, and not in the future.
     let length: Int64
@@ -114,6 +116,10 @@ extension WindowRow {
         if choice == .standard || choice == .automatic {
             json.key("kind")
             json.string(meaning.kind.rawValue)
+        }
+        if let leap {
+            json.key("leap")
+            json.number(leap)
         }
         guard isApproximate else { return }
         json.key("approximate")
