@@ -715,6 +715,7 @@ components:
         log: { type: [string, 'null'] }
         offset: { type: [integer, 'null'] }
         device_t: { type: integer }
+        site: { type: string, description: 'In /v1/query: the name of the site, if the series carries it' }
         ended_t: { type: integer, description: 'In /v1/latest and its events: when the device has ended the value. The quality is stale then' }
         history: { type: array }
         interval_ms: { type: integer, description: 'With history: the longest usual time between two readings' }

@@ -50,12 +50,14 @@ extension GatewayBackend {
     {
         if let successor { try check(successor, replacing: device) }
         var notes: [String] = []
-        let dependents = await dependentsInCluster(of: device, notes: &notes)
+        let dependents = try await dependentsInCluster(of: device, notes: &notes)
         let blocking = Set(dependents.filter(\.switchesRelay).map(\.text)).sorted()
         guard blocking.isEmpty else {
             throw ControlError(
                 .conflict, "a relay depends on \(device): \(blocking.joined(separator: "; "))",
-                hint: "first give these rules another device, or leave this one out with `except`")
+                hint:
+                    "first give these rules another device; an alarm with a pattern can leave this one out with `except`"
+            )
         }
         notes += Set(dependents.map(\.text)).sorted().map {
             "\($0) still reads \(device): change it in the configuration"
@@ -112,12 +114,11 @@ extension GatewayBackend {
     private func knownDevice(_ name: String) async throws(ControlError) -> DeviceID {
         let catalogue = parts.context.catalogue
         let named = catalogue.names.filter { $0.value.device == name }.map(\.key)
-        let summarized = Set(parts.hours.snapshot?.hours.series.map(\.series.device) ?? [])
         for device in [DeviceID(validating: name)].compactMap(\.self) + (named.count == 1 ? named : []) {
             guard !DeviceID.reserved(hasDerivedSeries: parts.directory[.derived] == nil).contains(device) else {
                 continue
             }
-            if parts.directory[device] != nil || catalogue.retirements.contains(device) || summarized.contains(device) {
+            if parts.directory[device] != nil || catalogue.retirements.contains(device) {
                 return device
             }
             if await !newestReadings(of: device).isEmpty { return device }
@@ -127,10 +128,13 @@ extension GatewayBackend {
             hint: "covey latest shows the names; a new device must have sent something, or be configured")
     }
 
+    /// A series may appear several times. A new board may have only the hours of an old device.
     private func newestReadings(of device: DeviceID) async -> [(series: Series, time: Milliseconds)] {
-        await parts.context.latestOfAll().filter { $0.item.series.device == device }.map {
-            ($0.item.series, $0.item.time)
-        }
+        let summarized = (try? await parts.hours.snapshot?.hours.lastTimes(of: device)) ?? []
+        return await summarized
+            + parts.context.latestOfAll().filter { $0.item.series.device == device }.map {
+                ($0.item.series, $0.item.time)
+            }
     }
 
     // MARK: Rules that read a device
@@ -148,8 +152,11 @@ extension GatewayBackend {
         return bytes
     }
 
-    /// A gateway that cannot be asked is no obstacle, as its rules for relays go on with a retired device.
-    private func dependentsInCluster(of device: DeviceID, notes: inout [String]) async -> [Dependent] {
+    /// A dead gateway is no obstacle, as its rules for relays go on with a retired device. A live one without an answer may be
+    /// too old to end the alarms.
+    private func dependentsInCluster(of device: DeviceID, notes: inout [String]) async throws(ControlError)
+        -> [Dependent]
+    {
         var all = await dependents(of: device)
         let own = Set(all)
         let answers = await withTaskGroup(of: (peer: String, answer: [UInt8]?).self) {
@@ -165,7 +172,12 @@ extension GatewayBackend {
                 Dependent(try $0.text(limit: 1024, "rule"), switchesRelay: try $0.flag())
             }
             if theirs == nil {
-                notes.append("gateway \(peer) gave no answer, so the rules of its own file were not checked")
+                guard !parts.control.link.names.alive.contains(peer) else {
+                    throw ControlError(
+                        .unavailable, "gateway \(peer) gave no answer about its rules",
+                        hint: "try again, or upgrade it if it has an earlier version")
+                }
+                notes.append("gateway \(peer) is away, so the rules of its own file were not checked")
             }
             all += (theirs ?? []).filter { !own.contains($0) }.map {
                 Dependent("\($0.text) (on \(peer))", switchesRelay: $0.switchesRelay)

@@ -185,7 +185,7 @@ package struct GatewayBackend: ControlBackend {
         return LineStream { try await pages.next() }
     }
 
-    /// The node ids of these gateways; `nil` if there are no names.
+    /// The node ids of these gateways; `nil` if there are no names, or if one is the site's.
     private func nodes(named names: [String]) async throws(ControlError) -> Set<NodeID>? {
         guard !names.isEmpty else { return nil }
         let owners = await parts.clockAndOwners.owners
@@ -196,6 +196,7 @@ package struct GatewayBackend: ControlBackend {
             if found.isEmpty, name.utf8.count >= 4 {
                 found = known.filter { $0.node.description.hasPrefix(name.lowercased()) }
             }
+            if found.isEmpty, name == parts.context.names.name { return nil }
             guard !found.isEmpty else {
                 throw ControlError(
                     .notFound, "no gateway of the cluster is called that", hint: "covey peers shows their names")
@@ -233,7 +234,9 @@ package struct GatewayBackend: ControlBackend {
         let monitoring = await parts.rules.document
         let references =
             parts.conditions.references(
-                of: configuration, core, heard: monitoring.heardSeries, uptime: uptime, now: now, elements: elements)
+                of: configuration, core, heard: monitoring.heardSeries,
+                retired: parts.context.sharedCatalogue.retirements.all.keys.sorted(), uptime: uptime, now: now,
+                elements: elements)
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
             + parts.hours.conditions

@@ -73,12 +73,19 @@ extension GatewayContext {
         // Without a name, each gateway has its own series.
         let isNamed = names.name != nil
         let retirements = sharedCatalogue.retirements
+        let owners = owners(of: core, node: node ?? NodeID(high: 0, low: 0))
+        // A new board never learns which devices a dead gateway had.
+        let forgotten = Set(owners.forgotten.map(\.name))
         let values = core.newestValues(
             among: (entries ?? core.latest.allEntries + core.copiedLatest.allEntries).filter {
                 !retirements.contains($0.stored.reading.series.device)
             },
-            owners: owners(of: core, node: node ?? NodeID(high: 0, low: 0)),
-            isOfSite: { isNamed && names.isOfSite($0, storedBy: $1) })
+            owners: owners,
+            isOfSite: { device, owner in
+                guard isNamed else { return false }
+                return forgotten.contains(owner)
+                    ? names.isCommon(device, storedBy: owner) : names.isOfSite(device, storedBy: owner)
+            })
         return Self.withoutFormerUnits(values, clock: core.ring.clock)
     }
 

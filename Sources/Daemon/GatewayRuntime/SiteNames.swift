@@ -149,7 +149,7 @@ package final class SiteNames: Sendable {
     }
 
     /// Like ``isOfSite(_:storedBy:)``, but a device of the site's file is the site's also at a gateway that has not said so.
-    func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
+    package func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
         isOfSite(device, storedBy: state.withLock { $0.gateways[owner] == nil } ? "" : owner)
     }
 

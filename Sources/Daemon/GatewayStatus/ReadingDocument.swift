@@ -15,9 +15,13 @@ extension StoredReading {
         json.member("log", log.description)
     }
 
-    package func line(owner: LogOwners.Owner, clock: ClockTable) -> [UInt8] {
+    /// - Parameter site: The name of the site, if the series carries it.
+    package func line(owner: LogOwners.Owner, site: String? = nil, clock: ClockTable) -> [UInt8] {
         var json = JSONWriter(reserving: 192)
-        write(to: &json, owner: owner, clock: clock)
+        json.object { json in
+            writeMembers(to: &json, owner: owner, clock: clock)
+            if let site { json.member("site", site) }
+        }
         return json.bytes
     }
 }

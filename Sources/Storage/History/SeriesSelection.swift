@@ -7,6 +7,7 @@ package struct SeriesSelection: Sendable {
     private let names: Set<Series>?
     /// The ASCII characters with which each pattern begins.
     private let prefixes: [[UInt8]]
+    private var hasUploadWindows = true
 
     package static let all = SeriesSelection([])
 
@@ -19,6 +20,12 @@ package struct SeriesSelection: Sendable {
         prefixes = globs.map { Array($0.pattern.utf8.prefix { $0 < 0x80 && !"*?".utf8.contains($0) }) }
     }
 
+    /// For a query of readings. It has the windows of uploads only if a pattern names them.
+    package init(ofReadings globs: [Glob]) {
+        self.init(globs)
+        hasUploadWindows = globs.contains { $0.pattern.contains("(window)") }
+    }
+
     /// These series, and all of the devices.
     package func adding(devices: [DeviceID]) -> SeriesSelection {
         guard !globs.isEmpty || names != nil else { return self }
@@ -29,6 +36,7 @@ package struct SeriesSelection: Sendable {
 
     package func matches(_ series: Series) -> Bool {
         if let names { return names.contains(Series(device: series.device, metric: series.metric)) }
+        guard hasUploadWindows || !series.isUploadWindow else { return false }
         return globs.isEmpty || globs.contains { $0.matches(series) }
     }
 

@@ -2,7 +2,9 @@
 
 import csv
 import json
+import signal
 
+from devices import covey
 from gateways import Broker, fix_date, folder, free_port, now, until, wait_until_settled
 from greenhouse import DAY, HOUR, TODAY, Board
 
@@ -32,6 +34,13 @@ RULES = f"""
     only = ["pump", "old-meter"]
     every = "15 min"
     """
+(folder / "checked.toml").write_text("""
+    site.name = "farm"
+    alarm = [{ name = "warm", series = "fridge/t", window = "1 d", aggregate = "time_above", threshold = 8, above = 1800 }]
+    upload = [{ name = "cloud", sink = "http", url = "http://127.0.0.1:1", every = "15 min", aggregates = ["average"] }]
+    """)
+code, text = covey("check", "--site", "checked.toml")
+assert code == 0, text
 north, south = boards = [
     Board(
         name,
@@ -76,7 +85,8 @@ entry = north.get("/v1/catalogue?glob=old-meter")[0]
 assert [entry[key] for key in ("kind", "quantity", "unit", "name")] == ["counter", "water", "L", "Water"], entry
 
 until("the windows are uploaded", lambda: uploaded("power@15min.average").get(1800) == 50 and uploaded("dial@15min.increase").get(HOUR) == 10)
-assert not uploaded("power") and "@" not in output(north, "latest")
+assert not uploaded("power") and "@" not in output(north, "latest") + output(north, "query", "pump", "--format", "csv")
+assert "@15min.average" in output(north, "query", "pump/(window)*", "--format", "csv")
 
 assert "new-meter continues old-meter" in output(north, "devices", "replace", "old-meter", "new-meter")
 for board in boards:
@@ -100,6 +110,8 @@ until("its alarm begins again", lambda: "fridge" in alarms(north))
 # A series is the same whichever gateway has stored it, also a forgotten one.
 north.store("fridge", [("temperature", "°C", 4, 0)])
 until("north has both", lambda: len(north.lines("/v1/query?glob=fridge")) == 3)
+assert output(north, "query", "fridge", "--format", "spreadsheet", "--locale", "en", "--wide").count("fridge/temperature") == 1
+output(north, "plot", "fridge")
 south.kill()
 until("south is forgotten", lambda: north.covey("forget", "south").returncode == 0)
 north.stop()
@@ -107,4 +119,9 @@ north.start()
 assert output(north, "latest", "fridge").count("fridge") == 1
 table = list(csv.DictReader(output(north, "query", "fridge", "--every", "1d", "--format", "csv").splitlines()))
 assert [(row["count"], row["min"], row["max"]) for row in table] == [("3", "4", "12")], table
+
+output(north, "devices", "retire", "fridge")
+(folder / "north.toml").write_text((folder / "north.toml").read_text().replace("air/temperature", "fridge/temperature"))
+north.process.send_signal(signal.SIGHUP)
+until("the control on a retired device is named", lambda: "fridge is retired, but control heating" in north.covey("status").stdout)
 print("passed")

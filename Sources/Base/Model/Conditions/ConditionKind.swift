@@ -233,6 +233,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let inputUnusable = ConditionKind(
         "input-unusable", .warning, "An alarm with a limit, or a derived series, gets texts in place of numbers.",
         remedy: "turn the texts into numbers with map in the rules of the device")
+    package static let retiredInUse = ConditionKind(
+        "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",
+        remedy: "give the rule another device, or run covey devices retire DEVICE --undo")
     package static let notificationsLost = ConditionKind(
         "notifications-lost", .warning, "Notifications were given up lately.",
         remedy: "check the receiver, and its [[notify]] in the configuration")
@@ -254,7 +257,7 @@ package struct ConditionKind: Hashable, Sendable {
         clocksDisagree, alarmSilenced,
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, valuesRejected,
-        rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable,
+        rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         notificationsLost, rulesOverrun,
     ]
 }

@@ -41,7 +41,7 @@ package enum SiteKeys {
         "upload": http + [
             "name", "sink", "only", "except", "required", "linger", "max_rate", "chunks_in_flight", "broker", "topic",
             "require_subscriber", "table", "servers", "properties", "discovery_prefix", "group", "primary_host",
-            "metered", "format", "max_request", "dialect", "retention", "classes", "client_id",
+            "metered", "format", "max_request", "dialect", "retention", "classes", "client_id", "every", "aggregates",
         ],
         "state": ["name", "model", "store", "voters"],
         "notify": http + [
@@ -52,7 +52,7 @@ package enum SiteKeys {
             "name", "series", "above", "below", "hysteresis", "hold", "silent", "window", "aggregate", "notify",
             "command",
             "clear_command", "maintain", "max_age", "severity", "repeat", "escalate", "escalate_after", "except",
-            "when", "schedule", "time_zone", "unless", "unless_after", "unless_for",
+            "when", "schedule", "time_zone", "unless", "unless_after", "unless_for", "threshold",
         ],
         "control": [
             "name", "device", "series", "on_below", "off_above", "on_above", "off_below", "schedule", "time_zone",

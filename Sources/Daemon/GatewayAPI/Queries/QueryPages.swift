@@ -22,8 +22,12 @@ actor QueryPages {
         guard let page = try await readings.next() else { return nil }
         let (clock, owners) = await parts.clockAndOwners
         var bytes: [UInt8] = []
+        let site = parts.context.names.name
         for entry in page.readings {
-            bytes += entry.reading.stored.line(owner: owners[entry], clock: entry.clock?.table ?? clock)
+            let (stored, owner) = (entry.reading.stored, owners[entry])
+            let isOfSite =
+                site != nil && parts.context.names.isCommon(stored.reading.series.device, storedBy: owner.name)
+            bytes += stored.line(owner: owner, site: isOfSite ? site : nil, clock: entry.clock?.table ?? clock)
             bytes.append(UInt8(ascii: "\n"))
         }
         return chunk(bytes, notes: page.notes)

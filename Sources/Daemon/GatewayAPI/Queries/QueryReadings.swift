@@ -148,7 +148,7 @@ actor QueryReadings {
     ) async throws -> QueryResult {
         for _ in 0..<8 {
             let plan = await plan(from: from, to: request.until, newestFirst: newestFirst, limit: limit, scope)
-            let result = parts.history.perform(plan, on: parts.disk, SeriesSelection(request.globs))
+            let result = parts.history.perform(plan, on: parts.disk, SeriesSelection(ofReadings: request.globs))
             if !result.damage.isEmpty { await parts.gateway.handle(.damageFound(result.damage)) }
             if !result.overwritten {
                 notes += result.notes

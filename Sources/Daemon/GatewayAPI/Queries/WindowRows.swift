@@ -118,6 +118,7 @@ actor WindowRows {
             .sorted { core.ring.clock.time(of: $0.stamp).time < core.ring.clock.time(of: $1.stamp).time }
         var lens = lens
         lens.nodes = subject.nodes
+        lens.oldestReading = core.ring.statistics.oldest
         lens.mergesBoards = subject.names != nil
         lens.storer = { log in findings.storers.withLock { $0[log] } ?? owners[log].node }
         lens.board = { context.board(of: $0.device, storedBy: owners[$1]) }

@@ -24,23 +24,27 @@ package final class ConditionMonitor: Sendable {
 
     /// The conditions of ``References``. They are found anew when series or configuration have changed, and once a minute.
     package func references(
-        of configuration: RunningConfiguration, _ core: GatewayCore, heard: Set<Series>, uptime: Duration,
+        of configuration: RunningConfiguration, _ core: GatewayCore, heard: Set<Series>, retired: [DeviceID],
+        uptime: Duration,
         now: MonotonicInstant,
         elements: () -> [DeviceID: String]
     ) -> [Condition] {
         let latest = (core.latest.all + core.copiedLatest.all).map(\.reading)
         guard !latest.isEmpty || uptime >= Self.referenceInterval else { return [] }
-        if let known = checked.withLock(\.self), known.seriesCount == latest.count + heard.count,
+        let count = latest.count + heard.count + retired.count
+        if let known = checked.withLock(\.self), known.seriesCount == count,
             known.configuredAt == configuration.since,
             known.checkedAt.duration(to: now) < Self.referenceInterval
         {
             return known.conditions
         }
-        let conditions = References(configuration.current, latest: latest, heard: heard, elements: elements())
-            .conditions
+        let conditions = References(
+            configuration.current, latest: latest, heard: heard, retired: retired, elements: elements()
+        )
+        .conditions
         checked.withLock {
             $0 = CheckedReferences(
-                seriesCount: latest.count + heard.count, configuredAt: configuration.since, checkedAt: now,
+                seriesCount: count, configuredAt: configuration.since, checkedAt: now,
                 conditions: conditions)
         }
         return conditions

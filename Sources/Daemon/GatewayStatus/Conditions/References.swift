@@ -14,6 +14,7 @@ package struct References {
     private let configuration: GatewayConfiguration
     private let series: [Series]
     private let heard: Set<Series>
+    private let retired: [DeviceID]
     /// Series whose latest value is a text.
     private let texts: Set<Series>
     /// The id of the element that has made each device.
@@ -26,10 +27,12 @@ package struct References {
     ///   - latest: The latest reading of each series, also of other gateways.
     ///   - heard: Series that other gateways of a site send to the rules. Their copies may come later, or to other gateways.
     package init(
-        _ configuration: GatewayConfiguration, latest: [Reading], heard: Set<Series> = [], elements: [DeviceID: String]
+        _ configuration: GatewayConfiguration, latest: [Reading], heard: Set<Series> = [], retired: [DeviceID] = [],
+        elements: [DeviceID: String]
     ) {
         self.configuration = configuration
         self.elements = elements
+        self.retired = retired
         // A name that several senders have had gets no more readings.
         let divided = Set(latest.flatMap { Self.undivided($0.series) })
         series = latest.map(\.series).filter { !divided.contains($0.description) }
@@ -57,7 +60,19 @@ package struct References {
         let unmatched = alarms + controls + comparedSeries + derivedInputs + filters + deviceKeys + commands + verbs
         return unmatched.conditions(.matchesNothing, limit: Self.limit, others: { "\($0) more names match nothing" }) {
             Condition(.matchesNothing, $0.subject, $0.text, remedy: $0.remedy())
-        } + unusableInputs
+        } + unusableInputs + retiredInUse
+    }
+
+    /// Retiring such a device is refused, but a rule may name it later.
+    private var retiredInUse: [Condition] {
+        guard !retired.isEmpty else { return [] }
+        let (rules, known) = (configuration.ruleSet, Dictionary(grouping: series, by: \.device))
+        let used = retired.compactMap { device in
+            rules.dependents(on: device, series: known[device] ?? []).first(where: \.switchesRelay).map { (device, $0) }
+        }
+        return used.conditions(.retiredInUse, others: { "\($0) more retired devices are in use" }) { device, rule in
+            Condition(.retiredInUse, device.rawValue, "\(device) is retired, but \(rule.text) depends on it")
+        }
     }
 
     private func unmatched(_ pattern: Glob, of subject: String, key: String, isExact: Bool = false) -> Unmatched? {

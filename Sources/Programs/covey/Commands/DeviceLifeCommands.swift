@@ -82,6 +82,9 @@ struct RetirementOptions: ParsableArguments {
         let path = "/v1/retired/" + device.percentEncoded(keeping: "")
         let answer = try parent.daemon.client.exchange(
             undo ? "DELETE" : "PUT", target(path, globs: [], undo ? [] : parameters))
+        if answer.status == 405 {
+            throw Failure(.unhealthy, "this gateway has an earlier version, which retires no devices")
+        }
         if let failure = answer.failure { throw failure }
         let json = answer.json
         let output = Output()

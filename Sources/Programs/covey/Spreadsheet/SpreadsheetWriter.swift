@@ -40,7 +40,8 @@ final class SpreadsheetWriter {
         let series = WindowSeries(row)
         guard wide != nil else { return try write(row.time, series, [row.value], quality: [row.quality]) }
         if row.quality != "good" { doubtful += 1 }
-        try wide?.add(locale.field(row.value), at: row.time, to: WideTable.Column(series, aggregate: nil))
+        try wide?.add(
+            locale.field(row.value), at: row.time, to: WideTable.Column(series, site: row.site, aggregate: nil))
     }
 
     func add(_ row: WindowLine) throws {

@@ -13,11 +13,11 @@ struct WideTable {
         let gateway: String
         let aggregate: Aggregate?
 
-        init(_ series: WindowSeries, aggregate: Aggregate?) {
+        init(_ series: WindowSeries, site: String? = nil, aggregate: Aggregate?) {
             device = series.device
             metric = series.metric
-            unit = series.unit ?? ""
-            gateway = series.gatewayText
+            unit = (aggregate.map { $0.unit(ofSeriesIn: series.unit) } ?? series.unit) ?? ""
+            gateway = site ?? series.gatewayText
             self.aggregate = aggregate
         }
 

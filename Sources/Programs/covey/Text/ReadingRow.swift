@@ -10,6 +10,8 @@ struct ReadingRow {
     let value: JSONValue
     let quality: String
     let gateway: String
+    /// The name of the site, if the series carries it.
+    let site: String?
     let node: String
     let log: String
     let offset: String
@@ -26,6 +28,7 @@ struct ReadingRow {
         unit = json["unit"]?.string
         quality = json["quality"]?.string ?? ""
         gateway = json["gateway"]?.string ?? ""
+        site = json["site"]?.string
         node = json["node"]?.string ?? ""
         log = json["log"]?.string ?? ""
         offset = json["offset"]?.plain ?? ""

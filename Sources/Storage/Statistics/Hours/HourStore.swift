@@ -98,6 +98,16 @@ package struct HourStore: Sendable {
         return rows.suffix(count)
     }
 
+    /// The series of a device, each with the time of its last reading.
+    package func lastTimes(of device: DeviceID) async throws -> [(series: Series, time: Milliseconds)] {
+        var times: [(series: Series, time: Milliseconds)] = []
+        for stored in series where stored.series.device == device {
+            guard let hour = lastHour(of: stored) else { continue }
+            times += try await rows(of: stored, in: hour..<hour + 1).map { (stored.series, Milliseconds($0.end)) }
+        }
+        return times
+    }
+
     /// Without the rows in memory.
     func chunk(of series: StoredSeries, period: Int64) async throws -> HourChunk {
         guard directory[series]?[period] != nil else { return HourChunk(period: period) }

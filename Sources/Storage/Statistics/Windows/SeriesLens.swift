@@ -18,6 +18,8 @@ package struct SeriesLens: Sendable {
     package var board: @Sendable (Series, NodeID) -> String? = { _, _ in nil }
     /// The gateways whose readings are wanted; `nil` for all.
     package var nodes: Set<NodeID>?
+    /// The time of the oldest reading in the ring.
+    package var oldestReading: Milliseconds?
     /// `true` if series of one name are one series, on whichever board they are.
     package var mergesBoards = false
     /// The unit of the newest reading, by series without a unit.

@@ -24,6 +24,9 @@ struct WindowPage: Sendable {
         var lacksSummaries = false
     }
 
+    /// The first reading of the first hour that several gateways have stored, if the query selects gateways. It needs the readings.
+    private(set) var firstSharedHour: Int64?
+
     private let query: WindowQuery
     private let lens: SeriesLens
     private let summarized: [LogID: OffsetRanges]
@@ -58,7 +61,9 @@ struct WindowPage: Sendable {
             }
             for var row in rows ?? [] where route.times.overlaps(row.start...row.end) {
                 if let nodes = lens.nodes, row.hasSeveralStorers || !nodes.contains(row.storer) {
-                    if row.hasSeveralStorers { input.hours.insert(row.hour) }
+                    guard row.hasSeveralStorers else { continue }
+                    input.hours.insert(row.hour)
+                    if query.range.contains(row.start) { firstSharedHour = min(firstSharedHour ?? .max, row.start) }
                     continue
                 }
                 row.convert(route.conversion)

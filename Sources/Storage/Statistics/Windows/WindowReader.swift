@@ -125,6 +125,11 @@ package struct WindowReader {
             (page, end) = (WindowPage(query, lens, nil), rest.upperBound)
         }
         page.sortSummaries()
+        let note =
+            "the answer may be partial: the statistics do not divide an hour between the gateways that have stored it"
+        if let time = page.firstSharedHour, time < lens.oldestReading?.rawValue ?? .max, faults.insert(note).inserted {
+            notes.append(note)
+        }
         await scan(rest.lowerBound..<min(end, endOfPeers, expectedEnd ?? end), for: page)
     }
 

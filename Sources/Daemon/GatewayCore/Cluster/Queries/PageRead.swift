@@ -16,7 +16,8 @@ struct PageRead: Sendable {
     func perform(on disk: any Disk, index: HistoryIndex?) -> (outcome: PageOutcome, damage: [DamagedRange]) {
         let wish = asked.question.wish
         let read =
-            index?.perform(plan, on: disk, SeriesSelection(wish.globs)) ?? plan.perform(on: disk, where: wish.matches)
+            index?.perform(plan, on: disk, SeriesSelection(ofReadings: wish.globs))
+            ?? plan.perform(on: disk, where: wish.matches)
         guard read.failure == nil, !read.overwritten else { return (.failed, read.damage) }
         var names: [LogID: LogName] = [:]
         for part in asked.question.parts { names[part.name.log] = part.name }
