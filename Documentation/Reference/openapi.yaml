@@ -128,7 +128,7 @@ paths:
         default: { $ref: '#/components/responses/Error' }
   /v1/retired/{device}:
     parameters:
-      - { name: device, in: path, required: true, schema: { type: string, minLength: 1, maxLength: 128 }, example: tank, description: 'Its id, or its name on the page' }
+      - { name: device, in: path, required: true, schema: { type: string, minLength: 1, maxLength: 128 }, example: probe, description: 'Its id, or its name on the page' }
     put:
       tags: [control]
       summary: Retire a device on all gateways. The answer is 409 while a relay depends on it

@@ -5,7 +5,7 @@ package import Model
 ///
 /// Invariant: of two entries for one device, the later one holds.
 package struct Declarations: Hashable, Sendable {
-    package struct Key: Hashable, Sendable {
+    package struct Key: Hashable, Comparable, Sendable {
         let device: DeviceID
         /// The gateway whose hardware it is; `nil` for a device that any gateway may read.
         let board: String?
@@ -13,6 +13,10 @@ package struct Declarations: Hashable, Sendable {
         package init(_ device: DeviceID, board: String?) {
             self.device = device
             self.board = board
+        }
+
+        package static func < (left: Key, right: Key) -> Bool {
+            (left.device, left.board ?? "") < (right.device, right.board ?? "")
         }
     }
 
@@ -46,11 +50,13 @@ package struct Declarations: Hashable, Sendable {
     }
 
     package mutating func merge(_ other: Declarations) {
-        for (key, entry) in other.entries
+        for (key, entry) in other.entries.sorted(by: { $0.key < $1.key })
         where entries[key].map({ $0.time < entry.time }) ?? (entries.count < Self.limit) {
             entries[key] = entry
         }
-        for (node, name) in other.gateways where gateways[node] == nil { self.name(node, name) }
+        for (node, name) in other.gateways.sorted(by: { $0.key < $1.key }) where gateways[node] == nil {
+            self.name(node, name)
+        }
     }
 
     // MARK: Encoding
@@ -69,7 +75,7 @@ package struct Declarations: Hashable, Sendable {
         }
         let places = Dictionary(uniqueKeysWithValues: zip(distinct, distinct.indices))
         bytes.append(list: distinct) { $0.append(list: $1.words) { $0.append(text: $1) } }
-        let devices = entries.sorted { ($0.key.device, $0.key.board ?? "") < ($1.key.device, $1.key.board ?? "") }
+        let devices = entries.sorted { $0.key < $1.key }
         bytes.append(list: devices) { bytes, device in
             bytes.append(text: device.key.device.rawValue)
             bytes.append(optional: device.key.board) { $0.append(text: $1) }

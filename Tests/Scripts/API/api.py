@@ -33,8 +33,10 @@ gateway = Gateway("north", SECURE + Broker().toml + f"""
 for level in 1, 2, 6:
     gateway.send("tank", level=level)
 wait_until_settled([gateway, peer])
+gateway.send("probe", level=1)
+until("a device is retired", lambda: gateway.request("PUT", "/v1/retired/probe", token=CONTROL).status == 200)
 until("it has an alarm", lambda: gateway.get("/v1/status")["alarms"])
-assert gateway.get("/v1/series?device=tank&metric=level&since=0&until=9000000000000&points=1") == dict(t=0, min=1, max=6, mean=3, count=3)
+assert gateway.get("/v1/series?device=tank&metric=level&since=0&until=9000000000000&points=1").items() >= dict(t=0, min=1, max=6, mean=3, count=3).items()
 
 
 def resolved(part):

@@ -2,6 +2,7 @@
 
 import base64
 import random
+import signal
 
 from gateways import fix_date, folder, free_port, now, until, wait_until_settled
 from greenhouse import DAY, TODAY, Board
@@ -41,7 +42,7 @@ def consumption(board):
     times = f"since={START * 1000}&until={(START + DAYS * DAY) * 1000}"
     rows = board.lines(f"/v1/query?glob=meter&every=1d&time_zone=UTC&aggregate=increase&{times}")
     assert not any(row.get("approximate") for row in rows), rows
-    return [row["increase"] for row in rows]
+    return [row["increase"] for row in rows if "note" not in row]
 
 
 def fill(board, day):
@@ -71,9 +72,21 @@ for board in boards:
     assert oldest >= START + DAYS * 2 // 3 * DAY, f"the rings have readings of day {(oldest - START) // DAY}"
     assert (folder / board.name / "statistics.db").exists()
 
-# The new board has the days on its own card.
+
+def knows_alone(board):
+    """While its peers answer, it may use their readings."""
+    peers = [other.process for other in boards if other is not board]
+    for peer in peers:
+        peer.send_signal(signal.SIGSTOP)
+    days = consumption(board)
+    for peer in peers:
+        peer.send_signal(signal.SIGCONT)
+    return days == meter.days or wait_until_settled(boards)
+
+
+until("barn needs no peer", lambda: knows_alone(boards[2]))
 for board in boards:
     board.kill()
 boards[2].start()
-until("barn alone knows each day", lambda: consumption(boards[2]) == meter.days)
+until("barn has the days on its card", lambda: consumption(boards[2]) == meter.days)
 print("passed")

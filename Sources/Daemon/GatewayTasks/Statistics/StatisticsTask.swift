@@ -174,7 +174,7 @@ package struct StatisticsTask {
         let lacksCopies = await parts.gateway.read { core in
             core.cluster?.remoteRanges(of: nil).contains { $0.subtracting(summarized[$0.log.log]) != nil } ?? false
         }
-        guard let (peer, isRecent) = schedule.nextComparison(lacksCopies: lacksCopies, now: now) else { return false }
+        guard let (peer, mustSave) = schedule.nextComparison(lacksCopies: lacksCopies, now: now) else { return false }
         var hours = summarizer.hours
         var hasAdopted = false
         defer { summarizer.hours = hours }
@@ -190,7 +190,7 @@ package struct StatisticsTask {
             try Task.checkCancellation()
         }
         shared.publish(hours)
-        if hasAdopted, isRecent { try await save(&hours, held) }
+        if hasAdopted, mustSave { try await save(&hours, held) }
         return true
     }
 

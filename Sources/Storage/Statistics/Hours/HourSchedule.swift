@@ -77,14 +77,14 @@ package struct HourSchedule: Sendable {
 
     package func isComparisonDue(now: Duration) -> Bool { peers.values.contains { $0.due <= now } }
 
-    /// Returns a peer with which to compare now. `isRecent` is `true` if it has just appeared, or this gateway has just missed
-    /// readings: then only it may have had the readings of what is adopted.
+    /// Returns a peer with which to compare now. What is adopted must be saved at once if `mustSave` is `true`. That holds for all but the hourly
+    /// comparisons of a gateway that never gets some copies, which would wear its card.
     ///
     /// - Parameter lacksCopies: `true` if peers have readings that this gateway does not get.
-    package mutating func nextComparison(lacksCopies: Bool, now: Duration) -> (peer: String, isRecent: Bool)? {
+    package mutating func nextComparison(lacksCopies: Bool, now: Duration) -> (peer: String, mustSave: Bool)? {
         guard let (name, peer) = peers.filter({ $0.value.due <= now }).min(by: { $0.key < $1.key }) else { return nil }
         let longest = lacksCopies ? Duration.seconds(3600) : Self.saveInterval
         peers[name] = Peer(due: now + min(peer.pause, longest), pause: min(peer.pause * 2, longest))
-        return (name, peer.pause <= Self.batchTime)
+        return (name, !lacksCopies || peer.pause < longest)
     }
 }

@@ -201,7 +201,7 @@ package struct HourStore: Sendable {
                     .put(Self.directorySpace, key: Self.key(series, period), value: entry.encoded(series, period)))
             }
         }
-        for series in unsavedRecipes {
+        for series in unsavedRecipes.sorted() {
             var bytes = series.encoded
             bytes.append(signed: recipes[series]?.packed ?? 0)
             writes.append(.put(Self.recipeSpace, key: series.name, value: bytes))
@@ -235,7 +235,7 @@ package struct HourStore: Sendable {
         var rest = self
         rest.firstPeriod = oldest + 1
         var writes = [KeyValueWrite.put(Self.state, key: "progress", value: rest.progress)]
-        for series in directory.keys where rest.directory[series]?.removeValue(forKey: oldest) != nil {
+        for series in directory.keys.sorted() where rest.directory[series]?.removeValue(forKey: oldest) != nil {
             writes += [Self.chunks, Self.directorySpace].map { .delete($0, key: Self.key(series, oldest)) }
             guard rest.directory[series]?.isEmpty == true else { continue }
             rest.directory[series] = nil
@@ -253,7 +253,7 @@ package struct HourStore: Sendable {
     private mutating func forgetOldLogs(except held: Set<LogID>) {
         let old = Set(logs.filter { !held.contains($0) }.prefix(max(0, logs.count - Self.logLimit)))
         logs.removeAll(where: old.contains)
-        for log in old { summarized[log] = nil }
+        for log in old.sorted() { summarized[log] = nil }
     }
 
     private var progress: [UInt8] {

@@ -80,7 +80,7 @@ package struct Summarizer: Sendable {
         }
         let offsets = hours.summarized.merging(read) { $0.union($1) }
         let fresh = try await recompute(mixed.mapValues { $0.keys.map(Hour.times) }, from: offsets, meanings)
-        for (series, parts) in mixed {
+        for (series, parts) in mixed.sorted(by: { $0.key < $1.key }) {
             for (hour, (row, points)) in parts {
                 let needed = row.isForeign ? row.count : row.count + points.count
                 let whole = fresh[series]?[hour].flatMap { $0.isComplete(row, count: needed) ? $0 : nil }
@@ -127,7 +127,7 @@ package struct Summarizer: Sendable {
         undated.merge(untrusted) { $0.union($1) }
         var merges: [StoredSeries: PointMerge] = [:]
         var offsets: [LogID: OffsetRanges] = [:]
-        for (log, sources) in found {
+        for (log, sources) in found.sorted(by: { $0.key < $1.key }) {
             let storer = meanings.storer(log)
             for (series, points) in sources where !series.isUploadWindow {
                 var merge = merges.removeValue(forKey: meanings.place(series, storer)) ?? PointMerge()
@@ -159,7 +159,7 @@ package struct Summarizer: Sendable {
             room -= rows.count + 1
         }
         let fresh = try await recompute(wanted, from: hours.summarized, meanings)
-        for series in wanted.keys {
+        for series in wanted.keys.sorted() {
             let better = (fresh[series] ?? [:]).values.filter { new in
                 stale[series]?[new.hour].map { new.isComplete($0, count: $0.count) } ?? true
             }
@@ -191,7 +191,7 @@ package struct Summarizer: Sendable {
                         Point(point, storer: storer), log: source.log, offset: point.offset)
                 }
             }
-            for (series, merge) in merges {
+            for (series, merge) in merges.sorted(by: { $0.key < $1.key }) {
                 for (hour, points) in merge.sorted.byHour {
                     let new = Summary(points, meanings.recipe(series))
                     let row = rows[series]?[hour]?.joined(with: new) ?? new

@@ -43,6 +43,8 @@ struct WindowPage: Sendable {
         firstKept = hours.map { Hour.times(HourChunk.hours(of: $0.firstPeriod)).lowerBound } ?? Milliseconds(.min)
     }
 
+    private var sortedInputs: [(key: SeriesIdentity, value: Input)] { inputs.sorted { $0.key < $1.key } }
+
     // MARK: Summaries
 
     /// - Parameter rows: Ascending; `nil` if they cannot be read.
@@ -86,7 +88,7 @@ struct WindowPage: Sendable {
 
     /// Puts the summaries of several stored series in order. Call it after the last ``add(_:of:)``.
     mutating func sortSummaries() {
-        for (identity, var input) in inputs where input.isMixed {
+        for (identity, var input) in sortedInputs where input.isMixed {
             var rows: [Summary] = []
             for row in input.summaries.sorted(by: { $0.start < $1.start }) {
                 guard let last = rows.last, last.overlaps(row) else {
@@ -111,9 +113,9 @@ struct WindowPage: Sendable {
     var demand: PointTable.Demand {
         let forgotten = Milliseconds(.min)..<firstKept
         var times: [Series: [Range<Milliseconds>]] = [:]
-        for input in inputs.values {
+        for (_, input) in sortedInputs {
             let wanted = input.lacksSummaries ? [Milliseconds(.min)..<Milliseconds(.max)] : input.hours.map(Hour.times)
-            for series in input.sources where !wanted.isEmpty { times[series, default: []] += wanted }
+            for series in input.sources.sorted() where !wanted.isEmpty { times[series, default: []] += wanted }
         }
         let all = TimeRanges(times.values.joined() + [forgotten])
         let (bySeries, usual) = (times.mapValues { TimeRanges($0 + [forgotten]) }, TimeRanges([forgotten]))
@@ -121,9 +123,10 @@ struct WindowPage: Sendable {
     }
 
     /// The readings of each series of the answer, in the order of time.
-    mutating func route(_ sources: [(series: Series, log: LogID, points: [SeriesPoint])]) -> [SeriesIdentity: [Point]] {
+    mutating func route(_ readings: [(series: Series, log: LogID, points: [SeriesPoint])]) -> [SeriesIdentity: [Point]]
+    {
         var merges: [SeriesIdentity: PointMerge] = [:]
-        for (series, log, points) in sources where !points.isEmpty && !series.isUploadWindow {
+        for (series, log, points) in readings where !points.isEmpty && !series.isUploadWindow {
             let (storer, known) = (lens.storer(log), summarized[log] ?? OffsetRanges())
             let isNumber = if case .number = points[0].value { true } else { false }
             for route in lens.routes(of: series, storedBy: storer, isNumber: isNumber) {
@@ -147,7 +150,7 @@ struct WindowPage: Sendable {
     mutating func widenDemand(for points: [SeriesIdentity: [Point]], times: Range<Milliseconds>) -> Bool {
         let partial = Self.partialHours(of: times)
         var hasGrown = false
-        for (identity, input) in inputs where !partial.isEmpty || points[identity] != nil {
+        for (identity, input) in sortedInputs where !partial.isEmpty || points[identity] != nil {
             let parts = Dictionary(uniqueKeysWithValues: points[identity]?.byHour ?? [])
             let hours = Set(parts.keys).union(partial).subtracting(input.hours)
             guard let first = hours.min() else { continue }
@@ -168,7 +171,7 @@ struct WindowPage: Sendable {
     /// Gives the engine what counts of these times.
     func feed(_ engine: inout WindowEngine, points: [SeriesIdentity: [Point]], times: Range<Milliseconds>) {
         let partial = Self.partialHours(of: times)
-        for (identity, input) in inputs {
+        for (identity, input) in sortedInputs {
             var rows = input.summaries
             if !partial.isEmpty || rows.last?.start ?? .min >= times.upperBound.rawValue {
                 rows.removeAll { $0.start >= times.upperBound.rawValue || partial.contains($0.hour) }
