@@ -5,6 +5,8 @@ package struct SubscriptionState: Sendable {
     package enum Request: Hashable {
         case subscribe([String])
         case unsubscribe([String])
+        /// Nothing is sent for this wanted filter, as the broker would end the connection. It counts as refused.
+        case leaveOut(String)
     }
 
     package enum Answer: Hashable {
@@ -25,6 +27,10 @@ package struct SubscriptionState: Sendable {
     /// Filters unsubscribed on this connection.
     private var unsubscribed: Set<String> = []
     private var pending: [Int32: [String]] = [:]
+    private var fatal = FatalFilters()
+    /// The suspects of ``FatalFilters`` that this connection has yet to request, the next one last.
+    private var dueSuspects: [String] = []
+    private var hasAnswered = false
 
     /// - Parameter held: Filters that earlier links of the same client requested.
     package init(wanted: [String], held: [String] = []) {
@@ -39,10 +45,21 @@ package struct SubscriptionState: Sendable {
         requested = []
         unsubscribed = []
         pending = [:]
+        dueSuspects = []
+        hasAnswered = false
+    }
+
+    /// The connection has failed, or the broker has ended it.
+    package mutating func connectionEnded() {
+        fatal.connectionEnded(
+            unanswered: Array(exchange(&pending, with: [:]).values.joined()), hasAnswered: hasAnswered)
     }
 
     /// Requests these filters again.
-    package mutating func requestAgain(_ filters: [String]) { requested.subtract(filters) }
+    package mutating func requestAgain(_ filters: [String]) {
+        requested.subtract(filters)
+        fatal.retry(filters)
+    }
 
     package mutating func change(to filters: [String]) {
         wanted = Self.distinct(filters)
@@ -52,24 +69,43 @@ package struct SubscriptionState: Sendable {
     /// After sending a request, call ``sent(_:messageID:)``. `alone`: filters that need a request of their own.
     package mutating func requests(alone: (String) -> Bool = { _ in false }) -> [Request] {
         let keep = Set(wanted)
-        let new = wanted.filter { !requested.contains($0) }
-        let gone = held.subtracting(keep).subtracting(unsubscribed).sorted()
+        var new = wanted.filter { !requested.contains($0) }
+        var gone = held.subtracting(keep).subtracting(unsubscribed).sorted()
         requested = keep
         held.formUnion(keep)
         unsubscribed = unsubscribed.subtracting(keep).union(gone)
+        let leftOut = new.filter(fatal.isFatal)
+        dueSuspects += (new + gone).filter { fatal.isSuspect($0) && !fatal.isFatal($0) }
+        dueSuspects.sort { [fatal] in (fatal.rank(of: $0), $0) > (fatal.rank(of: $1), $1) }
+        new.removeAll(where: fatal.isSuspect)
+        gone.removeAll(where: fatal.isSuspect)
         let single = new.filter(alone)
         return Self.split(new.filter { !alone($0) }).map(Request.subscribe) + single.map { .subscribe([$0]) }
-            + Self.split(gone).map(Request.unsubscribe)
+            + Self.split(gone).map(Request.unsubscribe) + leftOut.map(Request.leaveOut)
+    }
+
+    /// A request that has waited until all others were answered. Call it whenever answers may have arrived.
+    package mutating func nextSuspect() -> Request? {
+        guard pending.isEmpty, let filter = dueSuspects.popLast() else { return nil }
+        return requested.contains(filter) ? .subscribe([filter]) : .unsubscribe([filter])
     }
 
     package mutating func sent(_ filters: [String], messageID: Int32) {
         pending[messageID] = filters
     }
 
+    /// The broker has answered a request. Returns its filters.
+    @discardableResult
+    package mutating func answered(messageID: Int32) -> [String] {
+        guard let filters = pending.removeValue(forKey: messageID) else { return [] }
+        hasAnswered = true
+        fatal.answered(filters)
+        return filters
+    }
+
     /// The broker's answer to one SUBSCRIBE: a granted QoS or a failure (128 and above) for each filter.
     package mutating func answered(messageID: Int32, codes: [Int32], reason: (Int32) -> String) -> [Answer] {
-        guard let filters = pending.removeValue(forKey: messageID) else { return [] }
-        return filters.enumerated().map { index, filter in
+        answered(messageID: messageID).enumerated().map { index, filter in
             guard index < codes.count else {
                 return .refused(filter: filter, reason: "the broker did not answer for this filter")
             }

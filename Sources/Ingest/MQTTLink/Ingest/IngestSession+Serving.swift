@@ -28,6 +28,7 @@ extension IngestSession {
             // Writing sends everything that is queued, including acknowledgements that must wait for the commit.
             if batch.acknowledgeable == 0 {
                 try subscribeChanges(connection)
+                if let request = subscriptions.nextSuspect() { send(request, connection) }
                 if renewal.action(now: now) == .sendBarrier { try sendBarrier(connection) }
                 if connection.wantsWrite { try connection.write() }
             } else if hasNewFilters {
@@ -125,10 +126,18 @@ extension IngestSession {
         subscriptions.change(to: filters)
         classifier.setFilters(connection.connectAck?.supportsSubscriptionIdentifiers == true ? filters : [])
         for request in subscriptions.requests(alone: { classifier.identifier(of: $0) != nil }) {
-            switch request {
-            case .subscribe(let filters): subscribe(filters, connection)
-            case .unsubscribe(let filters): _ = connection.unsubscribe(filters)
+            send(request, connection)
+        }
+    }
+
+    private func send(_ request: SubscriptionState.Request, _ connection: Connection) {
+        switch request {
+        case .subscribe(let filters): subscribe(filters, connection)
+        case .unsubscribe(let filters):
+            if case .success(let messageID) = connection.unsubscribe(filters) {
+                subscriptions.sent(filters, messageID: messageID)
             }
+        case .leaveOut(let filter): refuse(filter, "the broker ends the connection when it is asked for this topic")
         }
     }
 

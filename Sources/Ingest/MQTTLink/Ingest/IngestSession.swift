@@ -61,7 +61,9 @@ final class IngestSession: ConnectionOwner {
                 case .configuration(let error):
                     link.update { $0.lastFailure = LinkFailure(.refused, error.message) }
                     throw error
-                case .failure(let failure): wait(after: failure, connectedAt: connectedAt)
+                case .failure(let failure):
+                    if connectedAt != nil, failure.code != .notDurable { subscriptions.connectionEnded() }
+                    wait(after: failure, connectedAt: connectedAt)
                 }
             }
         }
@@ -149,7 +151,10 @@ final class IngestSession: ConnectionOwner {
         }
     }
 
-    func unsubscribed(messageID: Int32) { renewal.answered(messageID: messageID) }
+    func unsubscribed(messageID: Int32) {
+        renewal.answered(messageID: messageID)
+        subscriptions.answered(messageID: messageID)
+    }
 
     func published(messageID: Int32, code: Int32) {}
 
