@@ -32,6 +32,23 @@ import Testing
         )
     }
 
+    @Test func `an announcement is refused before its shared topic is copied for each component`() {
+        let components = (0..<6000).map { #""c\#($0)":{"p":"sensor","stat_t":"~/s"}"# }.joined(separator: ",")
+        let json = #"{"~":"\#(String(repeating: "a", count: 100_000))","cmps":{\#(components)}}"#
+        var catalog = DeviceCatalog(AnnouncementSource(.homeAssistant, base: "ha"))
+        #expect(catalog.receive(message(json, topic: "ha/device/box/config")).count == 1)
+        #expect(
+            catalog.receive(message(#"{"stat_t":"$share"}"#, topic: "ha/sensor/x/config")).map(\.reason) == [.badName])
+        #expect(catalog.feeds.isEmpty)
+    }
+
+    @Test(arguments: [DecoderKind.number, .form])
+    func `a rejection does not quote a secret`(kind: DecoderKind) {
+        let rejections = kind.makeDecoder(DecoderSettings()).decode(message(#"{"token":"s3cr3t"}"#, topic: "a"))
+            .rejections
+        #expect(!rejections.isEmpty && !rejections.contains { $0.detail.contains("s3cr3t") }, "\(rejections)")
+    }
+
     @Test(arguments: ["{{ value_json.t }}", "{{ value_json.t | round(1) }}"])
     func `a member that is null ends its value, and one that is missing does not`(template: String) throws {
         let announcement = sensor("a", #""ids":"1","name":"Box""#, more: #","val_tpl":"\#(template)""#)

@@ -59,7 +59,7 @@ package struct DeviceCatalog: Equatable, Sendable {
         }
     }
 
-    private static let entityLimit = 8192
+    static let entityLimit = 8192
     private static let entityBytes = 4096
     private static let totalBytes = 8 << 20
 
@@ -156,7 +156,8 @@ package struct DeviceCatalog: Equatable, Sendable {
                 rejections.append(Rejection(.tooLarge, "the names of a value exceed \(Self.entityBytes) bytes"))
             } else if DeviceID(validating: entity.device) == nil || !isPlain(entity.device) {
                 rejections.append(Rejection(.badName, "\(excerpt(entity.device.utf8)) is not a valid device name"))
-            } else if !isPlain(entity.topic) || entity.topic.contains("#") || entity.topic.hasPrefix("$share/")
+            } else if !isPlain(entity.topic) || entity.topic.contains("#")
+                || entity.topic.prefix(while: { $0 != "/" }) == "$share"
                 || (try? TopicFilter(entity.topic)) == nil
             {
                 rejections.append(Rejection(.badName, "\(excerpt(entity.topic.utf8)) is not the topic of one device"))

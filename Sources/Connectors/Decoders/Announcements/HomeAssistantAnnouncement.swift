@@ -8,6 +8,8 @@ struct HomeAssistantAnnouncement {
     private(set) var entities: [Entity] = []
     private(set) var rejections: [Rejection] = []
 
+    private static let sharedBytes = 512
+
     /// `levels`: those between the prefix and `config`; two or three.
     init(levels: [Substring], _ json: JSONValue) {
         // Reading what a gateway has announced would store its readings again.
@@ -29,7 +31,16 @@ struct HomeAssistantAnnouncement {
             return
         }
         let shared = json.members.filter { ["~", "state_topic", "stat_t"].contains($0.name) }.prefix(3)
-        for part in json.setting("components cmps")?.members ?? [] {
+        let parts = json.setting("components cmps")?.members ?? []
+        // Each component gets a copy of the shared topics.
+        guard parts.count <= DeviceCatalog.entityLimit,
+            shared.allSatisfy({ $0.value.plain.utf8.count <= Self.sharedBytes })
+        else {
+            let limits = "\(DeviceCatalog.entityLimit) components, and shared topics of \(Self.sharedBytes) bytes"
+            rejections = [Rejection(.tooLarge, "an announcement has at most \(limits)")]
+            return
+        }
+        for part in parts {
             // An entry with only its platform removes the entity.
             guard part.value.members.count > 1 else { continue }
             add(

@@ -29,7 +29,7 @@ protocol JSONVisitor {
 
 /// Quotes text for a message: one line, at most 40 bytes of the text.
 package func excerpt(_ bytes: some Collection<UInt8>) -> String {
-    let shown = String(decoding: bytes.prefix(40), as: UTF8.self)
+    let shown = Credentials.masked(Array(bytes.prefix(40)))
     var quoted = "\""
     for scalar in shown.unicodeScalars {
         quoted +=

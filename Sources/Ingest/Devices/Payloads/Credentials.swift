@@ -52,6 +52,12 @@ package enum Credentials {
         return String(decoding: shown, as: UTF8.self)
     }
 
+    /// Like ``hidden(in:)``, but a text without secrets stays exactly as it is.
+    static func masked(_ bytes: [UInt8]) -> String {
+        let text = hidden(in: bytes)
+        return text.contains(mask) ? text : String(decoding: bytes, as: UTF8.self)
+    }
+
     /// Hexadecimal digits, unless the bytes contain the name of a secret.
     static func hiddenDigits(of bytes: [UInt8]) -> String {
         let names = bytes.split { !isNameByte($0) }
