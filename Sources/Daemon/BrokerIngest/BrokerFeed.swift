@@ -101,6 +101,13 @@ actor BrokerFeed {
         let hasLostAddress = site?.holders.isFormer(broker) ?? false
         for (index, inbound) in batch.messages.enumerated() {
             if inbound.isFurtherCopy || isAnnouncement(inbound.message.topic) { continue }
+            // Routes and Sparkplug's births read the payload before any device does.
+            if directory.crashGuard.isSetAside(inbound.message) {
+                reject(.setAside(inbound.message), of: Ledger.unrouted, &work)
+                continue
+            }
+            let slot = directory.crashGuard.begin(inbound.message)
+            defer { directory.crashGuard.end(slot) }
             let routing = router.route(inbound.message)
             // The sensor has said `Online` at the new broker long before the old one misses it.
             if stored.contains(index) || hasLostAddress && inbound.message.hasWillPayload {
@@ -171,7 +178,10 @@ actor BrokerFeed {
     private func waitForAnnouncements(_ batch: LinkBatch) async {
         guard !hasWaitedForAnnouncements, discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
         let isUnknown = batch.messages.contains { inbound in
-            inbound.isQueued && router.route(inbound.message).rejections.contains { $0.reason == .unknownTopic }
+            guard inbound.isQueued, !directory.crashGuard.isSetAside(inbound.message) else { return false }
+            let slot = directory.crashGuard.begin(inbound.message)
+            defer { directory.crashGuard.end(slot) }
+            return router.route(inbound.message).rejections.contains { $0.reason == .unknownTopic }
         }
         guard isUnknown else { return }
         hasWaitedForAnnouncements = true

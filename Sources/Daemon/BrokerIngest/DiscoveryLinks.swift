@@ -46,15 +46,18 @@ package final class DiscoveryLinks: Sendable {
     private let state = Mutex(State())
     private let folder: String
     private let holders: AddressHolders
+    private let crashGuard: (any CrashGuard)?
     private let log: LimitedLog
     private let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
 
     package init(
-        folder: String, holders: AddressHolders = AddressHolders(), log: LimitedLog,
+        folder: String, holders: AddressHolders = AddressHolders(), crashGuard: (any CrashGuard)? = nil,
+        log: LimitedLog,
         events: @escaping @Sendable (String) -> @Sendable (LinkEvent) -> Void
     ) {
         self.folder = folder
         self.holders = holders
+        self.crashGuard = crashGuard
         self.log = log
         self.events = events
     }
@@ -172,11 +175,15 @@ package final class DiscoveryLinks: Sendable {
     private func receive(_ message: Message, _ plan: DiscoveryPlan) {
         guard passOn(message, from: plan.broker) else { return }
         let topic = String(message.topic.prefix(200))
+        let slot = crashGuard?.begin(message)
+        defer { crashGuard?.end(slot) }
+        let isSetAside = crashGuard?.isSetAside(message) ?? false
         var fault: Rejection?
         for source in plan.sources {
             let (key, saved) = (Key(broker: plan.broker.feed, source: source), catalog(source, at: plan.broker.feed))
             let rejections = state.withLock { state in
-                let rejections = state.received[key, default: saved].receive(message)
+                let rejections =
+                    isSetAside ? [.setAside(message)] : state.received[key, default: saved].receive(message)
                 for rejection in rejections { state.rejected.add(1, rejection.reason) }
                 return rejections
             }

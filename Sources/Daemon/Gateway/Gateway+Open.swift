@@ -58,21 +58,29 @@ extension Gateway {
         let clock = SystemClock(trust: configuration.gateway.clock)
         let log = LimitedLog(logger: logger, clock: clock)
         let logger = log.logger
-        var random = SystemRandomNumberGenerator()
-        let storage = try await Storage.open(configuration, now: clock.now, random: &random)
-        for finding in storage.findings { logger.warning("\(finding)") }
-        if let newest = storage.ring.inventory.newest { clock.distrustTimes(reached: newest) }
+        let crashes = CrashRecord(
+            gateway: configuration.gateway.name, directory: configuration.gateway.dataDirectory, socket: socket,
+            clock: clock, log: log)
+        do {
+            var random = SystemRandomNumberGenerator()
+            let storage = try await Storage.open(configuration, now: clock.now, random: &random)
+            for finding in storage.findings { logger.warning("\(finding)") }
+            if let newest = storage.ring.inventory.newest { clock.distrustTimes(reached: newest) }
 
-        if let fault = stored.resolution.fault { logger.error("the newest site file is not used: \(fault)") }
-        let threads = try StorageThreads()
-        let assembly = Assembly(
-            configuration: configuration, stored: stored, joinsSite: joinsSite, storage: storage, clock: clock,
-            threads: threads, log: log)
-        let transport = HTTPTransport()
-        let parts = try await assembly.make(transport: transport, seed: random.next())
-        return Gateway(
-            configuration: configuration, parts: parts, logger: logger, drivers: drivers,
-            patience: patience, threshold: threshold, lock: lock, transport: transport)
+            if let fault = stored.resolution.fault { logger.error("the newest site file is not used: \(fault)") }
+            let assembly = Assembly(
+                configuration: configuration, stored: stored, joinsSite: joinsSite, storage: storage, clock: clock,
+                crashes: crashes, threads: try StorageThreads(), log: log)
+            let transport = HTTPTransport()
+            let parts = try await assembly.make(transport: transport, seed: random.next())
+            return Gateway(
+                configuration: configuration, parts: parts, logger: logger, drivers: drivers,
+                patience: patience, threshold: threshold, lock: lock, transport: transport)
+        } catch {
+            // A start that fails with a message is no crash.
+            crashes.stop()
+            throw error
+        }
     }
 }
 
@@ -83,6 +91,7 @@ private struct Assembly {
     let joinsSite: Bool
     let storage: Storage
     let clock: SystemClock
+    let crashes: CrashRecord
     let threads: StorageThreads
     let log: LimitedLog
 
@@ -98,7 +107,7 @@ private struct Assembly {
         }
         let ruleInbox = RuleInbox()
         let valueEnds = Mailbox<ValueEnd>(capacity: Limits.valuesPerMessage, overflow: .dropOldest)
-        let directory = DeviceDirectory { reports in
+        let directory = DeviceDirectory(crashGuard: crashes.messages) { reports in
             ruleInbox.offer(reports)
             valueEnds.offer(contentsOf: reports.compactMap(\.end))
         }
@@ -135,7 +144,9 @@ private struct Assembly {
         placeConfigured(directory, roster)
         await placeRemembered(discovery, directory, roster)
         let holders = AddressHolders()
-        let discoveryLinks = DiscoveryLinks(folder: configuration.gateway.dataDirectory, holders: holders, log: log) {
+        let discoveryLinks = DiscoveryLinks(
+            folder: configuration.gateway.dataDirectory, holders: holders, crashGuard: crashes.messages, log: log
+        ) {
             [log] in
             log.linkEvents($0)
         }
@@ -175,7 +186,8 @@ private struct Assembly {
 
         return GatewayParts(
             name: name, live: live, node: storage.node,
-            clock: clock, startedAt: clock.now, disk: storage.disk, history: storage.history, threads: threads,
+            clock: clock, startedAt: clock.now, crashes: crashes, disk: storage.disk, history: storage.history,
+            threads: threads,
             gateway: gateway, peerLink: peerLink, departure: departure, joined: joined,
             configurations: configurations, directory: directory, roster: roster,
             store: storage.store, deferred: deferred, quietSeries: QuietSeries(store: storage.store),

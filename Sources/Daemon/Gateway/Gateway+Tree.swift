@@ -47,12 +47,14 @@ extension Gateway {
         return [
             ChildSpec("housekeeping", heartbeat: Heartbeat(deadline: .seconds(90))) { try await housekeeper.run($0) },
             ChildSpec("index", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
+                try await parts.crashes.waitForOptionalParts()
                 try await IndexTask(parts: parts).run()
             },
             ChildSpec("statistics", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
                 var task = StatisticsTask(parts: parts)
                 try await task.run()
             },
+            taskChild("crashes") { [parts] _ in try await CrashTask(parts: parts).run() },
             ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", policy: SupervisorPolicy(maximumChildren: Self.linkLimit), children: uploadChildren),
@@ -144,6 +146,7 @@ extension Gateway {
 
     func discoveryChild(_ plan: DiscoveryPlan) -> ChildSpec {
         linkChild("\(plan.broker.name)/discovery") { [parts] in
+            try await parts.crashes.waitForOptionalParts(heartbeat: $0.heartbeat)
             try await parts.discoveryLinks.run(plan, clock: parts.clock, context: $0)
         }
     }
@@ -260,7 +263,10 @@ extension Gateway {
         if needsRules { children.append(rulesChild) }
         if let tracer = parts.tracer {
             children.append(
-                taskChild("traces") { [parts] _ in try await tracer.run(parts.context.transport, parts.log) })
+                taskChild("traces") { [parts] _ in
+                    try await parts.crashes.waitForOptionalParts()
+                    try await tracer.run(parts.context.transport, parts.log)
+                })
         }
         return children
     }

@@ -78,8 +78,12 @@ package final class Gateway: Sendable {
         do {
             try await supervisor.run()
         } catch {
+            // A supervisor that gives up counts as a crash.
             await close()
             throw error
+        }
+        _ = await within(.seconds(1)) {
+            await self.parts.onReader { [crashes = self.parts.crashes] _ in crashes.stop() }
         }
         await close()
     }

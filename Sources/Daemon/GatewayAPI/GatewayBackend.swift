@@ -239,10 +239,10 @@ package struct GatewayBackend: ControlBackend {
                 elements: elements)
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
-            + parts.hours.conditions
+            + parts.hours.conditions + parts.crashes.conditions
         return StatusDocument(
             gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
-            uptime: uptime, core: core, commitAge: age, tree: tree,
+            uptime: uptime, process: parts.crashes.history, core: core, commitAge: age, tree: tree,
             brokers: links.map { name, status in brokerDocument(name, status, shared: shared[name]) },
             devices: devices, uploads: parts.context.uploads.documents(of: configuration.current.uploads, now: now),
             cluster: parts.peerLink.map { link in

@@ -69,6 +69,8 @@ package final class ControlService: Sendable {
     package let retirements: BuiltInBucket
     /// Until when the windows of uploads are computed.
     package let windowProgress: BuiltInBucket
+    /// The messages that gateways were reading when they crashed.
+    package let suspects: BuiltInBucket
     let gateway: String
     let log: Log
     let commands: CommandService
@@ -92,6 +94,7 @@ package final class ControlService: Sendable {
         webCredentials = BuiltInBucket("web", of: configuration, link: link, log: outlets.log)
         retirements = BuiltInBucket("retired", of: configuration, link: link, log: outlets.log)
         windowProgress = BuiltInBucket("windows", of: configuration, link: link, log: outlets.log)
+        suspects = BuiltInBucket("suspects", of: configuration, link: link, log: outlets.log)
         commands = CommandService(gateway: gateway, link: link, audit: audit)
         localClaims = Self.localClaims(in: configuration.gateway.dataDirectory, log: outlets.log)
         var targets: [String: CommandService.Target] = [:]
@@ -107,7 +110,7 @@ package final class ControlService: Sendable {
     }
 
     private var buckets: [HostedBucket] { parts.withLock { $0.buckets } }
-    private var builtIn: [BuiltInBucket] { [pageSettings, webCredentials, retirements, windowProgress] }
+    private var builtIn: [BuiltInBucket] { [pageSettings, webCredentials, retirements, windowProgress, suspects] }
 
     /// The tasks that the present parts need.
     package var workers: [Worker] {

@@ -31,10 +31,14 @@ package final class DeviceDirectory: Sendable {
     /// Shared by all devices.
     package let pressure = RingPressure()
 
+    package let crashGuard: any CrashGuard
     private let report: @Sendable ([SourceReport]) -> Void
 
     /// - Parameter report: Gets those of all devices, and must not block.
-    package init(report: @escaping @Sendable ([SourceReport]) -> Void) { self.report = report }
+    package init(crashGuard: any CrashGuard, report: @escaping @Sendable ([SourceReport]) -> Void) {
+        self.crashGuard = crashGuard
+        self.report = report
+    }
 
     package subscript(id: DeviceID) -> Entry? { slots.withLock { $0[id]?.entry } }
 
@@ -50,7 +54,8 @@ package final class DeviceDirectory: Sendable {
         slots.withLock { slots in
             if let slot = slots[id] { return (slot.entry, false) }
             let device = Device(
-                id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now, report: report)
+                id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now,
+                crashGuard: crashGuard, report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return (entry, true)
@@ -65,7 +70,7 @@ package final class DeviceDirectory: Sendable {
                 slots[id]?.entry.device
                 ?? Device(
                     id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now,
-                    report: report)
+                    crashGuard: crashGuard, report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return entry

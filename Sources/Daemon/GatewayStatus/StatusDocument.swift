@@ -6,7 +6,7 @@ import MQTTLink
 package import Model
 import RingLog
 package import Supervision
-import SupervisionCore
+package import SupervisionCore
 import Synchronization
 import TOMLConfiguration
 import Uploads
@@ -23,6 +23,7 @@ package final class StatusDocument: Sendable {
     package let node: NodeID
     package let version: String
     package let uptime: Duration
+    let process: ProcessHistory
     package let core: GatewayCore
     /// How long the disk has been busy with the present commit; `nil` while it is idle.
     package let commitAge: Duration?
@@ -44,7 +45,8 @@ package final class StatusDocument: Sendable {
     package nonisolated(unsafe) private(set) var conditions: [Condition] = []
 
     package init(
-        gateway: String, node: NodeID, version: String, uptime: Duration, core: GatewayCore, commitAge: Duration?,
+        gateway: String, node: NodeID, version: String, uptime: Duration, process: ProcessHistory, core: GatewayCore,
+        commitAge: Duration?,
         tree: TreeNode, brokers: [BrokerDocument], devices: DeviceFaults, uploads: [String: UploadDocument],
         cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument,
         recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
@@ -54,6 +56,7 @@ package final class StatusDocument: Sendable {
         self.node = node
         self.version = version
         self.uptime = uptime
+        self.process = process
         self.core = core
         self.commitAge = commitAge
         self.tree = tree
@@ -101,6 +104,8 @@ package final class StatusDocument: Sendable {
             json.key("conditions")
             json.array { json in for condition in conditions { condition.write(to: &json) } }
             json.member("uptime_s", uptime.components.seconds)
+            json.member("crashes", process.crashes)
+            json.member("power_cuts", process.powerCuts)
             json.key("configuration")
             configuration.write(to: &json)
             json.key("ledger")

@@ -32,6 +32,7 @@ package struct GatewayParts: Sendable {
     package let node: NodeID
     package let clock: SystemClock
     package let startedAt: MonotonicInstant
+    package let crashes: CrashRecord
     package let disk: FileDisk
     package let history: HistoryIndex
     package let hours: SharedHours
@@ -75,6 +76,7 @@ package struct GatewayParts: Sendable {
 
     package init(
         name: String, live: LiveConfiguration, node: NodeID, clock: SystemClock, startedAt: MonotonicInstant,
+        crashes: CrashRecord,
         disk: FileDisk, history: HistoryIndex, threads: StorageThreads, gateway: GatewayActor, peerLink: PeerLink?,
         departure: ClusterLeave,
         joined: JoinedSeeds, configurations: ConfigurationCopies?, directory: DeviceDirectory, roster: DeviceRegistry,
@@ -90,6 +92,7 @@ package struct GatewayParts: Sendable {
         self.node = node
         self.clock = clock
         self.startedAt = startedAt
+        self.crashes = crashes
         self.disk = disk
         self.history = history
         hours = SharedHours(directory: live.current.gateway.dataDirectory)

@@ -87,6 +87,8 @@ package struct Rejection: Error, Hashable, Sendable {
         case noBirth = "no-birth"
         /// A driver got no value from its file, program or bus.
         case readFailed = "read-failed"
+        /// Gateways have crashed while they read the same message.
+        case setAside = "set-aside"
     }
 
     package let reason: Reason

@@ -24,6 +24,18 @@ package struct ConditionKind: Hashable, Sendable {
     package static let segmentRetired = ConditionKind(
         "segment-retired", .degraded, "A part of the ring cannot be written, and is not used any more.",
         remedy: "plan to replace the card")
+    package static let gatewayCrashing = ConditionKind(
+        "gateway-crashing", .degraded,
+        "The gateway has crashed three times or more, without a day or a stop in between.",
+        remedy: "journalctl -u covey -p warning shows how it ended; a signal 9 usually means a lack of memory")
+    package static let gatewayCrashed = ConditionKind(
+        "gateway-crashed", .warning,
+        "The gateway has crashed or was killed within the last day. Power cuts do not count.",
+        remedy: "journalctl -u covey -p warning shows how it ended; a restart ends this warning")
+    package static let messageSetAside = ConditionKind(
+        "message-set-aside", .warning,
+        "Gateways have crashed twice while they read one message. It is left out for a day; other messages of its topic are read.",
+        remedy: "report it as a bug, with its file in data_dir/set-aside of a gateway that has crashed")
     package static let statisticsFailing = ConditionKind(
         "statistics-failing", .degraded,
         "The hourly statistics cannot be written, were damaged, or have missed readings.",
@@ -244,7 +256,8 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "send less, or thin the series out with rules")
 
     package static let all: [ConditionKind] = [
-        diskNotWritable, diskHung, segmentRetired, statisticsFailing, brokerUnavailable, subscriptionRefused,
+        diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
+        subscriptionRefused,
         brokerSilent,
         messagesDoubled, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted, readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
@@ -258,6 +271,7 @@ package struct ConditionKind: Hashable, Sendable {
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
+        gatewayCrashed, messageSetAside,
         notificationsLost, rulesOverrun,
     ]
 }

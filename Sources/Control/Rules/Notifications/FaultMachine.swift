@@ -7,12 +7,13 @@ struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
         .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
-        .alarmUnable, .inputMissing,
+        .alarmUnable, .inputMissing, .messageSetAside,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
         .segmentRetired,
         .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree, .protectionMissing,
+        .gatewayCrashing,
     ]
     /// These pass to the next holder, if their relay is shared.
     private static let relayKinds: [ConditionKind] = [
@@ -124,13 +125,21 @@ struct FaultMachine: Sendable {
             return !isAboutItself && !isOver && !step.index.isSilenced(fault.code)
                 && !told.contains { $0.content.fault.isSame(as: fault) }
         }.map { entry, fault in
-            let isUplink = [ConditionKind.sinkUnavailable, .notifierFailing].contains { $0.code == fault.code }
-            return (fault: fault, rest: delay * (isUplink ? Self.uploadFactor : 1) - step.age(of: entry))
+            (fault: fault, rest: delay * Self.delayFactor(of: fault) - step.age(of: entry))
         }
         guard waits.contains(where: { $0.rest <= .zero }) else { return }
         let begun = Self.distinct(waits.filter { $0.rest <= min(Self.gatherTime, delay) }.map(\.fault))
         for fault in begun { step.add(.toldFault(fault, notifier: notifier.duty)) }
         Self.send(begun, isActive: true, to: notifier, &step)
+    }
+
+    private static func delayFactor(of fault: Fault) -> Int {
+        switch fault.code {
+        case ConditionKind.sinkUnavailable.code, ConditionKind.notifierFailing.code: uploadFactor
+        // The next crash may come before any delay has passed.
+        case ConditionKind.gatewayCrashing.code: 0
+        default: 1
+        }
     }
 
     /// `true` while a new holder of its relay may not have found the fault yet.

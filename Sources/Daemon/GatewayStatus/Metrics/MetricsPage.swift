@@ -78,6 +78,10 @@ package struct MetricsPage: Sendable {
             status.monitoring.skippedReadings)
         text.counter(
             "covey_notifications_lost_total", "Notifications that were given up.", status.monitoring.lostNotifications)
+        text.counter(
+            "covey_crashes_total", "Runs that have ended without a stop or a reboot.", UInt64(status.process.crashes))
+        text.counter(
+            "covey_power_cuts_total", "Runs that a power cut or a reset has ended.", UInt64(status.process.powerCuts))
         text.gauge("covey_uptime_seconds", "Since the gateway was opened.", status.uptime.inSeconds)
     }
 

@@ -46,6 +46,8 @@ package struct StatisticsTask {
     }
 
     package mutating func run() async throws {
+        if parts.crashes.isPaused { shared.withdraw(as: .unreadable(cause: "they wait after repeated crashes")) }
+        try await parts.crashes.waitForOptionalParts()
         if storage.statisticsKeep == .zero { shared.withdraw(as: .off) }
         while true {
             var isBusy = false

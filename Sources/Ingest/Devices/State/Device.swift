@@ -8,16 +8,18 @@ package actor Device {
     package nonisolated let id: DeviceID
     private let budget: SeriesBudget
     private let report: @Sendable ([SourceReport]) -> Void
+    private let crashGuard: (any CrashGuard)?
     private var state: DeviceState
 
     /// - Parameter report: Must not block.
     package init(
         id: DeviceID, policy: DevicePolicy = DevicePolicy(), series budget: SeriesBudget = SeriesBudget(),
-        pressure: RingPressure = RingPressure(), createdAt now: MonotonicInstant,
+        pressure: RingPressure = RingPressure(), createdAt now: MonotonicInstant, crashGuard: (any CrashGuard)? = nil,
         report: @escaping @Sendable ([SourceReport]) -> Void = { _ in }
     ) {
         self.report = report
         self.id = id
+        self.crashGuard = crashGuard
         self.budget = budget
         state = DeviceState(id: id, policy: policy, series: budget, pressure: pressure, createdAt: now)
     }
@@ -29,9 +31,9 @@ package actor Device {
     /// See ``DeviceState/adopt(_:now:)``.
     package func adopt(_ policy: DevicePolicy, now: MonotonicInstant) { state.adopt(policy, now: now) }
 
-    /// See ``DeviceState/process(_:now:)``.
+    /// See ``DeviceState/process(_:now:crashGuard:)``.
     package func process(_ messages: [RoutedMessage], now: MonotonicInstant) -> DeviceOutcome {
-        reported(state.process(messages, now: now))
+        reported(state.process(messages, now: now, crashGuard: crashGuard))
     }
 
     /// See ``DeviceState/process(samples:now:)``.

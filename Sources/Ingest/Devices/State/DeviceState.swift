@@ -68,12 +68,18 @@ package struct DeviceState: Sendable {
 
     /// Decodes and processes messages. A retained message is an old state that the broker has stored, not a new
     /// reading. It is not counted, and shown only until there is a reading.
-    package mutating func process(_ messages: [RoutedMessage], now: MonotonicInstant) -> DeviceOutcome {
+    package mutating func process(
+        _ messages: [RoutedMessage], now: MonotonicInstant, crashGuard: (any CrashGuard)? = nil
+    ) -> DeviceOutcome {
         var outcome = DeviceOutcome()
         outcome.readings.reserveCapacity(messages.count)
         outcome.ends.reserveCapacity(messages.count)
         for (index, input) in messages.enumerated() {
-            var decoded = input.decoder.decode(input.message)
+            let slot = crashGuard?.begin(input.message)
+            defer { crashGuard?.end(slot) }
+            let isSetAside = crashGuard?.isSetAside(input.message) ?? false
+            var decoded =
+                isSetAside ? Decoded(rejections: [.setAside(input.message)]) : input.decoder.decode(input.message)
             if !decoded.asBatch.isEmpty, isBatch(decoded, input) { decoded.measurements = decoded.asBatch }
             ErrorMarkers.remove(from: &decoded)
             let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))

@@ -1,6 +1,3 @@
-import GatewayCore
-package import Model
-
 // Members of an object: a name with its value, or with `null`.
 extension JSONWriter {
     package mutating func member(_ name: String, _ text: String?) {
@@ -27,14 +24,6 @@ extension JSONWriter {
         key(name)
         array { json in
             for text in texts { json.string(text) }
-        }
-    }
-
-    /// An object with a member for each reason.
-    mutating func counts(_ name: String, _ counts: ReasonCounts) {
-        key(name)
-        object { json in
-            for entry in counts.entries { json.member(entry.reason, entry.count) }
         }
     }
 }
