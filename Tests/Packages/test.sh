@@ -163,6 +163,14 @@ test_purge() {
     umount "$data/archive"
     expect "a purge can be repeated without the disk that prevented it" inside /packages/postrm purge
     [ ! -e "$data" ] || fail "$suite: the purge left the folder"
+    local keepalived=$root/etc/keepalived/keepalived.conf
+    mkdir -p "$root/etc/keepalived"
+    echo "# The owner's" >"$keepalived"
+    expect "a purge accepts another set-up of keepalived" inside /packages/postrm purge
+    [ -e "$keepalived" ] || fail "$suite: the purge deleted the owner's keepalived.conf"
+    echo "# Written by covey init --address, which replaces it." >"$keepalived"
+    expect "a purge accepts the set-up of a site" inside /packages/postrm purge
+    [ ! -e "$keepalived" ] || fail "$suite: the purged board could still take the site's address"
 }
 
 # Runs service.sh in the tree, with systemd as its first process and without a network.
