@@ -96,6 +96,21 @@ import Testing
         #expect(rules.sent.count == count)
     }
 
+    @Test(arguments: [false, true])
+    func `a gateway without a network repeats no off, which could arrive after the start by a peer`(wasOn: Bool) {
+        var rules = heater { $0.minimumOn = .seconds(5) }
+        var shared = Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))
+        shared.protections.minimumOn = .seconds(5)
+        rules.reload { $0.relays = [shared] }
+        rules.run(10, at: wasOn ? 10 : 30)
+        rules.losePeer()
+        rules.deadRelays = ["heater"]
+        rules.step(.relay("heater", .presenceChanged))
+        let count = rules.sent.count
+        rules.run(900)
+        #expect((rules.sent.count > count) == wasOn)
+    }
+
     @Test func `a refused command names its protection`() throws {
         var rules = try heater(hasControl: false) {
             ($0.minimumOff, $0.requirements) = (.seconds(10), [try Comparison("well/t > 20")])

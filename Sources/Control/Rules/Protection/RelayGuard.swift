@@ -192,8 +192,10 @@ struct RelayGuard: Sendable {
         // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered yet.
         let isStarting = times.unanswered.map { $0.isOn && step.now - $0.sentAt < relay.timeout } == true
         // When the network returns, the first poll must come before the first write.
-        let awaitsPoll = relay.isPolled && !step.contact.isCurrent(now: step.now)
-        let awaitsReport = times.level == nil && (awaitsPoll || !isQuestionOverdue(now: step.now))
+        // A needless off over MQTT would wait in its connection, and arrive then too.
+        let awaitsNetwork =
+            (relay.isPolled || relay.isShared && !times.mayBeOn) && !step.contact.isCurrent(now: step.now)
+        let awaitsReport = times.level == nil && (awaitsNetwork || !isQuestionOverdue(now: step.now))
         guard protections.minimumOn > .zero, isStarting || awaitsReport else { return nil }
         return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)
     }
