@@ -64,6 +64,7 @@ extension Site {
         try await Site.run("") { site in
             try site.write("the-first-long-token\n", to: "token")
             try site.edit { $0.replacing("[api]\n", with: "[api]\nread_token_file = 'token'\n") }
+            _ = await site.gateway?.terminate()
             try await site.restart()
             for (token, codes) in [("the-second-long-token", ["restart-needed"]), ("the-first-long-token", [])] {
                 try site.write(token + "\n", to: "token")

@@ -147,7 +147,11 @@ final class LabBoard: Sendable {
         }
         try await ip("-4 address flush dev eth0")
         // It is in memory on a board.
-        for file in [".lease", ".lease.senior"] { unlink(socket + file) }
+        for file in [".lease", ".lease.senior", ".messages"] { unlink(socket + file) }
+        // The kernel of a board would have another id. A card that is not writable keeps its record.
+        let record = folder + "/data/crashes.json"
+        try? String(contentsOfFile: record, encoding: .utf8).replacing(#""boot":""#, with: #""boot":"earlier "#)
+            .write(toFile: record, atomically: false, encoding: .utf8)
     }
 
     func powerOn() async throws {

@@ -68,7 +68,8 @@ class Service:
         return json.loads(self.covey("status", "--json") or "{}")
 
     def conditions(self, code):
-        return [condition["text"] for condition in self.status().get("conditions", []) if condition["code"] == code]
+        own = [condition for condition in self.status().get("conditions", []) if not condition["peer"]]
+        return [condition["text"] for condition in own if condition["code"] == code]
 
     def kill(self):
         crashes = until("it runs", self.status)["crashes"]
