@@ -54,7 +54,9 @@ extension Gateway {
                 var task = StatisticsTask(parts: parts)
                 try await task.run()
             },
-            taskChild("crashes") { [parts] _ in try await CrashTask(parts: parts).run() },
+            ChildSpec("crashes", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
+                try await CrashTask(parts: parts).run()
+            },
             ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },
             ChildSpec("intake") { try await intake.run($0) },
             .supervisor("uploads", policy: SupervisorPolicy(maximumChildren: Self.linkLimit), children: uploadChildren),

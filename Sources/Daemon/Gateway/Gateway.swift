@@ -22,6 +22,7 @@ import Supervision
 import SupervisionCore
 import Synchronization
 import TOMLConfiguration
+import Threads
 import Uploads
 
 /// One gateway. It connects the parts of the lower layers as the configuration says.
@@ -82,10 +83,15 @@ package final class Gateway: Sendable {
             await close()
             throw error
         }
-        _ = await within(.seconds(1)) {
-            await self.parts.onReader { [crashes = self.parts.crashes] _ in crashes.stop() }
-        }
+        await recordStop()
         await close()
+    }
+
+    /// The threads of the storage may be busy for seconds, and a card that hangs must not delay the stop.
+    private func recordStop() async {
+        guard let thread = try? ThreadExecutor(name: "covey-stop") else { return parts.crashes.stop() }
+        let work = Task(executorPreference: thread) { [crashes = parts.crashes] in crashes.stop() }
+        if await within(.seconds(1), { await work.value }) { thread.retire() }
     }
 
     /// Writes the remaining readings and releases all resources. The sources have been stopped before.

@@ -5,7 +5,8 @@ import Model
 import Posix
 import SupervisionCore
 
-/// Advances the ``CrashRecord``, and shares its suspect messages with the peers.
+/// Advances the ``CrashRecord``, and shares its suspect messages with the peers. It may block on the disk, so it needs a
+/// thread of its own.
 package struct CrashTask: Sendable {
     private static let interval = Duration.seconds(5)
 
@@ -17,7 +18,7 @@ package struct CrashTask: Sendable {
         async let _ = parts.control.suspects.follow { await exchange() }
         while true {
             try await parts.clock.sleep(for: Self.interval)
-            await parts.onReader { [crashes = parts.crashes] _ in crashes.tick() }
+            parts.crashes.tick()
             // This repeats a write that has failed.
             await exchange()
         }
@@ -27,7 +28,7 @@ package struct CrashTask: Sendable {
         let bucket = parts.control.suspects
         guard parts.peerLink != nil, let texts = try? await bucket.entries() else { return }
         let shared = texts.compactMap { JSONValue(Array($0.text.utf8)).flatMap(SuspectMessages.Entry.init) }
-        await parts.onReader { [crashes = parts.crashes] _ in crashes.learn(shared) }
+        parts.crashes.learn(shared)
         let own = parts.crashes.suspects.own
         for entry in own where !shared.contains(entry) {
             var json = JSONWriter()
