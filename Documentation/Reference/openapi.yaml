@@ -764,7 +764,7 @@ components:
         device_name: { type: [string, 'null'] }
         name: { type: [string, 'null'] }
         role: { enum: [main, other, diagnostic] }
-        max_hold_s: { type: [number, 'null'], description: 'Null if the rhythm of the readings decides' }
+        max_hold_s: { type: [number, 'null'], description: 'Null if the interval of the readings decides' }
     Retirement:
       type: object
       required: [device, t, successor]

@@ -66,7 +66,8 @@ extension SeriesTraits {
             "convert_to", .unit,
             "Values in compatible units are converted to this one, before they are stored or compared.")
         longestHold = table.optional(
-            "max_hold", .duration(.seconds(1) ... .seconds(366 * 86_400)), unset: "by the rhythm of the readings",
+            "max_hold", .duration(.seconds(1) ... .seconds(366 * 86_400)),
+            unset: "derived from the interval of the readings",
             "For how long a value counts in averages and charts without a further reading.")
         rollover = table.optional(
             "rollover", .nonNegative, "The value at which a counter returns to zero, such as 65536.")

@@ -108,7 +108,7 @@ actor WindowPages {
         let series = row.identity.series
         if row.isApproximate, !exchange(&hasNotedApproximation, with: true) {
             remarks.append(
-                "some rows are approximate, as only whole hours are kept of their readings: the first is \(series) at \(row.window.lowerBound.iso8601)"
+                "some rows are approximate, as only hourly statistics remain of their readings: the first is \(series) at \(row.window.lowerBound.iso8601)"
             )
         }
         if let leap = row.leap, leaping.count < Self.noteLimit, leaping.insert(row.identity).inserted {

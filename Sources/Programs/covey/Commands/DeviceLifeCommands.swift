@@ -80,10 +80,15 @@ struct RetirementOptions: ParsableArguments {
             value.map { (name: name, value: $0) }
         }
         let path = "/v1/retired/" + device.percentEncoded(keeping: "")
-        let answer = try parent.daemon.client.exchange(
-            undo ? "DELETE" : "PUT", target(path, globs: [], undo ? [] : parameters))
+        let client = parent.daemon.client
+        let answer =
+            if undo {
+                try client.exchange("DELETE", path)
+            } else {
+                try client.exchange("PUT", target(path, globs: [], parameters))
+            }
         if answer.status == 405 {
-            throw Failure(.unhealthy, "this gateway has an earlier version, which retires no devices")
+            throw Failure(.unhealthy, "this gateway has an earlier version that cannot retire devices: upgrade it")
         }
         if let failure = answer.failure { throw failure }
         let json = answer.json

@@ -29,12 +29,22 @@ package struct Recipe: Hashable, Sendable {
         return common
     }
 
-    var packed: Int64 { longestHold << 2 | (keepsLevels ? 1 : 0) | (keepsDirection ? 2 : 0) }
+    private static let levelsBit: Int64 = 1
+    private static let directionBit: Int64 = 2
+    private static let flagBits: Int64 = 2
+
+    /// The stored form: ``longestHold``, followed by the two flags.
+    var packed: Int64 {
+        var bits = longestHold << Self.flagBits
+        if keepsLevels { bits |= Self.levelsBit }
+        if keepsDirection { bits |= Self.directionBit }
+        return bits
+    }
 
     init(packed: Int64) {
-        keepsLevels = packed & 1 != 0
-        keepsDirection = packed & 2 != 0
-        longestHold = packed >> 2
+        keepsLevels = packed & Self.levelsBit != 0
+        keepsDirection = packed & Self.directionBit != 0
+        longestHold = packed >> Self.flagBits
     }
 }
 

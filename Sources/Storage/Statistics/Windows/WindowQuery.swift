@@ -60,9 +60,12 @@ package enum AggregateChoice: Hashable, Sendable {
 
     /// Parses `auto`, or a list. Without a text it is ``standard``.
     package init(_ text: String?, limits: ValueLimits) throws(WindowError) {
-        let implied: [Aggregate] = (limits.above == nil ? [] : [.timeAbove]) + (limits.below == nil ? [] : [.timeBelow])
+        var implied: [Aggregate] = []
+        if limits.above != nil { implied.append(.timeAbove) }
+        if limits.below != nil { implied.append(.timeBelow) }
         if text == nil || text == "auto" {
-            self = implied.isEmpty ? (text == nil ? .standard : .automatic) : .listed(implied + [.known])
+            let usual: AggregateChoice = text == nil ? .standard : .automatic
+            self = implied.isEmpty ? usual : .listed(implied + [.known])
             return
         }
         let list = try Aggregate.list(text ?? "")

@@ -118,12 +118,7 @@ package struct WindowReader {
     }
 
     private mutating func beginPage() async throws {
-        var (page, end) = (WindowPage(query, lens, nil), rest.upperBound)
-        while let (hours, saves) = source.snapshot {
-            (page, end) = try await loadSummaries(from: hours)
-            if source.snapshot?.saves == saves { break }
-            (page, end) = (WindowPage(query, lens, nil), rest.upperBound)
-        }
+        var (page, end) = try await loadPage()
         page.sortSummaries()
         let note =
             "the answer may be partial: the statistics do not divide an hour between the gateways that have stored it"
@@ -131,6 +126,15 @@ package struct WindowReader {
             notes.append(note)
         }
         await scan(rest.lowerBound..<min(end, endOfPeers, expectedEnd ?? end), for: page)
+    }
+
+    /// Loads again if a save has changed the store meanwhile. Without statistics, the page has no summaries.
+    private mutating func loadPage() async throws -> (page: WindowPage, end: Milliseconds) {
+        while let (hours, saves) = source.snapshot {
+            let loaded = try await loadSummaries(from: hours)
+            if source.snapshot?.saves == saves { return loaded }
+        }
+        return (WindowPage(query, lens, nil), rest.upperBound)
     }
 
     /// Returns the page, and the time until which it has the summaries.
