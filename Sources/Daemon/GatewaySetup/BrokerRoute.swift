@@ -80,8 +80,9 @@ extension GatewayConfiguration {
             if let discovery = source.discovery {
                 return announced(discovery).compactMap { feed in
                     guard let id = device.deviceID(named: feed.device),
-                        let topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
+                        var topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
                     else { return nil }
+                    topic.isAnnounced = true
                     return BrokerRoute(
                         topic: topic, device: device, kind: source.decoder, decoding: source.decoding, announced: feed)
                 }

@@ -141,7 +141,7 @@ extension GatewayParts {
             throw Rejection(.badName, "\(excerpt((name ?? "").utf8)) does not give a valid device name")
         }
         let id = roster.senders.device(for: named, identity: configured.isPattern ? identity : nil)
-        guard roster.admit(id) else { throw roster.rejection(of: id) }
+        guard roster.admit(id, isAnnounced: configured.mqtt?.discovery != nil) else { throw roster.rejection(of: id) }
         let (entry, isNew) = directory.findOrMake(id, configured, now: clock.now)
         if isNew { discovery.finds.offer(Discovery.Find(device: id, pattern: configured.id)) }
         guard entry.driver == configured.source.name else {

@@ -100,7 +100,8 @@ package struct Rejection: Error, Hashable, Sendable {
     package init(_ reason: Reason, _ detail: String, failedMetric: String? = nil) {
         self.failedMetric = failedMetric
         self.reason = reason
-        self.detail = detail
+        // `NAME: "VALUE" is …`
+        self.detail = detail.contains(": \"") ? Credentials.masked(Array(detail.utf8)) : detail
     }
 }
 

@@ -25,6 +25,33 @@ struct DeviceStateTests {
         counts.received == readings + counts.rejected.total + counts.dropped.total
     }
 
+    @Test func `no input stores a password, but a button is no key`() {
+        var device = device()
+        let outcome = device.process(
+            [
+                routed(
+                    #"{"WiFi password":"hunter22","wifi":{"psk":12345678},"token":"0123456789abcdef","secret":{"value":"x"},"network_key":[1,2],"key":"brightness_move_up","wrong_password":3}"#
+                )
+            ],
+            now: start)
+        #expect(
+            outcome.readings.map(\.series.metric) == ["key", "wrong_password"] && balances(outcome.counts, readings: 2))
+        let line = DecoderKind.line.makeDecoder(DecoderSettings()).decode(message("m password=hunter22,v=2"))
+        #expect(!line.rejections.isEmpty && !"\(line.rejections)".contains("hunter22"))
+        var catalog = DeviceCatalog(AnnouncementSource(.homeAssistant, base: "ha"))
+        for mode in ["text", "password"] {
+            _ = catalog.receive(
+                message(#"{"name":"Code","stat_t":"a/\#(mode)","mode":"\#(mode)"}"#, topic: "ha/text/\(mode)/config"))
+        }
+        #expect(catalog.feeds.map(\.topic) == ["a/text"])
+    }
+
+    @Test func `announced devices leave room for configured ones`() {
+        let roster = DeviceRegistry(limit: 8)
+        #expect((0..<8).count { roster.admit(DeviceID("announced-\($0)"), isAnnounced: true) } == 6)
+        #expect(roster.admit(DeviceID("tank")))
+    }
+
     @Test("a batch gives each message its own readings, in order, stamped on arrival")
     func batch() {
         var device = device()

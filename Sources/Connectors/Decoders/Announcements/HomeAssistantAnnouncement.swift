@@ -51,6 +51,8 @@ struct HomeAssistantAnnouncement {
 
     private mutating func add(_ component: String, object: String, _ common: Entity, _ json: JSONValue) {
         guard !ComponentValue.withoutValues.contains(component) else { return }
+        // Its topic is not even subscribed to.
+        if component == "text", json["mode"] == .text("password") { return }
         guard let values = ComponentValue.all(of: component, json) else {
             return rejections.append(
                 Rejection(.malformed, "entities of the kind \(excerpt(component.utf8)) are not read"))

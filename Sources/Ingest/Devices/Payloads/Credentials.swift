@@ -9,12 +9,36 @@ package enum Credentials {
     ]
     private static let words: Set<Substring> = ["pass", "pwd", "pw", "psk", "auth", "cookie"]
 
+    private static let passwords: Set<Substring> = [
+        "password", "passwords", "passwd", "passphrase", "passkey", "pwd", "psk", "apikey", "secret", "authorization",
+    ]
+
     /// `true` for `PASSKEY`, `api_key`, `wifiPass` and the like, but not for `key_count`.
     package static func isSecret(_ name: some StringProtocol) -> Bool {
         let lower = name.lowercased()
         if parts.contains(where: lower.contains) { return true }
         guard let word = lowercasedWords(of: name).last else { return false }
         return words.contains(word) || word.hasSuffix("key")
+    }
+
+    /// `true` for a series that no input may store. It is narrower than ``isSecret(_:)``, as `key` may be a button and `token`
+    /// a count.
+    static func isSecret(metric: String, value: Value) -> Bool {
+        let levels = metric.split(separator: ".").map { lowercasedWords(of: $0) }.filter { !$0.isEmpty }
+        // The name of a list or an object counts for its members.
+        let names = levels.suffix(levels.last == ["value"] ? 2 : 1)
+        return names.contains { words in
+            let last = words[words.count - 1]
+            switch value {
+            case .flag: return false
+            // Small numbers are counts, such as `wrong_password`.
+            case .number(let number):
+                return words.suffix(2) == ["network", "key"] || passwords.contains(last) && number >= 1000
+            case .text(let text):
+                let isRandom = text.utf8.count >= 16 && text.contains(where: \.isNumber)
+                return passwords.contains(last) || ["token", "tokens", "key"].contains(last) && isRandom
+            }
+        }
     }
 
     /// `true` if the last level of a topic names a secret, so that its payload is one.

@@ -264,9 +264,10 @@ package struct DeviceState: Sendable {
         for measurement in decoded.measurements.prefix(Limits.valuesPerMessage)
         where measurement.value.fault(metric: measurement.metric) == nil {
             let slot: Int
-            switch series.find(metric: measurement.metric, unit: measurement.unit, after: nil) {
+            switch series.find(metric: measurement.metric, unit: measurement.unit, value: measurement.value, after: nil)
+            {
             case .slot(let known), .added(let known, _): slot = known
-            case .rejected: continue
+            case .rejected, .credential: continue
             }
             guard series[slot].latest == nil else { continue }
             retained[slot] = Reading(
@@ -340,7 +341,7 @@ package struct DeviceState: Sendable {
             note(fault, &outcome, now)
             return nil
         }
-        switch series.find(metric: metric, unit: unit, after: previous) {
+        switch series.find(metric: metric, unit: unit, value: value, after: previous) {
         case .slot(let slot): return slot
         case .added(let slot, let before):
             if let before {
@@ -352,6 +353,9 @@ package struct DeviceState: Sendable {
             return slot
         case .rejected(let rejection):
             note(rejection, &outcome, now)
+            return nil
+        case .credential:
+            outcome.counts.dropped.add(1, .credential)
             return nil
         }
     }

@@ -29,9 +29,10 @@ package struct RecentMessages: Sendable {
             let isText =
                 (0...(isCut ? 3 : 0)).contains { String(validating: payload.dropLast($0), as: UTF8.self) != nil }
                 && payload.dropLast().allSatisfy { $0 >= 0x20 || (0x09...0x0D).contains($0) }
-            return (
-                topicText, isText ? Credentials.hidden(in: payload) : Credentials.hiddenDigits(of: payload), !isText
-            )
+            let text = isText ? Credentials.hidden(in: payload) : Credentials.hiddenDigits(of: payload)
+            // Formats such as SenML have the name of a value in a member of its own.
+            let isExposed = counts.dropped[.credential] > 0 && !text.contains(Credentials.mask)
+            return (topicText, isExposed ? Credentials.mask : text, !isText && !isExposed)
         }
     }
 

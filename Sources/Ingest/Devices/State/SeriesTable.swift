@@ -56,6 +56,8 @@ struct SeriesTable: Sendable {
         /// A new series, and the slot of the same metric with its previous unit, if there is one.
         case added(Int, changedFrom: Int?)
         case rejected(Rejection)
+        /// A password or the like, which gets no series.
+        case credential
     }
 
     let device: DeviceID
@@ -109,7 +111,7 @@ struct SeriesTable: Sendable {
     }
 
     /// Finds or creates the series. `previous` is the slot of the previous value in the same message.
-    mutating func find(metric: String, unit: String?, after previous: Int?) -> Finding {
+    mutating func find(metric: String, unit: String?, value: Value, after previous: Int?) -> Finding {
         let guess = previous.map { slots[$0].next } ?? first
         if guess < slots.count, slots[guess].series.metric == metric, slots[guess].series.unit == unit {
             return .slot(guess)
@@ -118,6 +120,7 @@ struct SeriesTable: Sendable {
             follow(known, after: previous)
             return .slot(known)
         }
+        if Credentials.isSecret(metric: metric, value: value) { return .credential }
         if let fault = Self.fault(metric: metric, unit: unit) { return .rejected(fault) }
         guard slots.count < Self.limit, budget.claim() else {
             return .rejected(Rejection(.tooManySeries, "series limit reached: \(excerpt(metric.utf8)) is not stored"))

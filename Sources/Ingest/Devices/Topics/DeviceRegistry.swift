@@ -20,16 +20,18 @@ package final class DeviceRegistry: Sendable {
     package func setHasDerivedSeries(_ has: Bool) { hasDerivedSeries.store(has, ordering: .relaxed) }
 
     /// Adds the device if it is new; `false` if its name is reserved, or the limit is reached.
-    package func admit(_ id: DeviceID) -> Bool {
+    ///
+    /// - Parameter isAnnounced: `true` leaves the last quarter of the places to configured devices.
+    package func admit(_ id: DeviceID, isAnnounced: Bool = false) -> Bool {
         known.withLock { known in
             if known.contains(id) { return true }
-            guard known.count < limit, !reserved.contains(id) else { return false }
+            guard known.count < (isAnnounced ? limit - limit / 4 : limit), !reserved.contains(id) else { return false }
             known.insert(id)
             return true
         }
     }
 
-    /// The reason why ``admit(_:)`` has refused a device.
+    /// The reason why ``admit(_:isAnnounced:)`` has refused a device.
     package func rejection(of id: DeviceID) -> Rejection {
         let name = excerpt(id.rawValue.utf8)
         return reserved.contains(id)

@@ -103,7 +103,9 @@ package struct TopicRouter: Sendable {
         }
         let device = roster.senders.device(for: named, identity: identity)
         if routing.targets.contains(where: { $0.device == device }) { return }
-        guard roster.admit(device) else { return routing.rejections.append(roster.rejection(of: device)) }
+        guard roster.admit(device, isAnnounced: routes[route].isAnnounced) else {
+            return routing.rejections.append(roster.rejection(of: device))
+        }
         routing.targets.append(Target(device: device, route: route))
     }
 }
