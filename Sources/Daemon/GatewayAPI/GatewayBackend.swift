@@ -242,7 +242,9 @@ package struct GatewayBackend: ControlBackend {
             + parts.hours.conditions + parts.crashes.conditions
         return StatusDocument(
             gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
-            uptime: uptime, process: parts.crashes.history, core: core, commitAge: age, tree: tree,
+            uptime: uptime, process: parts.crashes.history, core: core,
+            cardBytesPerDay: parts.card.bytesPerDay(uptime: uptime, once: core.ring.zeroBytes), commitAge: age,
+            tree: tree,
             brokers: links.map { name, status in brokerDocument(name, status, shared: shared[name]) },
             devices: devices, uploads: parts.context.uploads.documents(of: configuration.current.uploads, now: now),
             cluster: parts.peerLink.map { link in

@@ -78,8 +78,11 @@ extension StatusDocument {
             json.member("syncs", Int(wear.syncs))
             json.member("running_s", Int(wear.seconds))
             json.member("bytes_per_day", number: wear.bytesPerDay?.rounded())
+            json.member("card_bytes_per_day", number: cardBytesPerDay?.rounded())
             json.member("card_endurance_bytes", endurance)
-            json.member("card_years", number: endurance.flatMap({ wear.years(endurance: $0) }))
+            json.member(
+                "card_years", number: endurance.flatMap({ wear.years(endurance: $0, cardBytesPerDay: cardBytesPerDay) })
+            )
         }
     }
 }

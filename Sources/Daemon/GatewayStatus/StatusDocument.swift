@@ -25,6 +25,8 @@ package final class StatusDocument: Sendable {
     package let uptime: Duration
     let process: ProcessHistory
     package let core: GatewayCore
+    /// The writes of all programs; `nil` while they are not known.
+    let cardBytesPerDay: Double?
     /// How long the disk has been busy with the present commit; `nil` while it is idle.
     package let commitAge: Duration?
     package let tree: TreeNode
@@ -46,7 +48,7 @@ package final class StatusDocument: Sendable {
 
     package init(
         gateway: String, node: NodeID, version: String, uptime: Duration, process: ProcessHistory, core: GatewayCore,
-        commitAge: Duration?,
+        cardBytesPerDay: Double?, commitAge: Duration?,
         tree: TreeNode, brokers: [BrokerDocument], devices: DeviceFaults, uploads: [String: UploadDocument],
         cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument,
         recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
@@ -58,6 +60,7 @@ package final class StatusDocument: Sendable {
         self.uptime = uptime
         self.process = process
         self.core = core
+        self.cardBytesPerDay = cardBytesPerDay
         self.commitAge = commitAge
         self.tree = tree
         self.brokers = brokers

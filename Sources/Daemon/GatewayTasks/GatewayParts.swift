@@ -33,6 +33,7 @@ package struct GatewayParts: Sendable {
     package let clock: SystemClock
     package let startedAt: MonotonicInstant
     package let crashes: CrashRecord
+    package let card: CardMeter
     package let disk: FileDisk
     package let history: HistoryIndex
     package let hours: SharedHours
@@ -93,6 +94,7 @@ package struct GatewayParts: Sendable {
         self.clock = clock
         self.startedAt = startedAt
         self.crashes = crashes
+        card = CardMeter(folder: live.current.gateway.dataDirectory)
         self.disk = disk
         self.history = history
         hours = SharedHours(directory: live.current.gateway.dataDirectory)

@@ -93,6 +93,7 @@ struct Health: Sendable {
 /// Counts since this process started.
 struct Counters: Sendable {
     var bytesWritten = 0
+    var zeroBytes = 0
     var commits = 0
     var readingsStored = 0
     var damaged = 0

@@ -94,6 +94,9 @@ extension RingLog {
 extension RingLog {
     /// Bytes that this process has made durable.
     package var bytesWritten: Int { counters.bytesWritten }
+
+    /// The part of ``bytesWritten`` that has filled new segments with zeros. That ends once the ring has been full.
+    package var zeroBytes: Int { counters.zeroBytes }
     /// Number of commits that this process has made durable.
     package var commits: Int { counters.commits }
     /// ``RingStatistics/damaged`` alone, without walking over the index.

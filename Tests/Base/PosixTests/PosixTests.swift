@@ -23,6 +23,18 @@ private final class Scratch {
 struct PosixTests {
     private let scratch = Scratch()
 
+    @Test func `the rate of a card leaves out the start, and writes that happen once`() throws {
+        let path = "/tmp/covey-card-\(UInt64.random(in: 0 ... .max))"
+        defer { unlink(path) }
+        let meter = CardMeter(counters: path)
+        func rate(after seconds: Int, sectors: Int, once: Int) throws -> Double? {
+            try File.replace(path, with: Array("   10 0 80 5    20 3 \(sectors) 9 0 7 14\n".utf8))
+            return meter.bytesPerDay(uptime: .seconds(seconds), once: once)
+        }
+        #expect(try rate(after: 10, sectors: 0, once: 0) == nil && rate(after: 600, sectors: 90_000, once: 0) == nil)
+        #expect(try rate(after: 600 + 43_200, sectors: 90_003, once: 512) == 2048)
+    }
+
     @Test("A new disk has the requested size, and keeps its bytes when it is opened again")
     func diskKeepsBytes() throws {
         let path = scratch.path + "/ring"

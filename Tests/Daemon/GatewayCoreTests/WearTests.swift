@@ -12,6 +12,7 @@ struct WearTests {
         let bench = try Bench()
         var written = 0
         var commits = 0
+        var zeros = 0
         for _ in 0..<3 {
             for _ in 0..<20 {
                 bench.submit(bench.readings(4))
@@ -19,7 +20,8 @@ struct WearTests {
             }
             bench.deliver()
             bench.step(.stopping)
-            written += bench.core.ring.bytesWritten
+            zeros += bench.core.ring.zeroBytes
+            written += bench.core.ring.bytesWritten - bench.core.ring.zeroBytes
             commits += bench.core.ring.commits
             let wear = bench.core.wear(now: bench.now)
             // The record does not include its own commit, nor later ones.
@@ -28,7 +30,7 @@ struct WearTests {
             try bench.restart(on: bench.disk)
             #expect(bench.core.wear(now: bench.now).bytes > 0)
         }
-        #expect(bench.core.wear(now: bench.now).seconds >= 3500)
+        #expect(bench.core.wear(now: bench.now).seconds >= 3500 && zeros > 0)
     }
 
     @Test("The daily rate and the life of the card are shown after ten minutes")

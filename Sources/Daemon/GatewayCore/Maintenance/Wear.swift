@@ -4,7 +4,7 @@ import RingLog
 
 /// The wear that a ring has caused on its flash since it was made, by all processes that wrote to it.
 package struct Wear: Hashable, Sendable {
-    /// Bytes written, merged blocks, padding and the index included.
+    /// Bytes written, merged blocks, padding and the index included. The zeros of a new ring are not, as they would mislead any rate.
     package var bytes: UInt64 = 0
     /// Commits that became durable, each with one `fdatasync`.
     package var syncs: UInt64 = 0
@@ -13,7 +13,7 @@ package struct Wear: Hashable, Sendable {
 
     package init() {}
 
-    /// A rate over a shorter time would mislead, as a new ring is first filled with zeros.
+    /// A rate over a shorter time would mislead, as a start writes more.
     private static let leastSeconds: UInt64 = 600
 
     /// `nil` in the first ten minutes of a ring.
@@ -22,8 +22,10 @@ package struct Wear: Hashable, Sendable {
     }
 
     /// The life of a card with that endurance in bytes, from its first day on; `nil` if there is no rate yet.
-    package func years(endurance: Int64) -> Double? {
-        bytesPerDay.flatMap { $0 > 0 ? Double(endurance) / $0 / 365.25 : nil }
+    ///
+    /// - Parameter cardBytesPerDay: The writes of all programs, if they are known.
+    package func years(endurance: Int64, cardBytesPerDay: Double? = nil) -> Double? {
+        (cardBytesPerDay ?? bytesPerDay).flatMap { $0 > 0 ? Double(endurance) / $0 / 365.25 : nil }
     }
 }
 
@@ -72,7 +74,7 @@ extension GatewayCore {
     /// The wear until `now`. After a crash, the bytes of the last seconds are missing.
     package func wear(now: MonotonicInstant) -> Wear {
         var wear = maintenance.wear.earlier
-        wear.bytes += UInt64(ring.bytesWritten) + maintenance.wear.indexBytes
+        wear.bytes += UInt64(ring.bytesWritten - ring.zeroBytes) + maintenance.wear.indexBytes
         wear.syncs += UInt64(ring.commits)
         wear.seconds += UInt64(max(0, maintenance.wear.startedAt.duration(to: now).components.seconds))
         return wear

@@ -147,6 +147,9 @@ extension StatusText {
     private mutating func wear(_ wear: JSONValue?) {
         guard let rate = wear?["bytes_per_day"]?.double, let bytes = wear?["bytes"]?.integer else { return }
         var sentence = "wear: \(ByteCount(bytes)) written in all, \(ByteCount(Int64(rate))) a day"
+        if let all = wear?["card_bytes_per_day"]?.integer {
+            sentence += "; with the file system and other programs \(ByteCount(all)) a day"
+        }
         if let years = wear?["card_years"]?.double {
             sentence += "; the card lasts \(Self.span(years: years)) at this rate"
         }

@@ -45,6 +45,7 @@ extension RingLog {
         switch write.purpose {
         case .header, .footer: break
         case .zeros(let unit):
+            counters.zeroBytes += write.bytes.count
             guard case .blank = segments[write.segment].state else { return }
             segments[write.segment].state = unit == options.geometry.segmentUnits ? .free : .blank(zeroed: unit)
         case .merged(let unit, let units, let runs, let source):
