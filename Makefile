@@ -48,7 +48,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
-.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill
+.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -56,6 +56,7 @@ help:
 	@echo "make test-only ONLY='RulesTests Alarms.frost'  builds and runs only these targets, suites or scripts"
 	@echo "make test-all make test, and: $(MORE_TESTS)"
 	@echo "make test-container  builds the container image, and stores a reading in it"
+	@echo "make fuzz     mutated messages through the decoders and the state of a device: ROUNDS=50000"
 	@echo "make drill    a tank, a heater, a meter and a phone with real boards that fail: DRILLS='full-tank random-3' (root)"
 	@echo "make board    the package on booted boards: power cuts, sandbox, clock, full disk, cluster (root)"
 	@echo "make release  the installed program, static Swift, stripped"
@@ -164,9 +165,15 @@ test-only: setup-build
 	@COVEY_TARGETS="$$(Tests/Runner/run.py --targets $(ONLY))" $(COMPILE_TESTS)
 	@$(AS_ROOT) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),test,test-only)-logs $(ONLY)
 
-MORE_TESTS := test-unit test-long sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
+MORE_TESTS := test-unit test-long fuzz sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
 test-all: test
 	@$(MAKE) --no-print-directory -j 1 --keep-going $(addprefix phase/,$(MORE_TESTS)); code=$$?; cat $(PHASES); exit $$code
+
+# Mutated messages through each decoder and the state of a device, ROUNDS for each. A SEED repeats its run at the same commit.
+ROUNDS ?= 50000
+fuzz:
+	@seed=$(or $(SEED),$$RANDOM$$RANDOM); echo "make fuzz SEED=$$seed ROUNDS=$(ROUNDS)"; \
+	    COVEY_FUZZ_SEED=$$seed COVEY_FUZZ_ROUNDS=$(ROUNDS) $(MAKE) --no-print-directory test-only ONLY=DevicesTests.DeviceFuzzTests
 
 # It has other files and other flags than `make test`, so it can break alone.
 test-unit: setup-build
@@ -205,7 +212,8 @@ CUTS    ?= 20
 board: board-kernel $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
-	        first-reading three-commands own-broker power-cut outputs sandbox drivers clock-1970 full-disk cluster site relays && \
+	        first-reading three-commands own-broker power-cut outputs sandbox drivers clock-1970 full-disk cluster site relays \
+	        broker-repair later-years crashes-and-backup && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade; fi
 
@@ -297,8 +305,8 @@ test-container: $(if $(PACKAGE),,deb)
 install: release
 	$(if $(DESTDIR),,$(call apt_install,$(GPIO_PACKAGES)))
 	install -D -m 755 $(BUILD)/covey $(DESTDIR)$(PREFIX)/bin/covey
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey.service Deploy/covey-outputs.service
-	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs}.service
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey{,-outputs,-setup}.service Deploy/covey-setup.path
+	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
 	install -D -m 644 Deploy/covey.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/covey.conf
 	install -D -m 644 Deploy/60-covey-gpio.rules $(DESTDIR)$(PREFIX)/lib/udev/rules.d/60-covey-gpio.rules

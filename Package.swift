@@ -349,7 +349,7 @@ addFolder(
                 "GatewaySetup", "GatewayStatus",
                 "HTTPClient", "History", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules",
                 "SQLiteStore",
-                "Sinks", "Supervision", "TOMLConfiguration", "Threads", "Uploads", logging,
+                "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration", "Threads", "Uploads", logging,
             ]),
         module(
             "BrokerIngest",
@@ -415,8 +415,9 @@ addFolder(
                 "Environment", "GatewayAPI", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers",
                 "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "GatewayTasks",
                 "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "Replication",
-                "RingLog", "Settings", "SharedFeeds", "Sinks", "Supervision", "SupervisionCore", "TOMLConfiguration",
-                "Uploads", logging,
+                "RingLog", "Settings", "SharedFeeds", "Sinks", "SiteVersions", "Supervision", "SupervisionCore",
+                "TOMLConfiguration",
+                "Threads", "Uploads", logging,
             ]),
         tests(
             "GatewayCoreTests",
@@ -439,6 +440,8 @@ addFolder(
     "Tools",
     [
         module("Console", ["Model"], small),
+        module(
+            "Backup", ["CZlib", "Console", "GatewaySite", "LogFormat", "Model", "Posix", "TOMLConfiguration"], small),
         module("ControlClient", ["Console", "Model", "Posix"], small),
         module("Manual", ["GatewayStatus", "Model", "Settings"], small),
         module(
@@ -449,7 +452,8 @@ addFolder(
             [
                 "CAvahiSearch", "ClusterLink", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices",
                 "Drivers", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime",
-                "GatewaySite", "MQTTLink", "Model", "Posix", "Settings", "SiteVersions", "TOMLConfiguration", "Threads",
+                "GatewaySite", "MQTTLink", "Model", "Posix", "Settings", "SiteVersions", "TLS", "TOMLConfiguration",
+                "Threads",
                 logging,
             ], small),
         module(
@@ -457,12 +461,13 @@ addFolder(
             [
                 "Commissioning", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices", "Drivers",
                 "GPIOLines", "GatewayPeers", "GatewaySetup", "GatewaySite", "HTTPClient", "MQTTLink", "Model", "Posix",
-                "Settings", "TOMLConfiguration",
+                "Settings", "SiteVersions", "TOMLConfiguration",
             ] + nio, small),
         tests(
             "CommissioningTests",
             [
-                "Commissioning", "ConnectorKit", "Decoders", "Devices", "Drivers", "Environment", "GPIOLines", "Model",
+                "Commissioning", "ConnectorKit", "Decoders", "Devices", "Drivers", "Environment", "GPIOLines",
+                "GatewaySite", "Model",
                 "Posix", "Settings", "TOMLConfiguration",
             ]),
     ])
@@ -501,14 +506,17 @@ addFolder(
         program(
             "covey",
             [
-                "COptional", "Catalogue", "Commissioning", "ConnectorKit", "Console", "ControlAPI", "ControlClient",
+                "Backup", "COptional", "Catalogue", "ClusterLink", "Commissioning", "ConnectorKit", "Console",
+                "ControlAPI",
+                "ControlClient",
                 "Devices",
                 "Doctor",
                 "Drivers", "Environment", "GPIOLines", "Gateway", "GatewayAPI", "GatewayCore", "GatewayLog",
                 "GatewayPeers",
                 "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "LogFormat", "MQTTLink", "Manual",
                 "Modbus", "ModbusTemplates", "Model", "OutputService", "Posix", "RingLog", "RingTools", "Settings",
-                "SharedState", "StateRuntime", "Statistics", "TOMLConfiguration", "Threads", "History", argumentParser,
+                "SharedState", "SiteVersions", "StateRuntime", "Statistics", "TOMLConfiguration", "Threads", "History",
+                argumentParser,
                 logging,
             ], small),
         program("covey-demo", ["Model", "Posix", "TestKit"]),

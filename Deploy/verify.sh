@@ -18,12 +18,12 @@ root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 mkdir -p "$root/usr/lib/systemd" "$root/usr/bin" "$root/bin" "$root/etc" "$root/usr/share/doc/covey"
 cp -a /usr/lib/systemd/system "$root/usr/lib/systemd/"
-cp "$unit" "${unit%.service}-outputs.service" "$root/usr/lib/systemd/system/"
+cp "$unit" "${unit%.service}"-* "$root/usr/lib/systemd/system/"
 cp "$staged/usr/bin/covey" "$root/usr/bin/"
 cp /bin/kill "$root/bin/"
 
 # The command exits with 0 even if it warns of unknown keys, so any output is a fault.
-words=$(systemd-analyze verify --man=no --root="$root" covey.service covey-outputs.service 2>&1) || { echo "$words" >&2; exit 1; }
+words=$(systemd-analyze verify --man=no --root="$root" covey.service covey-outputs.service covey-setup.service covey-setup.path 2>&1) || { echo "$words" >&2; exit 1; }
 test -z "$words" || { echo "$words" >&2; exit 1; }
 # Not in a pipe, which would hide its exit code.
 systemd-analyze security --offline=true --threshold=$threshold --root="$root" covey.service >"$root/score" ||

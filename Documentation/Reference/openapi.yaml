@@ -657,7 +657,12 @@ components:
         address: { type: [string, 'null'] }
         address_holders: { type: array, items: { type: string } }
         address_moved_t: { type: [integer, 'null'] }
-        needs_setup: { type: boolean, description: This board needs covey init --address. }
+        address_ready: { type: array, description: The gateways that could have the address., items: { type: string } }
+        needs_setup: { type: boolean, description: mosquitto and keepalived of this board do not have the present settings. }
+        setting_up: { type: boolean, description: The board is updating them. }
+        on_trial: { type: [string, 'null'], description: The version that runs here before the other gateways get it. }
+        withdrawn: { type: [string, 'null'], description: The last version if it has failed that trial. }
+        withdrawn_because: { type: [string, 'null'] }
         versions: { type: array, description: The newest first., items: { type: object, required: [version, author, t, set_aside] } }
         gateways:
           type: array

@@ -58,14 +58,27 @@ package struct FoundInterface {
 
     /// The address at which sensors and phones most likely reach this machine: that of the default route, or else the first.
     package static var main: FoundInterface? {
-        let routes = ((try? File.readText("/proc/net/route", limit: 1 << 20)) ?? "").split(separator: "\n")
-        let name = routes.map { $0.split(separator: "\t") }.first { $0.count > 1 && $0[1] == "00000000" }?[0]
+        let name = defaultRoutes.first?.interface
         let found = all.filter { !$0.isFloating && !$0.host.hasPrefix("127.") }
         // A modem has the default route of many sites, and sensors are never behind it.
         let local = found.filter { interface in ["eth", "en", "wl", "br0"].contains(where: interface.name.hasPrefix) }
         let candidates = local.isEmpty ? found : local
-        return candidates.first { $0.name[...] == name } ?? candidates.first
+        return candidates.first { $0.name == name } ?? candidates.first
     }
+
+    package static var defaultRoutes: [(interface: String, router: String)] {
+        let routes = ((try? File.readText("/proc/net/route", limit: 1 << 20)) ?? "").split(separator: "\n")
+        return routes.compactMap { line in
+            let fields: [Substring] = line.split(separator: "\t")
+            guard fields.count > 2, fields[1] == "00000000", let router = UInt32(fields[2], radix: 16) else {
+                return nil
+            }
+            return (String(fields[0]), dottedText(of: router))
+        }
+    }
+
+    /// The address that reaches all machines of its network.
+    package var broadcast: String { Self.dottedText(of: address | ~mask) }
 
     /// `true` for an address without a network, as keepalived adds the site's.
     package var isFloating: Bool { mask == .max }

@@ -36,14 +36,6 @@ package final class InstanceLock: Sendable {
         _ = text.withCString { write(descriptor, $0, strlen($0)) }
     }
 
-    /// Gives the lock file to the owner of `path`, because the gateway could not open one that belongs to root. Does
-    /// nothing unless the process runs as root.
-    package func changeOwner(toOwnerOf path: String) {
-        var status = stat()
-        guard geteuid() == 0, descriptor >= 0, stat(path, &status) == 0 else { return }
-        _ = fchown(descriptor, status.st_uid, status.st_gid)
-    }
-
     deinit { if descriptor >= 0 { close(descriptor) } }
 }
 

@@ -189,6 +189,7 @@ package final class ClusterLink: Sendable {
     private func bindDatagrams(_ group: any EventLoopGroup) async throws -> any Channel {
         try await DatagramBootstrap(group: group)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
+            .channelOption(.socketOption(.so_broadcast), value: 1)
             // One buffer is divided among the datagrams of one read.
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 16 * 2048))
             .channelOption(.datagramVectorReadMessageCount, value: 16)

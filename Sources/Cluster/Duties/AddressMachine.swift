@@ -4,6 +4,7 @@
 /// |---|---|
 /// | has lost its broker | no |
 /// | cannot write its card | only if no peer is ready: a gateway without its disk still uploads |
+/// | has had an outdated set-up for 10 s, or no keepalived | only if no peer is ready |
 /// | has received no packet since it lost all peers | for 15 s |
 ///
 /// keepalived takes the address whenever it hears no holder. That is right for a last survivor. But a board that can only send
@@ -23,6 +24,8 @@ package struct AddressMachine: Sendable {
         /// `true` if the broker is connected, and keepalived watches the right interface.
         let isServing: Bool
         let hasDisk: Bool
+        /// `true` if mosquitto and keepalived run with the site's present settings.
+        let isSetUp: Bool
         /// `true` if an interface has the address.
         let isHolder: Bool
         /// A counter of the interface in the address's network; `nil` if it is not known.
@@ -31,11 +34,13 @@ package struct AddressMachine: Sendable {
         let hasClients: Bool
 
         package init(
-            isServing: Bool, hasDisk: Bool, isHolder: Bool, receivedPackets: UInt64?, hasClients: Bool
+            isServing: Bool, hasDisk: Bool, isSetUp: Bool = true, isHolder: Bool, receivedPackets: UInt64?,
+            hasClients: Bool
         ) {
             self.hasClients = hasClients
             self.isServing = isServing
             self.hasDisk = hasDisk
+            self.isSetUp = isSetUp
             self.isHolder = isHolder
             self.receivedPackets = receivedPackets
         }
@@ -77,6 +82,8 @@ package struct AddressMachine: Sendable {
     private static let brokerPatience = Duration.seconds(2)
     /// Sensors with the keep-alive of the guide send within this time. Later ones still reach the board, and then end the doubt.
     private static let receptionPatience = Duration.seconds(15)
+    /// A board updates its set-up within this time, so a new password does not move the address.
+    private static let setupPatience = Duration.seconds(10)
     /// Two holders that hear each other have settled within this time.
     private static let trialTime = Duration.seconds(5)
     /// Longer than a peer needs to take the address, and to become senior.
@@ -86,6 +93,7 @@ package struct AddressMachine: Sendable {
 
     private let startedAt: Duration
     private var connectedAt: Duration?
+    private var outdatedSince: Duration?
     private var reception = Reception.withPeers
     private var seniority = Seniority.none
     private var suspicion = Suspicion.none
@@ -103,10 +111,12 @@ package struct AddressMachine: Sendable {
         updateSeniority(look, duties: duties, now: now)
         var canReceive = canReceive(look.receivedPackets, duties: duties, now: now)
         if case .standsDown = suspicion { canReceive = false }
-        let state = AddressState(isHolder: look.isHolder, isReady: hasBroker && look.hasDisk && canReceive)
+        outdatedSince = look.isSetUp ? nil : outdatedSince ?? now
+        let isFit = look.hasDisk && now - (outdatedSince ?? now) < Self.setupPatience
+        let state = AddressState(isHolder: look.isHolder, isReady: hasBroker && isFit && canReceive)
         guard connectedAt != nil || now - startedAt > Self.brokerPatience * 2 else { return (state, .unchanged) }
         let hasReadyPeer = duties.addressStates.dropFirst().contains(where: \.state.isReady)
-        return (state, hasBroker && canReceive && (look.hasDisk || !hasReadyPeer) ? .renewed : .revoked)
+        return (state, hasBroker && canReceive && (isFit || !hasReadyPeer) ? .renewed : .revoked)
     }
 
     private mutating func updateSuspicion(_ look: Look, duties: DutyMachine, now: Duration) {

@@ -56,6 +56,12 @@ extension Membership {
         joinPause = min(joinPause * 3 / 2, settings.maxJoinPause)
     }
 
+    /// Finds members after all have got other addresses. One with another state answers with that, as it does for a seed.
+    mutating func search(at address: PeerAddress) {
+        guard phase == .running, deadCount > 0 || presentCount == 0 && !seeds.isEmpty else { return }
+        send(.sync(sequence: nextSequence(), digest: digest), to: nil, at: address, by: .datagram)
+    }
+
     /// The member that answered last at a seed; `nil` if there was no answer.
     package func seedNode(at address: PeerAddress) -> NodeID? { seeds.first { $0.address == address }?.node }
 

@@ -137,6 +137,7 @@ package struct Membership: Sendable {
             case .leave: leave(now, &rng)
             case .forget(let node): forget(node, now)
             case .seeds(let addresses): setSeeds(addresses, now)
+            case .search(let address): search(at: address)
             }
         }
         runTimers(now, &rng)

@@ -20,6 +20,8 @@ package enum MembershipEvent: Sendable {
     case forget(NodeID)
     /// Replaces the seeds; at most ``MembershipLimits/seeds`` are kept.
     case seeds([PeerAddress])
+    /// If members are missing, asks whoever has this address, which may be that of a broadcast.
+    case search(PeerAddress)
 }
 
 package enum MembershipDirective: Hashable, Sendable {

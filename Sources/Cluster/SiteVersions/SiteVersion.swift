@@ -57,6 +57,9 @@ package struct SiteVersion: Hashable, Sendable {
         self.files = files
     }
 
+    /// ``files`` without the generated passwords, which a rollback leaves as they are.
+    package var namedFiles: [String: [UInt8]] { files.filter { !$0.key.hasPrefix("(") } }
+
     package var encoded: [UInt8] {
         var bytes: [UInt8] = [1]
         bytes.append(key: header.key)

@@ -10,6 +10,10 @@ package struct VersionMachine: Sendable {
         case stored(SiteVersion.Header)
         /// The version in use, and why that is not the newest.
         case applied(SiteVersion.Key?, fault: String?)
+        /// The versions that peers must not learn of yet. See ``VersionTrial``.
+        case held([SiteVersion.Key])
+        /// The version is deleted.
+        case withdrawn(SiteVersion.Key)
         case peers(alive: [String])
         case message([UInt8], from: String)
         case tick
@@ -32,6 +36,7 @@ package struct VersionMachine: Sendable {
     package private(set) var ignoredMessages = 0
     private var applied: SiteVersion.Key?
     private var fault: String?
+    private var held: [SiteVersion.Key] = []
     private var alive: [String] = []
     private var statuses: [String: VersionStatus] = [:]
     private var nextAnnouncement = Duration.zero
@@ -39,6 +44,10 @@ package struct VersionMachine: Sendable {
     package init(stored: [SiteVersion.Header]) { versions = stored.sorted { $0.key > $1.key } }
 
     package var status: VersionStatus { VersionStatus(stored: versions.map(\.key), applied: applied, fault: fault) }
+
+    private var announcement: VersionStatus {
+        VersionStatus(stored: versions.map(\.key).filter { !held.contains($0) }, applied: applied, fault: fault)
+    }
 
     /// The last announcement of a peer; `nil` if there was none.
     package func status(of peer: String) -> VersionStatus? { statuses[peer] }
@@ -48,6 +57,14 @@ package struct VersionMachine: Sendable {
         guard let newest = versions.first else { return [] }
         return versions.prefix(Self.keptVersions).dropFirst().filter { !newest.predecessors.contains($0.key.id) }
     }
+
+    /// The versions with this number, or with this number and id.
+    package func keys(named name: String) -> [SiteVersion.Key] {
+        versions.map(\.key).filter { "\($0)" == name || "\($0.number)" == name }
+    }
+
+    /// The version that a rollback returns to.
+    package var previous: SiteVersion.Header? { versions.dropFirst().first { !setAside.contains($0) } }
 
     /// `true` while a living peer has a newer version. One that is applied now would lack its passwords.
     package var isBehind: Bool {
@@ -64,7 +81,7 @@ package struct VersionMachine: Sendable {
             time: time, predecessors: versions.map(\.key.id))
     }
 
-    package func wants(_ key: SiteVersion.Key) -> Bool { Self.isWanted(key, among: versions.map(\.key)) }
+    package func wants(_ key: SiteVersion.Key) -> Bool { Self.isWanted(key, among: announcement.stored) }
 
     private static func isWanted(_ key: SiteVersion.Key, among stored: [SiteVersion.Key]) -> Bool {
         !stored.contains(key) && stored.count { $0 > key } < keptVersions
@@ -72,26 +89,29 @@ package struct VersionMachine: Sendable {
 
     package mutating func step(_ event: Event, now: Duration) -> [Directive] {
         var directives: [Directive] = []
-        let before = status
+        let before = announcement
         switch event {
         case .stored(let header):
             if !versions.contains(header) { versions = (versions + [header]).sorted { $0.key > $1.key } }
         case .applied(let key, let fault):
             applied = key
             self.fault = fault
+        case .held(let keys): held = keys
+        case .withdrawn(let key): versions.removeAll { $0.key == key }
         case .peers(let alive):
             if alive != self.alive { nextAnnouncement = now }
             self.alive = alive
         case .message(let bytes, let peer): receive(bytes, from: peer, &directives)
         case .tick: break
         }
-        for header in versions.dropFirst(Self.keptVersions) where header.key != applied {
+        for header in versions.filter({ !held.contains($0.key) }).dropFirst(Self.keptVersions)
+        where header.key != applied {
             versions.removeAll { $0 == header }
             directives.append(.remove(header.key))
         }
-        if !versions.isEmpty, status != before || nextAnnouncement <= now {
+        if !versions.isEmpty, announcement != before || nextAnnouncement <= now {
             nextAnnouncement = now + Self.interval
-            directives += alive.map { .send(status.encoded, to: $0) }
+            directives += alive.map { .send(announcement.encoded, to: $0) }
         }
         return directives
     }
@@ -102,10 +122,10 @@ package struct VersionMachine: Sendable {
             return
         }
         statuses[peer] = theirs
-        if let missing = versions.first(where: { Self.isWanted($0.key, among: theirs.stored) }) {
-            directives.append(.transfer(missing.key, to: peer))
+        if let missing = announcement.stored.first(where: { Self.isWanted($0, among: theirs.stored) }) {
+            directives.append(.transfer(missing, to: peer))
         } else if theirs.stored.contains(where: wants) {
-            directives.append(.send(status.encoded, to: peer))
+            directives.append(.send(announcement.encoded, to: peer))
         }
     }
 }

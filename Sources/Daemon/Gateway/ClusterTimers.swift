@@ -3,6 +3,7 @@ import Glibc
 import Membership
 import Replication
 import SharedFeeds
+import SiteVersions
 
 /// How long the gateways of a cluster wait for each other.
 enum ClusterTimers {
@@ -28,6 +29,8 @@ enum ClusterTimers {
         setup.coordinator.rankWait = .seconds(3)
         setup.coordinator.startupWait = .seconds(4)
     }
+
+    var siteFileHold: Duration { self == .short ? .seconds(1) : VersionTrial.holdTime }
 
     var sharedFeed: SharedFeedSettings {
         var settings = SharedFeedSettings()

@@ -6,12 +6,21 @@ import GatewayStatus
 import GatewayTasks
 import KeyValue
 import Logging
+import Membership
 import Model
 import Posix
 
 extension Gateway {
     /// Tells the cluster the configuration that this gateway uses, as text of its file.
     package func use(configuration text: [UInt8]) async { await parts.configurations?.use(text) }
+
+    /// The other gateways that are alive.
+    package func presentMembers() async -> [(name: String, address: String)] {
+        await parts.gateway.read { $0.peers }.filter {
+            $0.state.isPresent && $0.identity.features & ClusterFeature.visitor == 0
+        }
+        .map { ($0.identity.name, $0.address.text) }
+    }
 
     /// The configurations that the cluster has of its gateways; `nil` without a cluster.
     package func configurationView() async -> ConfigurationView? {

@@ -58,8 +58,7 @@ extension Gateway {
                     }.map {
                         SiteMember(
                             name: $0.identity.name, host: $0.address.parts?.host ?? "", isAlive: $0.state.isPresent,
-                            takesPart: $0.identity.features & ClusterFeature.site != 0,
-                            supportsProtections: $0.identity.features & ClusterFeature.protections != 0,
+                            features: $0.identity.features,
                             start: $0.identity.start)
                     })
             }

@@ -26,6 +26,7 @@ import Replication
 import RingLog
 import Settings
 import Supervision
+import SupervisionCore
 package import TOMLConfiguration
 import Uploads
 
@@ -43,24 +44,26 @@ extension Gateway {
         patience: DriverTimeouts = DriverTimeouts(), threshold: LogThreshold = LogThreshold(.notice),
         joinsSite: Bool = true
     ) async throws -> Gateway {
-        let stored = SiteService.Stored(local: local)
-        let configuration = stored.resolution.configuration
         do {
-            try File.makeDirectory(configuration.gateway.dataDirectory)
+            try File.makeDirectory(local.gateway.dataDirectory)
         } catch {
             // The gateway runs without the directory. Opening its files reports the fault.
             guard error.isDiskError else { throw error }
         }
         // systemd has made the directory already. If it is missing and cannot be made, opening the socket reports that.
-        let socket = configuration.api.socket
+        let socket = local.api.socket
         if let slash = socket.lastIndex(of: "/") { try? File.makeDirectory(String(socket[..<slash])) }
-        let lock = try InstanceLock(directory: configuration.gateway.dataDirectory)
-        let clock = SystemClock(trust: configuration.gateway.clock)
+        let lock = try InstanceLock(directory: local.gateway.dataDirectory)
+        let clock = SystemClock(trust: local.gateway.clock)
         let log = LimitedLog(logger: logger, clock: clock)
         let logger = log.logger
         let crashes = CrashRecord(
-            gateway: configuration.gateway.name, directory: configuration.gateway.dataDirectory, socket: socket,
+            gateway: local.gateway.name, directory: local.gateway.dataDirectory, socket: socket,
             clock: clock, log: log)
+        let store = SiteStore(dataDirectory: local.gateway.dataDirectory)
+        if crashes.ending == .crash { store.recordCrash() }
+        let stored = SiteService.Stored(local: local)
+        let configuration = stored.resolution.configuration
         do {
             var random = SystemRandomNumberGenerator()
             let storage = try await Storage.open(configuration, now: clock.now, random: &random)
@@ -77,8 +80,9 @@ extension Gateway {
                 configuration: configuration, parts: parts, logger: logger, drivers: drivers,
                 patience: patience, threshold: threshold, lock: lock, transport: transport)
         } catch {
-            // A start that fails with a message is no crash.
+            // A start that fails with a message is no crash, but the site file may be its cause.
             crashes.stop()
+            store.recordCrash()
             throw error
         }
     }
@@ -168,7 +172,7 @@ private struct Assembly {
         let site = SiteService(
             SiteSurroundings(context, link: control.link, store: stored.store, threads: threads, log: log),
             stored: stored,
-            holders: holders
+            holders: holders, holdTime: ClusterTimers.current.siteFileHold
         ) { ingestLinks[SiteConfiguration.brokerName]?.status.state == .connected }
         let surroundings = SinkRunner.Surroundings(
             context, node: storage.node, disk: storage.disk, threads: threads, instruments: instruments, tracer: tracer)
@@ -216,7 +220,8 @@ private struct Assembly {
         )
         ClusterTimers.current.apply(to: &setup)
         setup.acks = configuration.storage.acks
-        setup.features |= ClusterFeature.control | ClusterFeature.protections | (joinsSite ? ClusterFeature.site : 0)
+        setup.features |= ClusterFeature.control | ClusterFeature.protections | ClusterFeature.logins
+        setup.features |= joinsSite ? ClusterFeature.site : ClusterFeature.visitor
         if link.isKeyed { setup.identifyKey = { KeySecret.identify($0) } }
         switch configuration.cluster?.replicas {
         case .count(let count): setup.replication.copies = .number(count)

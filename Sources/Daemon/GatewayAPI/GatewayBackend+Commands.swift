@@ -102,7 +102,9 @@ extension GatewayBackend {
             await parts.gateway.handle(.keys(.drop(node)))
             return Self.forgotten(name, node)
         }
-        let member = try Self.member(wanted, among: members)
+        // The replacement of a board may have its name.
+        let dead = members.filter { $0.identity.name == wanted && $0.state == .dead }
+        let member = try dead.count == 1 ? dead[0] : Self.member(wanted, among: members)
         guard !member.state.isPresent else {
             throw ControlError(
                 .conflict, "gateway \(Self.name(member)) is \(member.state.word): only one that is gone is forgotten",

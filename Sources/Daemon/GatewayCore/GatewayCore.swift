@@ -150,6 +150,7 @@ package struct GatewayCore: Sendable {
             // The gateway also tries them if it joins again, under another node id or address.
             cluster?.setup.seeds = Array(addresses.prefix(MembershipLimits.seeds))
             stepMembership(.seeds(addresses), now: now)
+        case .search(let address): stepMembership(.search(address), now: now)
         case .moved(let address): move(to: address, now: now)
         case .leave: stepMembership(.leave, now: now)
         case .forget(let node): stepMembership(.forget(node), now: now)

@@ -75,6 +75,8 @@ package enum GatewayEvent: Sendable {
     case unreachable(PeerAddress)
     /// Addresses that may lead to the cluster; they replace the earlier ones.
     case seeds([PeerAddress])
+    /// Looks for missing members at this address, which may be that of a broadcast.
+    case search(PeerAddress)
     /// The address at which peers reach this gateway has changed.
     case moved(PeerAddress)
     /// Leave the cluster for good, so that peers do not wait for this gateway. ``GatewayDirective/left`` follows.

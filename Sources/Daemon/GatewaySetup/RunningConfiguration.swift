@@ -58,8 +58,11 @@ package struct ReloadSteps: Sendable {
     /// Devices of the new configuration, without patterns. Ignore those that already run.
     package var namedDevices: [DeviceConfiguration] { new.devices.filter { !$0.isPattern } }
 
-    /// Brokers that no device uses any more.
-    package var unusedBrokers: [BrokerConfiguration] { old.brokers.filter { !new.reads(from: $0.name) } }
+    /// Brokers that no device uses any more, and those of boards that have left the site.
+    package var unusedBrokers: [BrokerConfiguration] {
+        let used = Set(usedBrokers.map(\.name))
+        return old.brokers.filter { !used.contains($0.name) }
+    }
 
     /// Brokers with at least one device.
     package var usedBrokers: [BrokerConfiguration] { new.brokers.filter { new.reads(from: $0.name) } }

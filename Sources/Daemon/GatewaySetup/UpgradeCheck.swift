@@ -8,7 +8,16 @@ package struct UpgradeCheck {
     /// The names of those gateways, also of dead ones.
     private let outdated: [String]
 
-    package init(outdated: [String]) { self.outdated = outdated }
+    /// The names of those that know only one login of sensors.
+    private let withOneLogin: [String]
+
+    package init(outdated: [String], withOneLogin: [String] = []) {
+        self.outdated = outdated
+        self.withOneLogin = withOneLogin
+    }
+
+    /// Why a new login of sensors must wait; `nil` if it need not.
+    package var refusalOfLogins: String? { UpgradeCheck(outdated: withOneLogin).refusal(of: "a new login of sensors") }
 
     /// Returns why the site file must wait; `nil` if it need not.
     package func refusal(ofSiteFileIn new: GatewayConfiguration) -> String? {

@@ -35,7 +35,7 @@ extension SiteService {
                 json.member("valid_s", InvitationBook.validity.components.seconds)
             }
         default:
-            let needsSetup = await address.setupFault() != nil
+            let needsSetup = await setup.isOutdated()
             return .object { writeStatus(to: &$0, needsSetup: needsSetup) }
         }
     }
@@ -46,7 +46,7 @@ extension SiteService {
         return .object { json in
             json.member("version", version.header.key.description)
             json.member("text", String(decoding: version.text, as: UTF8.self))
-            json.list("files", version.files.keys.filter { !$0.hasPrefix("(") }.sorted())
+            json.list("files", version.namedFiles.keys.sorted())
         }
     }
 
@@ -66,14 +66,12 @@ extension SiteService {
 
     /// The earlier file becomes a new version, so that gateways which return later take it, too.
     private func rollBack(to name: String?, isForced: Bool) async throws(ControlError) -> ResourceResponse {
-        let machine = files.machine
-        let earlier = machine.versions.dropFirst().first { !machine.setAside.contains($0) }
-        guard let wanted = name ?? earlier?.key.description else {
+        guard let wanted = name ?? files.machine.previous?.key.description else {
             throw ControlError(.conflict, "there is no earlier site file", hint: "covey site status lists the versions")
         }
         let version = try await files.version(named: wanted)
         return try await apply(
-            version.text, files: version.files, path: "site file \(version.header.key)", isForced: isForced,
+            version.text, files: version.namedFiles, path: "site file \(version.header.key)", isForced: isForced,
             from: version.header.key)
     }
 
@@ -81,7 +79,9 @@ extension SiteService {
         _ text: [UInt8], files attachments: [String: [UInt8]], path: String, isForced: Bool,
         from origin: SiteVersion.Key? = nil
     ) async throws(ControlError) -> ResourceResponse {
-        switch try await files.apply(text, files: attachments, path: path, isForced: isForced, upgrades: upgradeCheck) {
+        switch try await files.apply(
+            text, files: attachments, path: path, isForced: isForced, isHeld: origin == nil, upgrades: upgradeCheck)
+        {
         case .success(let (key, notes)):
             return .object { json in
                 json.member("version", key.description)
@@ -104,7 +104,14 @@ extension SiteService {
         json.member("name", site?.name)
         json.member("address", site?.address?.host)
         json.list("address_holders", site?.address == nil ? [] : address.holders)
+        json.list(
+            "address_ready", site?.address == nil ? [] : machine.addressStates.filter(\.state.isReady).map(\.gateway))
         json.member("needs_setup", needsSetup)
+        json.member("setting_up", setup.isPending)
+        let trial = files.trial
+        json.member("on_trial", trial.held.last?.description)
+        json.member("withdrawn", trial.withdrawal?.key.description)
+        json.member("withdrawn_because", trial.withdrawal?.reason)
         json.member("address_moved_t", address.movedAt?.rawValue)
         json.key("versions")
         json.array { json in

@@ -1,11 +1,14 @@
 import Duties
 import Environment
 import GatewayControl
+import GatewayCore
 import GatewayLog
 package import GatewayRuntime
 package import GatewaySetup
 import Logging
 package import Model
+import Posix
+import Settings
 import SiteVersions
 package import Supervision
 import Synchronization
@@ -21,16 +24,18 @@ package struct SiteMember: Hashable, Sendable {
     /// `false` for a version of Covey without sites.
     package let takesPart: Bool
     let supportsProtections: Bool
+    let supportsLogins: Bool
     /// Changes with each of its starts.
     let start: StartID
 
-    package init(name: String, host: String, isAlive: Bool, takesPart: Bool, supportsProtections: Bool, start: StartID)
-    {
+    /// - Parameter features: Bits of ``ClusterFeature``.
+    package init(name: String, host: String, isAlive: Bool, features: UInt64, start: StartID) {
         self.name = name
         self.host = host
         self.isAlive = isAlive
-        self.takesPart = takesPart
-        self.supportsProtections = supportsProtections
+        takesPart = features & ClusterFeature.site != 0
+        supportsProtections = features & ClusterFeature.protections != 0
+        supportsLogins = features & ClusterFeature.logins != 0
         self.start = start
     }
 }
@@ -47,6 +52,7 @@ package final class SiteService: Sendable {
     }
 
     private static let tick = Duration.milliseconds(250)
+    private static let searchInterval = Duration.seconds(10)
     /// The visit of `covey restore` is shorter.
     private static let outsiderPatience = Duration.seconds(15)
 
@@ -57,7 +63,10 @@ package final class SiteService: Sendable {
     package let ruleMessages = Mailbox<(bytes: [UInt8], peer: String)>(capacity: 1024, overflow: .dropOldest)
     /// Has an element when the members have changed.
     package let memberChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+    let setup: SetupWatcher
     let invitations: Invitations
+    private let broker: BrokerWatcher
+    private let holdTime: Duration
     private let ownership: OwnershipExchange
     private let relay: BatchRelay
     private let state = Mutex(State())
@@ -70,6 +79,7 @@ package final class SiteService: Sendable {
         package let resolution: SiteStore.Resolution
         let local: GatewayConfiguration
         let headers: [SiteVersion.Header]
+        let trial: VersionTrial
 
         /// Blocks.
         package init(local: GatewayConfiguration) {
@@ -77,6 +87,7 @@ package final class SiteService: Sendable {
             self.store = store
             self.local = local
             headers = store.headers
+            trial = store.trial
             resolution = store.resolve(local)
             // If this fails, the connections that need them name the files.
             if let version = resolution.applied.flatMap(store.version) { try? store.writeSecrets(of: version) }
@@ -84,14 +95,20 @@ package final class SiteService: Sendable {
     }
 
     /// Blocks for a moment.
+    ///
+    /// - Parameter holdTime: How long a new site file runs here before the peers get it.
     package init(
-        _ surroundings: SiteSurroundings, stored: Stored, holders: AddressHolders,
-        isBrokerConnected: @escaping @Sendable () -> Bool
+        _ surroundings: SiteSurroundings, stored: Stored, holders: AddressHolders, holdTime: Duration,
+        isBrokerRead: @escaping @Sendable () -> Bool
     ) {
         self.surroundings = surroundings
-        let files = SiteFiles(surroundings, local: stored.local, stored: stored.headers, stored.resolution)
+        self.holdTime = holdTime
+        let files = SiteFiles(surroundings, stored: stored)
         self.files = files
-        address = AddressWatcher(surroundings, brokers: holders, isBrokerConnected: isBrokerConnected)
+        broker = BrokerWatcher(surroundings)
+        setup = SetupWatcher(surroundings, broker: broker) { files.applied != nil }
+        address = AddressWatcher(
+            surroundings, brokers: holders, broker: broker, setup: setup, isBrokerRead: isBrokerRead)
         invitations = Invitations(surroundings) { !files.machine.versions.isEmpty }
         ownership = OwnershipExchange(surroundings)
         relay = BatchRelay(surroundings)
@@ -114,7 +131,11 @@ package final class SiteService: Sendable {
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.files.run() }
+            group.addTask { try await self.files.runTrial(holdTime: self.holdTime) { self.setup.trialState } }
             group.addTask { try await self.address.run() }
+            group.addTask { await self.setup.run() }
+            group.addTask { await self.broker.run { self.members.map(\.host) } }
+            group.addTask { try await self.searchPeers() }
             group.addTask { try await self.ownership.run { self.state.withLock { $0.members } } }
             group.addTask { try await self.keepTime() }
             group.addTask { try await self.watchFitness() }
@@ -132,6 +153,22 @@ package final class SiteService: Sendable {
             // A gateway without rules has little to do.
             try await surroundings.clock.sleep(
                 for: state.withLock { $0.needsRules } ? Self.tick : .seconds(1))
+        }
+    }
+
+    /// After a new router, no board has the address that its peers know. All boards of a site with an address are in one network.
+    private func searchPeers() async throws {
+        while true {
+            try await surroundings.clock.sleep(for: Self.searchInterval)
+            let configuration = surroundings.context.configuration
+            guard let host = configuration.site?.address?.host, let port = configuration.cluster?.listen.port else {
+                continue
+            }
+            let network = FoundInterface.all.first { $0.isNeighbour(host) } ?? FoundInterface.main
+            // Some access points drop broadcasts.
+            for target in [host, network?.broadcast].compactMap({ $0.flatMap { PeerAddress("\($0):\(port)") } }) {
+                await surroundings.context.gateway.handle(.search(target))
+            }
         }
     }
 
@@ -166,7 +203,9 @@ package final class SiteService: Sendable {
     package var members: [SiteMember] { state.withLock { $0.members ?? [] } }
 
     package var upgradeCheck: UpgradeCheck {
-        UpgradeCheck(outdated: members.filter { !$0.supportsProtections }.map(\.name))
+        UpgradeCheck(
+            outdated: members.filter { !$0.supportsProtections }.map(\.name),
+            withOneLogin: members.filter { !$0.supportsLogins }.map(\.name))
     }
 
     /// Call it after the link has got the same members.
@@ -221,10 +260,11 @@ package final class SiteService: Sendable {
     }
 
     package var conditions: [Condition] {
-        guard surroundings.context.configuration.site != nil else { return files.conditions }
+        let ofBoard = files.conditions + setup.conditions + broker.conditions
+        guard surroundings.context.configuration.site != nil else { return ofBoard }
         let now = surroundings.clock.uptime
         let outsiders = state.withLock { $0.outsiders }.filter { now - $0.value > Self.outsiderPatience }.keys.sorted()
-        return files.conditions + address.conditions
+        return ofBoard + address.conditions
             + outsiders.conditions(.sitePeerOutside, others: { "\($0) more gateways take no part in the site" }) {
                 Condition(.sitePeerOutside, $0, "gateway \($0) takes no part in the site: its version is too old")
             }

@@ -8,7 +8,8 @@ extension GatewayCore {
     /// alone.
     package func writePeers(to json: inout JSONWriter, now: MonotonicInstant) {
         json.array { json in
-            for member in cluster?.membership.members ?? [] {
+            for member in cluster?.membership.members ?? [] where member.identity.features & ClusterFeature.visitor == 0
+            {
                 json.object { json in
                     json.member("name", member.identity.name)
                     json.member("node", member.node.description)

@@ -17,7 +17,7 @@ struct Covey: AsyncParsableCommand {
         subcommands: [
             RunCommand.self, CheckCommand.self, StatusCommand.self, InitCommand.self, DoctorCommand.self,
             WebCommand.self,
-            RestoreCommand.self,
+            BackupCommand.self, RestoreCommand.self, BoardSetupCommand.self,
             DevicesCommand.self, PeersCommand.self, UploadsCommand.self, QueryCommand.self, RingCommand.self,
             LatestCommand.self, TailCommand.self, TopCommand.self, PlotCommand.self, StateCommand.self,
             AlarmsCommand.self, NotifyCommand.self, RelaysCommand.self, OverrideCommand.self, DeviceCommand.self,

@@ -10,6 +10,8 @@ final class SimulatedBoard {
         /// The duties whose work it does.
         var working: Set<DutyID> = []
         var applied: SiteVersion.Key?
+        /// When its versions last changed.
+        var configuredAt = Duration.zero
         /// The peers that its membership has as alive, and since when each has been out of reach.
         var alive: [String] = []
         var unreachableSince: [String: Duration] = [:]
@@ -35,6 +37,7 @@ final class SimulatedBoard {
 
     /// Those on its card.
     var versions: [SiteVersion] = []
+    var trial = VersionTrial()
 
     init(index: Int) {
         self.index = index

@@ -11,6 +11,7 @@ import StateSimulator
 // | none undone | at rest | the meter is polled, as some gateway reaches it |
 // | one configuration | at rest | all have the same newest version, and use the newest that they can |
 // | set aside | at rest | of two versions from both sides of a partition, all report the one that has lost |
+// | contained | a site file that crashes gateways | only its author crashes, and no gateway keeps it |
 // | the last one acts | all but one off | it does every duty within 10 s |
 // | quick takeover | one power cut | every duty goes on within 6 s |
 // | duties stay | a return | no duty moves |
@@ -25,7 +26,7 @@ extension SiteSimulation {
         apply(SiteFile(), on: boards[0])
         rest()
         for _ in 0..<4 where violations.isEmpty {
-            scheduler.pick([turmoil, turmoil, oneCut, oneCut, lostCard, splitApply, blackout, lastOne])()
+            scheduler.pick([turmoil, turmoil, oneCut, oneCut, lostCard, splitApply, blackout, lastOne, fatalFile])()
             rest()
         }
     }
@@ -146,6 +147,19 @@ extension SiteSimulation {
         let board = scheduler.pick(boards)
         cutPower(board)
         board.versions = []
+        board.trial = VersionTrial()
+    }
+
+    private func fatalFile() {
+        var file = SiteFile()
+        file.isFatal = true
+        let author = scheduler.pick(boards)
+        apply(file, on: author)
+        scheduler.run(for: .seconds(20))
+        let crashed = boards.filter { $0.process == nil }.map(\.name)
+        let keeping = boards.filter { $0.versions.contains { SiteFile($0).isFatal } }.map(\.name)
+        expect(
+            crashed == [author.name] && keeping.isEmpty, "contained", "\(crashed) have crashed, and \(keeping) keep it")
     }
 
     /// Both sides of a partition apply a version.

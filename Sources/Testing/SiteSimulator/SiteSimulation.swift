@@ -65,10 +65,14 @@ package final class SiteSimulation {
                 name: board.name, run: scheduler.random(), isAlone: bug == .dutiesForgottenOnReturn, now: now(board)),
             versions: VersionMachine(stored: board.versions.map(\.header)))
         board.process = process
+        step(board, versions: .held(board.trial.held))
         configure(board)
         repeating(on: board, every: .milliseconds(250)) { [self] in
             step(board, duties: .tick)
             step(board, versions: .tick)
+            perform(
+                board.trial.advance(inUse: process.applied, for: scheduler.now - process.configuredAt, setup: .settled),
+                on: board)
         }
         repeating(on: board, every: .seconds(1)) { [self] in
             updateMembers(of: board, process)
@@ -186,20 +190,43 @@ package final class SiteSimulation {
         guard let process = board.process, !process.versions.isBehind else { return nil }
         let header = process.versions.nextHeader(id: scheduler.random(), author: board.name, time: wall)
         note("\(board.name) applies \(header.key)")
+        if file.refusedBy != board.index { board.trial.hold(header.key, inUse: process.applied) }
         store(SiteVersion(header, text: file.text, files: [:]), on: board)
         return header.key
     }
 
     private func store(_ version: SiteVersion, on board: SimulatedBoard) {
         guard board.process?.versions.wants(version.header.key) ?? false else { return }
+        let key = version.header.key
+        if !board.trial.held.contains(key), board.versions.allSatisfy({ $0.header.key < key }) {
+            board.trial.watch(key, inUse: board.process?.applied)
+        }
+        step(board, versions: .held(board.trial.held))
         board.versions.append(version)
         step(board, versions: .stored(version.header))
         configure(board)
     }
 
+    private func perform(_ directive: VersionTrial.Directive?, on board: SimulatedBoard) {
+        if case .withdraw(let keys) = directive {
+            board.versions.removeAll { keys.contains($0.header.key) }
+            for key in keys { step(board, versions: .withdrawn(key)) }
+        }
+        step(board, versions: .held(board.trial.held))
+        if directive != nil { configure(board) }
+    }
+
+    /// The next start finds that the process has crashed.
+    private func crash(_ board: SimulatedBoard) {
+        note("\(board.name) crashes")
+        board.process = nil
+        perform(board.trial.crashed(), on: board)
+    }
+
     /// The newest version that the board can use.
     func usable(on board: SimulatedBoard) -> SiteVersion? {
-        board.versions.filter { SiteFile($0).refusedBy != board.index }.max { $0.header.key < $1.header.key }
+        board.versions.filter { SiteFile($0).refusedBy != board.index && board.trial.refusal(of: $0.header.key) == nil }
+            .max { $0.header.key < $1.header.key }
     }
 
     private func configure(_ board: SimulatedBoard) {
@@ -207,6 +234,10 @@ package final class SiteSimulation {
         guard let process = board.process, let version = own ?? usable(on: board), version.header.key != process.applied
         else { return }
         process.applied = version.header.key
+        process.configuredAt = scheduler.now
+        if SiteFile(version).isFatal {
+            on(board, after: scheduler.time(upTo: .seconds(3))) { [self] in crash(board) }
+        }
         step(board, versions: .applied(process.applied, fault: nil))
         step(board, duties: .offer(SiteFile(version).duties))
     }

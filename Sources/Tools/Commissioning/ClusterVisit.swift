@@ -6,6 +6,7 @@ import GatewayPeers
 import Glibc
 import Logging
 import Model
+import Posix
 import Settings
 import TOMLConfiguration
 
@@ -19,15 +20,19 @@ package struct ClusterVisit {
     /// Time for the announcement that it leaves again.
     private static let leaveTime = Duration.seconds(3)
 
-    package init(keyFile: String, seeds: [String]) throws {
+    /// - Parameter rotatedKey: `cluster.key` of a data directory.
+    package init(key: [UInt8], rotatedKey: [UInt8]? = nil, seeds: [String]) throws {
         var template = Array("\(environment("TMPDIR") ?? "/var/tmp")/covey-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else {
             throw Failure(.unhealthy, "no temporary folder: \(String(cString: strerror(errno)))")
         }
         folder = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
+        let keyFile = folder + "/key"
+        try SetupFile(path: keyFile).write(secret: key)
+        if let rotatedKey { try SetupFile(path: folder + "/cluster.key").write(secret: rotatedKey) }
         var plan = SetupPlan()
         plan.gateway = "restore-\(getpid())"
-        plan.cluster = SetupPlan.Cluster(keyFile: keyFile, seeds: seeds)
+        plan.cluster = SetupPlan.Cluster(keyFile: keyFile, seeds: Array(Set(seeds).sorted().prefix(JoinedSeeds.most)))
         switch GatewayConfiguration.load(
             bytes: Array(plan.text.utf8), path: folder + "/covey.toml", inspect: { ClusterFiles.inspect($0) })
         {
@@ -44,14 +49,42 @@ package struct ClusterVisit {
             configuration.cluster?.replicas = .count(1)
             settings = configuration
         case .failure(let faults):
-            rmdir(folder)
-            throw Failure(.usage, faults.faults.map(\.message).joined(separator: "; "))
+            Self.remove(folder)
+            throw Failure(
+                .usage,
+                faults.faults.map { $0.message.replacing(keyFile, with: "the cluster's key") }.joined(separator: "; "))
         }
     }
 
-    /// The configuration of the gateway that has this name, or a node id that begins with it.
-    package func configuration(of wanted: String, within limit: Duration) async throws -> ConfigurationCopy {
-        defer { removeFolder() }
+    /// The living gateways; none if none has answered in time.
+    package func members(within limit: Duration) async throws -> [(name: String, address: String)] {
+        try await visit(within: limit) { gateway in
+            let members = await gateway.presentMembers()
+            return members.isEmpty ? nil : members
+        } ?? []
+    }
+
+    /// The configuration of the gateway that has this name, or a node id that begins with it. Also returns the addresses of the
+    /// living gateways.
+    package func configuration(of wanted: String, within limit: Duration) async throws -> (
+        ConfigurationCopy, peers: [String]
+    ) {
+        var view: ConfigurationView?
+        let found = try await visit(within: limit) { gateway in
+            view = await gateway.configurationView()
+            let peers = await gateway.presentMembers().map(\.address)
+            Progress.update {
+                peers.isEmpty ? "looking for other gateways" : "waiting for the configuration of \(wanted)"
+            }
+            return view.flatMap { Self.find(wanted, in: $0) }.map { ($0, peers) }
+        }
+        guard let found else { throw Self.failure(wanted, view, limit) }
+        return found
+    }
+
+    /// Repeats `look` until it has a result.
+    private func visit<Found>(within limit: Duration, look: (Gateway) async -> Found?) async throws -> Found? {
+        defer { Self.remove(folder) }
         let logger = Logger(label: "covey") { _ in LogOutput(LogThreshold(.critical)) }
         let gateway: Gateway
         do { gateway = try await Gateway.open(settings, logger: logger, joinsSite: false) } catch {
@@ -59,29 +92,25 @@ package struct ClusterVisit {
         }
         let running = Task { try await gateway.run() }
         let end = ContinuousClock.now.advanced(by: limit)
-        var found: Result<ConfigurationCopy, Failure>?
-        var view: ConfigurationView?
+        var found: Found?
         while found == nil, ContinuousClock.now < end {
             try await Task.sleep(for: Self.interval)
-            view = await gateway.configurationView()
-            if let view { found = Self.find(wanted, in: view) }
-            let isAlone = view?.present.isEmpty ?? true
-            Progress.update { isAlone ? "looking for other gateways" : "waiting for the configuration of \(wanted)" }
+            found = await look(gateway)
         }
         await gateway.leave(within: Self.leaveTime)
         running.cancel()
         _ = await running.result
-        return try (found ?? .failure(Self.failure(wanted, view, limit))).get()
+        return found
     }
 
-    private static func find(_ wanted: String, in view: ConfigurationView) -> Result<ConfigurationCopy, Failure>? {
+    private static func find(_ wanted: String, in view: ConfigurationView) -> ConfigurationCopy? {
         var copies = view.copies.filter { $0.name == wanted }
         if copies.isEmpty, wanted.utf8.count >= 4 {
             copies = view.copies.filter { $0.node.description.hasPrefix(wanted.lowercased()) }
         }
         guard let copy = copies.max(by: { $0.changed < $1.changed }) else { return nil }
         guard !view.present.contains(copy.node) else { return nil }
-        return .success(copy)
+        return copy
     }
 
     private static func failure(_ wanted: String, _ view: ConfigurationView?, _ limit: Duration) -> Failure {
@@ -121,17 +150,8 @@ package struct ClusterVisit {
         return preferred
     }
 
-    /// The data directory has no folders.
-    private func removeFolder() {
-        if let directory = opendir(folder) {
-            while let entry = readdir(directory) {
-                let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                    pointer.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-                }
-                unlink(folder + "/" + name)
-            }
-            closedir(directory)
-        }
+    private static func remove(_ folder: String) {
+        for path in File.names(in: folder).map({ "\(folder)/\($0)" }) where unlink(path) != 0 { remove(path) }
         rmdir(folder)
     }
 }

@@ -23,6 +23,13 @@ package struct DriverDropIn {
         }
     }
 
+    /// The groups of the devices that the drivers open.
+    package var groups: [String] {
+        lines.filter { $0.hasPrefix("SupplementaryGroups=") }.flatMap {
+            $0.split { $0 == "=" || $0 == " " }.dropFirst()
+        }.map(String.init)
+    }
+
     /// Empty if no driver needs one.
     private var text: String {
         if lines.isEmpty { return "" }

@@ -26,7 +26,7 @@ package struct ExistingSetup: Sendable {
         text = ConfigurationText(try File.readText(path, limit: 4 << 20)).text
         isInSite =
             configuration.site?.address != nil
-            || !SiteStore(dataDirectory: configuration.gateway.dataDirectory).headers.isEmpty
+            || !SiteStore.open(of: configuration, \.headers).isEmpty
     }
 
     /// The configured broker at this address.

@@ -9,9 +9,10 @@ package struct RestoredConfiguration: Sendable {
 
     /// - Parameters:
     ///   - text: The configuration of the gateway that is replaced.
+    ///   - node: `nil` if the data directory has it.
     ///   - path: The new file, for relative paths.
     /// - Returns: `nil` if the text cannot be used, for example one of a later version.
-    package init?(text: String, name: String, node: NodeID, path: String) {
+    package init?(text: String, name: String, node: NodeID?, path: String) {
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
         guard case .success(var configuration) = GatewayConfiguration.load(text: text, path: path, files: .none) else {
             return nil
@@ -19,7 +20,7 @@ package struct RestoredConfiguration: Sendable {
         // The name may have been the host name, and the node id is in the lost data directory.
         var added: [String] = []
         if configuration.gateway.name != name { added.append("name = \"\(name)\"") }
-        if configuration.gateway.node != node { added.append("node = \"\(node)\"") }
+        if let node, configuration.gateway.node != node { added.append("node = \"\(node)\"") }
         if !added.isEmpty {
             let header = lines.firstIndex { line in
                 let statement = line.prefix { $0 != "#" }.filter { !$0.isWhitespace }
@@ -35,7 +36,7 @@ package struct RestoredConfiguration: Sendable {
             guard
                 case .success(let changed) = GatewayConfiguration.load(
                     text: lines.joined(separator: "\n"), path: path, files: .none),
-                changed.gateway.name == name, changed.gateway.node == node
+                changed.gateway.name == name, node == nil || changed.gateway.node == node
             else { return nil }
             configuration = changed
         }

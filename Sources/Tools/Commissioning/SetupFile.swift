@@ -91,11 +91,13 @@ package struct SetupFile {
     }
 
     /// Writes a key. The service may read it if root writes it to a folder of the service's group, and otherwise only its owner.
-    func write(secret: String) throws {
+    package func write(secret: String) throws { try write(secret: Array(secret.utf8)) }
+
+    package func write(secret: [UInt8]) throws {
         let mask = umask(0o077)
         defer { umask(mask) }
         unlink(path + ".new")
-        do { try File.replace(path, with: Array(secret.utf8)) } catch { throw Failure(.unhealthy, error.description) }
+        do { try File.replace(path, with: secret) } catch { throw Failure(.unhealthy, error.description) }
         var status = stat()
         guard geteuid() == 0, stat(folder, &status) == 0, status.st_uid == 0, status.st_gid != 0 else { return }
         guard chown(path, 0, status.st_gid) == 0, chmod(path, 0o640) == 0 else { throw failed(path) }

@@ -20,8 +20,8 @@ package final class Output {
     }
 
     /// Creates the file. Throws if it exists.
-    package init(newFile path: String) throws {
-        descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o640)
+    package init(newFile path: String, mode: UInt32 = 0o640) throws {
+        descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
         name = path
         isTerminal = false
         guard descriptor < 0 else { return }

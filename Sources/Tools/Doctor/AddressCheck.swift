@@ -24,14 +24,19 @@ struct AddressCheck: Sendable {
     }
 
     private func setup(_ address: SiteConfiguration.Address) -> Finding {
+        if let fault = InstalledAddress.networkFault(for: address.host) {
+            return Finding(
+                Self.name, .problem, fault, remedy: "for a new network, sudo covey site address ADDRESS on one board")
+        }
         do {
             try AddressInstaller.check(address)
-            guard try BrokerSetup(configuration)?.isInstalled ?? false else {
+            let installed = InstalledAddress(folder: configuration.folder)
+            guard try BrokerSetup(configuration).map(installed.matches) ?? false else {
                 return Finding(
                     Self.name, .problem, "mosquitto and keepalived are not set up for the site's present settings",
                     remedy: AddressInstaller.command)
             }
-            if let fault = try BrokerSetup(configuration)?.interfaceFault {
+            if let fault = installed.interfaceFault(for: address.host) {
                 return Finding(Self.name, .problem, fault, remedy: AddressInstaller.command)
             }
         } catch {
@@ -69,7 +74,7 @@ struct AddressCheck: Sendable {
     private func holder(_ own: BrokerConfiguration, at host: String) async -> Finding {
         var broker = own
         broker.address.host = host
-        broker.username = SiteConfiguration.Login.sensor.rawValue
+        broker.username = (try? BrokerSetup(configuration))?.sensors[0].name ?? SiteConfiguration.Login.sensor.rawValue
         broker.passwordFile = configuration.site?.address?.passwordFiles[.sensor]
         guard let failure = await BrokerCheck(broker: broker, configuration: configuration).failure else {
             return Finding(Self.name, .ok, "sensors can log in at \(broker.address)")

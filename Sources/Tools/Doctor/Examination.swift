@@ -3,6 +3,7 @@ package import ConnectorKit
 import GatewayPeers
 import GatewaySite
 import Glibc
+import Posix
 import Settings
 import TOMLConfiguration
 
@@ -10,7 +11,8 @@ import TOMLConfiguration
 private let gatewayLimit = Duration.seconds(2)
 private let checkLimit = Duration.seconds(12)
 
-/// Checks the machine and everything that the configuration at `path` names. Changes nothing.
+/// Checks the machine and everything that the configuration at `path` names. Changes nothing. A process of root becomes one
+/// of the gateway's user, as the checks send the secrets of the data directory to their servers.
 package func examine(configuration path: String) async -> [Finding] {
     switch GatewayConfiguration.load(path: path, inspect: { ClusterFiles.inspect($0) }) {
     case .failure(let faults):
@@ -19,8 +21,9 @@ package func examine(configuration path: String) async -> [Finding] {
             Finding("configuration", .problem, $0, remedy: isHidden ? "sudo covey doctor \(path)" : nil)
         }
     case .success(let local):
-        let site = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
+        let site = SiteStore.resolution(of: local)
         let configuration = site.configuration
+        FolderOwner.become(in: local.gateway.dataDirectory, groups: (try? DriverDropIn(configuration).groups) ?? [])
         var findings: [Finding] = []
         if !local.notes.contains(where: \.failsCheck) {
             findings.append(Finding("configuration", .ok, "\(path) has no faults"))

@@ -42,16 +42,9 @@ struct MachineChecks: Sendable {
         facts.isVolatile = VolatileStorage.holds(path)
         facts.freeBytes = VolatileStorage.freeBytes(path)
         if stat(path + "/ring", &status) == 0 { facts.ringBytes = Int(status.st_blocks) * 512 }
-        if stat(path, &status) == 0 { facts.isCard = Self.isCard(status.st_dev) }
+        // The kernel names SD cards and eMMC `mmcblk`.
+        facts.isCard = File.resolved(CardMeter.device(of: path)).contains("/mmcblk")
         return facts
-    }
-
-    /// The kernel names SD cards and eMMC `mmcblk`.
-    private static func isCard(_ device: dev_t) -> Bool {
-        let (major, minor) = (device >> 8 & 0xFFF, device & 0xFF | device >> 12 & 0xFFF00)
-        guard let path = realpath("/sys/dev/block/\(major):\(minor)", nil) else { return false }
-        defer { free(path) }
-        return String(cString: path).contains("/mmcblk")
     }
 
     /// `ProtectHome` and `PrivateTmp` of `covey.service`.

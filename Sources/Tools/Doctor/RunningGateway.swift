@@ -26,6 +26,8 @@ enum RunningGateway: Sendable {
         let conditions: [Condition]
         let devices: [Part]
         let peers: [Part]
+        /// The answer of `/v1/site`.
+        let site: JSONValue
     }
 
     case running(Report)
@@ -44,7 +46,8 @@ enum RunningGateway: Sendable {
                         version: status["version"]?.string ?? programVersion,
                         conditions: status.conditions,
                         devices: try client.document("/v1/devices").elements.map(Part.init),
-                        peers: try client.document("/v1/peers").elements.map(Part.init)))
+                        peers: try client.document("/v1/peers").elements.map(Part.init),
+                        site: (try? client.document("/v1/site")) ?? .null))
             } catch {
                 return isUnused(socket) ? .stopped : .unknown((error as? Failure)?.message ?? "\(error)")
             }
@@ -82,13 +85,14 @@ enum RunningGateway: Sendable {
             }
             findings += report.conditions.map { condition in
                 // Scripts rely on the exit code 0 for a degraded gateway, so the text must show the difference.
-                Finding(
-                    "gateway", condition.severity == .failed ? .problem : .warning,
+                let isProblem = condition.severity == .failed || condition.code == ConditionKind.clientsRefused.code
+                return Finding(
+                    "gateway", isProblem ? .problem : .warning,
                     (condition.severity == .degraded ? "degraded: " : "") + condition.text,
                     remedy: condition.remedy.isEmpty ? nil : condition.remedy)
             }
-            return findings.isEmpty
-                ? [Finding("gateway", .ok, "covey \(report.version) runs without faults")] : findings
+            if findings.isEmpty { findings = [Finding("gateway", .ok, "covey \(report.version) runs without faults")] }
+            return findings + Survival(site: report.site, conditions: report.conditions).findings
         }
     }
 }

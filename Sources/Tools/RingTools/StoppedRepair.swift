@@ -17,6 +17,7 @@ package struct StoppedRepair {
     private let began = ContinuousClock.now
 
     package init(directory: String) throws(Failure) {
+        FolderOwner.become(in: directory)
         let file = RingFile(directory: directory)
         path = file.path
         Progress.begin("opening \(path)")
@@ -42,9 +43,7 @@ package struct StoppedRepair {
 
     private static func lock(_ directory: String) throws(Failure) -> InstanceLock {
         do {
-            let lock = try InstanceLock(directory: directory)
-            lock.changeOwner(toOwnerOf: directory + "/ring")
-            return lock
+            return try InstanceLock(directory: directory)
         } catch {
             guard case .held = error else { throw Failure(.usage, error.description) }
             throw Failure(.usage, "a gateway runs on \(directory): ask it, without --data-dir, or stop it first")

@@ -28,7 +28,7 @@ package struct RingFile {
     /// `true` if a gateway holds the lock of the data directory. Reading this changes nothing.
     package var isInUse: Bool {
         guard let directory else { return false }
-        let descriptor = open(directory + "/lock", O_RDONLY | O_CLOEXEC)
+        let descriptor = FolderOwner.act(in: directory) { open(directory + "/lock", O_RDONLY | O_CLOEXEC) }
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
         return flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK
@@ -52,7 +52,9 @@ package struct StoppedRing {
         let path = file.path
         Progress.begin("opening \(path)")
         do {
-            disk = WatchedDisk(try FileDisk(path: path, size: 0, readOnly: true))
+            disk = try FolderOwner.act(in: file.directory ?? "/") { () throws(SystemError) in
+                WatchedDisk(try FileDisk(path: path, size: 0, readOnly: true))
+            }
         } catch {
             let question = file.directory.map { "; is \($0) a gateway's data_dir?" } ?? ""
             throw Failure(.usage, error.description + question)

@@ -138,6 +138,22 @@ private struct Gateways {
         #expect(try lease(packets: 9, after: 600) == .renewed)
     }
 
+    @Test(arguments: [false, true]) func `a board with an outdated set-up yields, but only to a ready one`(
+        isPeerReady: Bool
+    ) throws {
+        var site = Gateways()
+        var address = AddressMachine(now: site.now)
+        _ = site.machines["north"]?.step(.address(AddressState(isHolder: false, isReady: isPeerReady)), now: site.now)
+        func lease(after seconds: Int) throws -> AddressMachine.Lease {
+            site.run(for: .seconds(seconds))
+            let look = AddressMachine.Look(
+                isServing: true, hasDisk: true, isSetUp: false, isHolder: true, receivedPackets: nil, hasClients: false)
+            return address.step(look, duties: try #require(site.machines["east"]), now: site.now).lease
+        }
+        #expect(try lease(after: 5) == .renewed && lease(after: 5) == .renewed)
+        #expect(try lease(after: 5) == (isPeerReady ? .revoked : .renewed))
+    }
+
     @Test(arguments: [false, true]) func `a holder that loses its peers stands down only if it loses its sensors too`(
         keepsSensors: Bool
     ) throws {

@@ -22,6 +22,17 @@ import Testing
         #expect(attempts.count > 100)
     }
 
+    @Test func `a search is sent only while members are missing`() {
+        let broadcast = PeerAddress("10.1.0.255:8472")!
+        var rig = Rig()
+        for (state, count) in [(MemberState.alive, 0), (.dead, 1)] {
+            rig.receive(
+                .rumours([seed.record(state, by: state == .dead ? Peer(2) : nil), Peer(2).record()]), from: Peer(2))
+            rig.step(.search(broadcast))
+            #expect(rig.sent.count { $0.to == broadcast && $0.way == .datagram } == count)
+        }
+    }
+
     @Test func pausesBetweenAttemptsVaryBy20Percent() {
         let pauses = (1...200).map { seed in
             let rig = Rig(seed: UInt64(seed), seeds: [self.seed.address])

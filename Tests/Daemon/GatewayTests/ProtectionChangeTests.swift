@@ -1,5 +1,6 @@
 import GatewaySetup
 import MQTTLink
+import Model
 import Settings
 import TOMLConfiguration
 import Testing
@@ -23,6 +24,16 @@ import Testing
 
     private func load(_ text: String) throws -> GatewayConfiguration {
         try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get()
+    }
+
+    @Test func `the broker of a board that has left is disconnected`() throws {
+        let site = try load(
+            "site.address = '10.0.0.50'\ncluster.key_file = 'key'\n[[device]]\nid = 'a'\ndriver = 'mqtt'\ntopic = 'a'\ndecoder = 'json'"
+        )
+        var running = RunningConfiguration(site, since: Milliseconds(0))
+        _ = running.reload(site.reading(peers: [("east", "10.0.0.3"), ("south", "10.0.0.2")]), at: Milliseconds(0))
+        let steps = running.reload(site.reading(peers: [("south", "10.0.0.2")]), at: Milliseconds(0))
+        #expect(steps.unusedBrokers.map(\.name) == ["site@east"])
     }
 
     @Test(arguments: [("requires = 'a/b > 1'", []), ("min_on = '1 s'", ["[[device]] o"])])

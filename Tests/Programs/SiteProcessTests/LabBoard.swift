@@ -99,8 +99,8 @@ final class LabBoard: Sendable {
     func setUpAddress() async throws {
         let local = try GatewayConfiguration.load(path: configuration).get()
         let merged = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local).configuration
-        guard let setup = try BrokerSetup(merged) else { throw ChildFailure(description: "\(name) has no address") }
-        let files = AddressFiles(setup, interface: "eth0")
+        guard let files = try BrokerSetup(merged).flatMap({ AddressFiles($0, interface: "eth0", folder: folder) })
+        else { throw ChildFailure(description: "\(name) has no address") }
         for (file, text) in [
             ("mosquitto.conf", "user root\n" + files.mosquitto(folder: folder)), ("covey-site.passwd", files.passwords),
             ("covey-site.acl", files.accessList), ("keepalived.conf", files.keepalived(user: "root")),
@@ -108,7 +108,7 @@ final class LabBoard: Sendable {
         ] {
             try MosquittoBroker.write(text, to: folder + "/" + file)
         }
-        chmod(setup.checkFile, 0o700)
+        chmod(files.checkFile, 0o700)
         try await output(of: ["mosquitto_passwd", "-U", folder + "/covey-site.passwd"])
         try startBroker()
         try startKeepalived()

@@ -128,6 +128,23 @@ package struct ConditionKind: Hashable, Sendable {
     package static let siteFileRefused = ConditionKind(
         "site-file-refused", .degraded, "The gateway cannot use the newest site file, and keeps an earlier one.",
         remedy: "remove the cause on this gateway and run sudo systemctl reload covey, or run covey site rollback")
+    package static let siteFileWithdrawn = ConditionKind(
+        "site-file-withdrawn", .warning,
+        "A new site file has failed its trial on this gateway. The others never got it.",
+        remedy: "correct the file, and apply it again")
+    package static let siteAddressBypassed = ConditionKind(
+        "site-address-bypassed", .warning, "Clients use the own address of one board, and would fail with that board.",
+        remedy: "give them the site's address as their broker")
+    package static let clientsRefused = ConditionKind(
+        "clients-refused", .warning, "The broker that Covey has set up refuses the login or a message of a client.",
+        remedy: "enter the user and password of sudo covey init --sensors")
+    package static let oldLoginValid = ConditionKind(
+        "old-login-valid", .warning, "Sensors have a new login, and the old one is still valid.",
+        remedy: "once all sensors have the new login, run sudo covey site password sensor --end-old")
+    package static let brokerRepaired = ConditionKind(
+        "broker-repaired", .warning,
+        "mosquitto did not start with its database, which was set aside. Its retained and queued messages are lost.",
+        remedy: "restart bridges such as zigbee2mqtt, so that they announce their devices again")
     package static let siteSetupNeeded = ConditionKind(
         "site-setup-needed", .degraded, "mosquitto and keepalived are not set up for the site's present settings.",
         remedy: "run sudo covey init --address")
@@ -141,8 +158,8 @@ package struct ConditionKind: Hashable, Sendable {
     )
     package static let siteAddressUnguarded = ConditionKind(
         "site-address-unguarded", .degraded,
-        "keepalived does not run on this board, or watches another network interface.",
-        remedy: "run sudo systemctl restart keepalived; for another interface, sudo covey init --address")
+        "This board cannot take the site's address: keepalived does not run, or the address is not in its network.",
+        remedy: "run sudo systemctl restart keepalived")
     package static let siteVersionSetAside = ConditionKind(
         "site-version-set-aside", .warning,
         "Two site files were applied while gateways were separated, and only one of them is in use.",
@@ -264,7 +281,8 @@ package struct ConditionKind: Hashable, Sendable {
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
-        siteVersionSetAside, sitePeerOutside,
+        siteVersionSetAside, sitePeerOutside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
+        brokerRepaired,
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,

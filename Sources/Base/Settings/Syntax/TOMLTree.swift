@@ -59,6 +59,12 @@ struct TOMLSyntaxError: Error, Hashable {
 }
 
 extension TOMLTable {
+    /// `nil` if the text is no TOML.
+    package init?(_ text: [UInt8]) {
+        guard let table = try? Self.parse(text) else { return nil }
+        self = table
+    }
+
     static func parse(_ text: [UInt8]) throws(TOMLSyntaxError) -> TOMLTable {
         let document = text.withUnsafeBufferPointer { bytes in
             bytes.withMemoryRebound(to: CChar.self) { ctoml_parse($0.baseAddress, $0.count) }

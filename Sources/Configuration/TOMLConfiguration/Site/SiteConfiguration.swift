@@ -62,12 +62,16 @@ extension SiteConfiguration {
         table.document.impliedNames["broker"] = table.has("address") ? [Self.brokerName] : []
     }
 
-    /// Only digits and dots, as it is written to the files of keepalived.
+    /// `true` for an IPv4 address that a board can have. It has only digits and dots, as it is written to the files of keepalived.
+    package static func isHost(_ text: String) -> Bool {
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let numbers = parts.compactMap { part in UInt8(part).flatMap { String($0) == part ? $0 : nil } }
+        return parts.count == 4 && numbers.count == 4 && (1...223).contains(numbers[0]) && numbers[0] != 127
+    }
+
     private static var ipv4: ValueType<String> {
         ValueType.text.checked("IPv4 address") { text in
-            let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-            let numbers = parts.compactMap { part in UInt8(part).flatMap { String($0) == part ? $0 : nil } }
-            guard parts.count == 4, numbers.count == 4, (1...223).contains(numbers[0]), numbers[0] != 127 else {
+            guard isHost(text) else {
                 throw InvalidValue(
                     "must be an IPv4 address in the boards' network, such as \"192.168.1.50\", not \(quoted(text))")
             }

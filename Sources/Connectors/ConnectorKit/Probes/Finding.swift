@@ -1,3 +1,5 @@
+import Model
+
 /// The result of one check of `covey doctor`.
 package struct Finding: Hashable, Sendable {
     /// Raw values are the words of the output, from best to worst.
@@ -20,7 +22,8 @@ package struct Finding: Hashable, Sendable {
     package init(_ check: String, _ grade: Grade, _ text: String, remedy: String? = nil) {
         self.check = check
         self.grade = grade
-        self.text = text
+        // People share the output.
+        self.text = text.maskingURLs(.query)
         self.remedy = remedy
     }
 }

@@ -67,6 +67,10 @@ package enum ClusterFeature {
     package static let site: UInt64 = 8
     /// Knows the protections of relays, the conditions of alarms, and derived means.
     package static let protections: UInt64 = 16
+    /// Knows a second login of sensors.
+    package static let logins: UInt64 = 32
+    /// Is a command that visits the cluster for some seconds.
+    package static let visitor: UInt64 = 64
 }
 
 /// The parts of the gossiped state. Raw values are part of the protocol.

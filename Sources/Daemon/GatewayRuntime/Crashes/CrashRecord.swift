@@ -16,6 +16,8 @@ package final class CrashRecord: Sendable {
     }
 
     package let messages: MessagesInProgress
+    /// How the last run has ended.
+    package let ending: ProcessHistory.Ending
     private let state: Mutex<State>
     /// What the file has. Its lock admits one write at a time, while readers of ``state`` go on.
     private let saved = Mutex<State?>(nil)
@@ -40,7 +42,7 @@ package final class CrashRecord: Sendable {
         var history = ProcessHistory(json)
         var suspects = SuspectMessages(
             gateway: gateway, saved: json["suspects"]?.elements.compactMap(SuspectMessages.Entry.init) ?? [])
-        let ending = history.start(boot: "\(clock.boot.high) \(clock.boot.low)")
+        ending = history.start(boot: "\(clock.boot.high) \(clock.boot.low)")
         // The copies are of this boot, so they prove a crash even if the card has not recorded the run.
         let interrupted = messages.takeInterrupted()
         for copy in interrupted {

@@ -19,18 +19,11 @@ package final class AddressWatcher: Sendable {
         var holders: [String] = []
         var changedAt: Duration
         var movedAt: Milliseconds?
-        /// Why mosquitto and keepalived must be set up; `nil` if they are.
-        var setupFault: String?
-        /// Why keepalived cannot take the address although it runs; `nil` if it can.
-        var interfaceFault: String?
-        /// When keepalived has last read the lease; `nil` without an address.
-        var leaseReadAt: Duration?
     }
 
     /// Longer than a move, and than the start of keepalived.
     private static let conditionPatience = Duration.seconds(15)
     private static let askInterval = Duration.seconds(2)
-    private static let setupInterval = Duration.seconds(15)
 
     /// Has an element when a sensor has answered a gateway that has no peers.
     package let answers = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
@@ -38,13 +31,20 @@ package final class AddressWatcher: Sendable {
     package let moves = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
     private let site: SiteSurroundings
     private let brokers: AddressHolders
-    private let isBrokerConnected: @Sendable () -> Bool
+    private let broker: BrokerWatcher
+    private let setup: SetupWatcher
+    private let isBrokerRead: @Sendable () -> Bool
     private let state: Mutex<State>
 
-    init(_ site: SiteSurroundings, brokers: AddressHolders, isBrokerConnected: @escaping @Sendable () -> Bool) {
+    init(
+        _ site: SiteSurroundings, brokers: AddressHolders, broker: BrokerWatcher, setup: SetupWatcher,
+        isBrokerRead: @escaping @Sendable () -> Bool
+    ) {
         self.site = site
         self.brokers = brokers
-        self.isBrokerConnected = isBrokerConnected
+        self.broker = broker
+        self.setup = setup
+        self.isBrokerRead = isBrokerRead
         state = Mutex(State(changedAt: site.clock.uptime))
     }
 
@@ -59,17 +59,6 @@ package final class AddressWatcher: Sendable {
     var conditions: [Condition] {
         guard let address = site.context.configuration.site?.address?.host else { return [] }
         let state = state.withLock(\.self)
-        if let fault = state.setupFault { return [Condition(.siteSetupNeeded, "", fault)] }
-        if let fault = state.interfaceFault {
-            return [Condition(.siteAddressUnguarded, address, fault, remedy: "run sudo covey init --address")]
-        }
-        if let readAt = state.leaseReadAt, site.clock.uptime - max(readAt, state.changedAt) > Self.conditionPatience {
-            return [
-                Condition(
-                    .siteAddressUnguarded, address,
-                    "keepalived does not run, so this board cannot take or give up \(address)")
-            ]
-        }
         guard state.holders.count != 1, site.clock.uptime - state.changedAt > Self.conditionPatience else { return [] }
         return [
             state.holders.isEmpty
@@ -81,24 +70,27 @@ package final class AddressWatcher: Sendable {
     }
 
     func run() async throws {
-        async let _ = checkSetup()
         var machine = AddressMachine(now: site.clock.uptime)
         var lease: Int64?
         var isSenior: Bool?
+        var hasBroker = false
         var clients = AddressClients()
         var askedAt: Duration?
         defer { _ = clients.takeAnswer() }
         for await _ in site.duties.updates() {
             let (configuration, now) = (site.context.configuration, site.clock.uptime)
+            setup.followLease()
             guard let address = configuration.site?.address?.host else {
                 if lease.take() != nil { unlink(BrokerSetup.leaseFile(of: configuration)) }
                 site.duties.handle(.address(AddressState()))
                 brokers.holders = []
-                state.withLock { $0.leaseReadAt = nil }
+                state.withLock { $0.changedAt = now }
                 continue
             }
-            let wasRead = unlink(BrokerSetup.markFile(of: BrokerSetup.leaseFile(of: configuration))) == 0
-            state.withLock { if wasRead || $0.leaseReadAt == nil { $0.leaseReadAt = now } }
+            // Without a set-up nobody is expected to have the address, and that has its own condition.
+            if !setup.isSetUp || !setup.watchesRightInterface { state.withLock { $0.changedAt = now } }
+            // Once the broker has the gateway's session, it keeps the messages while that connection is renewed.
+            hasBroker = isBrokerRead() || hasBroker && broker.isConnected
             let hasDisk = await site.hasDisk
             let duties = site.duties.machine
             let interfaces = FoundInterface.all.filter(\.hasLink)
@@ -113,7 +105,7 @@ package final class AddressWatcher: Sendable {
                 askedAt = now
             }
             let look = AddressMachine.Look(
-                isServing: isBrokerConnected() && state.withLock { $0.interfaceFault == nil }, hasDisk: hasDisk,
+                isServing: hasBroker && setup.watchesRightInterface, hasDisk: hasDisk, isSetUp: setup.isSetUp,
                 isHolder: interfaces.contains { $0.host == address },
                 receivedPackets: isAlone ? interfaces.first { $0.isNeighbour(address) }?.receivedPackets : nil,
                 hasClients: isAlone && !clients.isEmpty)
@@ -166,40 +158,5 @@ package final class AddressWatcher: Sendable {
         }
         site.log.line(.error, source: "site lease", "\(path) cannot be written: \(String(cString: strerror(errno)))")
         return false
-    }
-
-    private func checkSetup() async {
-        var checked: (edition: Int, at: Duration)?
-        for await _ in site.duties.updates() {
-            let (edition, now) = (site.context.live.edition, site.clock.uptime)
-            let isSound = state.withLock { $0.setupFault == nil && $0.interfaceFault == nil }
-            let interval = isSound ? Self.setupInterval : .seconds(1)
-            if let checked, checked.edition == edition, now - checked.at < interval { continue }
-            checked = (edition, now)
-            let fault = await setupFault()
-            let configuration = site.context.configuration
-            let interfaceFault =
-                configuration.site?.address == nil
-                ? nil : await site.onDisk { _ in (try? BrokerSetup(configuration))?.interfaceFault }
-            state.withLock { state in
-                state.interfaceFault = interfaceFault
-                if state.setupFault != fault { state.changedAt = now }
-                state.setupFault = fault
-            }
-        }
-    }
-
-    /// Why mosquitto and keepalived must be set up; `nil` if they are, or if there is no address.
-    func setupFault() async -> String? {
-        let configuration = site.context.configuration
-        guard configuration.site?.address != nil else { return nil }
-        return await site.onDisk { _ in
-            do {
-                return try BrokerSetup(configuration)?.isInstalled ?? true
-                    ? nil : "mosquitto and keepalived are not set up for the present settings of the site"
-            } catch {
-                return "the site's brokers cannot be set up: \(error)"
-            }
-        }
     }
 }

@@ -16,11 +16,9 @@ struct SiteFileChange {
             return from.site?.address == nil
                 ? nil : "this removes the site's address, and gateways no longer read its brokers"
         }
-        let isSameLogin =
-            Set([old, new].map { try? SiteStore.readSecret($0.passwordFiles[.gateway] ?? "") }).count == 1
-        guard old.host != new.host || old.port != new.port || !isSameLogin else { return nil }
+        guard old.host != new.host || old.port != new.port else { return nil }
         return
-            "with another address, port or password of the gateways, sensors have no broker until sudo covey init --address has run on the boards"
+            "sensors have no broker until you have given them \(new.host):\(new.port) in place of \(old.host):\(old.port)"
     }
 
     /// The elements that it adds and removes.

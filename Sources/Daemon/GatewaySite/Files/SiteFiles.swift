@@ -17,6 +17,7 @@ package import TOMLConfiguration
 package final class SiteFiles: Sendable {
     private struct State {
         var machine: VersionMachine
+        var trial: VersionTrial
         var local: GatewayConfiguration
         var applied: SiteVersion.Key?
         var fault: String?
@@ -40,13 +41,15 @@ package final class SiteFiles: Sendable {
     private let turn = AsyncLock()
 
     init(
-        _ site: SiteSurroundings, local: GatewayConfiguration, stored: [SiteVersion.Header],
-        _ resolution: SiteStore.Resolution
+        _ site: SiteSurroundings, stored: SiteService.Stored
     ) {
         self.site = site
-        state = Mutex(State(machine: VersionMachine(stored: stored), local: local))
-        adopt(resolution, local: local)
+        state = Mutex(State(machine: VersionMachine(stored: stored.headers), trial: stored.trial, local: stored.local))
+        handle(.held(stored.trial.held))
+        adopt(stored.resolution, local: stored.local)
     }
+
+    var trial: VersionTrial { state.withLock { $0.trial } }
 
     var machine: VersionMachine { state.withLock { $0.machine } }
 
@@ -95,7 +98,10 @@ package final class SiteFiles: Sendable {
             let kept = machine.status.applied.map { "version \($0) stays in use" } ?? "none is in use"
             return Condition(.siteFileRefused, "", "the newest site file is not used, and \(kept): \(fault)")
         }
-        return [refusal].compactMap(\.self)
+        let withdrawal = trial.withdrawal.map {
+            Condition(.siteFileWithdrawn, "\($0.key)", "site file \($0.key) is rolled back: \($0.reason)")
+        }
+        return [refusal, withdrawal].compactMap(\.self)
             + machine.setAside.map { lost in
                 Condition(
                     .siteVersionSetAside, "\(lost.key)",
@@ -106,15 +112,16 @@ package final class SiteFiles: Sendable {
 
     // MARK: New versions
 
-    /// Checks a site file against this gateway's own configuration, and makes it the newest version. Files that it names and
-    /// lacks are those of the newest version.
+    /// Checks a site file against this gateway's own configuration, and makes it the newest version.
     ///
     /// - Parameters:
     ///   - path: The name of the file in messages.
     ///   - isForced: `true` accepts a change that interrupts the site.
+    ///   - isHeld: `false` gives it to the peers without a trial.
     /// - Returns: Its key and its notes; or its faults.
     func apply(
-        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool, upgrades: UpgradeCheck
+        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool, isHeld: Bool,
+        upgrades: UpgradeCheck
     ) async throws(ControlError) -> Result<(key: SiteVersion.Key, notes: [String]), ConfigurationFaults> {
         await turn.enter()
         defer { turn.leave() }
@@ -126,22 +133,8 @@ package final class SiteFiles: Sendable {
         }
         let header = machine.nextHeader(
             id: .random(in: .min ... .max), author: site.gateway, time: site.clock.stamp.wall)
-        let (version, checked) = await site.onDisk { store in
-            var known = machine.versions.lazy.compactMap { store.version($0.key) }.first?.files ?? [:]
-            var files = given
-            for login in SiteConfiguration.Login.allCases {
-                // Sensors have the passwords that are in use.
-                let path = local.site?.address?.passwordFiles[login] ?? login.boardPasswordFile(in: local.folder)
-                let earlier = try? File.read(path, limit: 4096)
-                files[login.attachment] = known[login.attachment] ?? earlier ?? Array((generatePassword() + "\n").utf8)
-            }
-            known.merge(files) { $1 }
-            let checked = Result { () throws(ConfigurationFaults) in
-                try store.merge(SiteVersion(header, text: text, files: known), into: local, path: path) {
-                    files[$0] = known[$0]
-                }
-            }
-            return (SiteVersion(header, text: text, files: files), checked)
+        let (version, checked) = await site.onDisk {
+            $0.makeVersion(header, text: text, files: given, path: path, local: local)
         }
         guard (try? SiteVersion(encoded: version.encoded)) != nil else {
             throw ControlError(
@@ -157,13 +150,14 @@ package final class SiteFiles: Sendable {
             throw ControlError(
                 .conflict, "the site has the name of the gateway \(name)", hint: "give the site another `name`")
         }
-        if let refusal = upgrades.refusal(ofSiteFileIn: new) {
+        let hasSecondLogin = version.files.values.contains(where: BrokerUser.hasRenewedLogin)
+        if let refusal = upgrades.refusal(ofSiteFileIn: new) ?? (hasSecondLogin ? upgrades.refusalOfLogins : nil) {
             throw ControlError(.conflict, refusal, hint: "covey forget NAME removes one that is gone for good")
         }
         if !isForced, let interruption = change.interruption {
             throw ControlError(.conflict, interruption, hint: "--force applies it anyway")
         }
-        if let error = await write(version) {
+        if let error = await write(version, isHeld: isHeld) {
             throw ControlError(
                 .unavailable, "the site file cannot be stored: \(error)", hint: "apply it on another gateway")
         }
@@ -173,7 +167,7 @@ package final class SiteFiles: Sendable {
     /// The stored version with this number, or with this number and id.
     func version(named name: String) async throws(ControlError) -> SiteVersion {
         let keys = machine.versions.map(\.key)
-        let found = keys.filter { "\($0)" == name || "\($0.number)" == name }
+        let found = machine.keys(named: name)
         guard found.count == 1, let version = await site.onDisk({ $0.version(found[0]) }) else {
             let hint =
                 keys.isEmpty
@@ -187,16 +181,63 @@ package final class SiteFiles: Sendable {
     }
 
     /// Returns the error; `nil` for success.
-    private func write(_ version: SiteVersion) async -> String? {
-        let error = await site.onDisk { store -> String? in
-            do { try store.write(version) } catch { return "\(error)" }
+    private func write(_ version: SiteVersion, isHeld: Bool = false) async -> String? {
+        let (before, key) = (trial, version.header.key)
+        var trial = before
+        if isHeld {
+            trial.hold(key, inUse: applied)
+        } else if machine.versions.allSatisfy({ $0.key < key }) {
+            trial.watch(key, inUse: applied)
+        }
+        let error = await site.onDisk { [trial] store -> String? in
+            do {
+                // First, as the version may crash the next start too.
+                if trial != before { try store.write(trial) }
+                try store.write(version)
+            } catch {
+                try? store.write(before)
+                return "\(error)"
+            }
             return nil
         }
         guard error == nil else { return error }
+        state.withLock { [trial] in $0.trial = trial }
+        handle(.held(trial.held))
         state.withLock { if $0.unstored.map({ $0.key <= version.header.key }) ?? false { $0.unstored = nil } }
         handle(.stored(version.header))
         arrivals.offer(())
         return nil
+    }
+
+    // MARK: Trial
+
+    /// Advances the trial until the task is cancelled.
+    ///
+    /// - Parameter setup: The state of the board's services for the configuration in effect.
+    func runTrial(holdTime: Duration, setup: () -> VersionTrial.Setup) async throws {
+        var versions: [SiteVersion.Key?] = []
+        var since = Duration.zero
+        while true {
+            try await site.clock.sleep(for: trial.held.isEmpty ? .seconds(1) : .milliseconds(250))
+            await turn.enter()
+            defer { turn.leave() }
+            let (before, inUse, now) = (trial, applied, site.clock.uptime)
+            let present = [machine.versions.first?.key, inUse]
+            if exchange(&versions, with: present) != present { since = now }
+            var trial = before
+            let directive = trial.advance(inUse: inUse, for: now - since, setup: setup(), holdTime: holdTime)
+            guard trial != before else { continue }
+            since = now
+            await site.onDisk { [trial] store in
+                // After a failure, the next start repeats a part of the trial.
+                try? store.write(trial)
+                if case .withdraw(let keys) = directive { keys.forEach(store.remove) }
+            }
+            if case .withdraw(let keys) = directive { for key in keys { handle(.withdrawn(key)) } }
+            state.withLock { [trial] in $0.trial = trial }
+            handle(.held(trial.held))
+            if directive != nil { arrivals.offer(()) }
+        }
     }
 
     // MARK: Peers

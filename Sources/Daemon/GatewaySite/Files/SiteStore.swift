@@ -13,6 +13,7 @@ package import TOMLConfiguration
 /// | `versions/NUMBER-ID` | a ``SiteVersion`` |
 /// | `secrets/SHA256` | a file that versions name. One that has not changed keeps its path, and so its connections |
 /// | `applied` | the version that was last in use, as text |
+/// | `trial` | the ``VersionTrial`` |
 /// | `rules`, `devices` | ``SiteRules/saved``; the ``DeviceOwnership`` of each gateway |
 package struct SiteStore: Sendable {
     /// The configuration that follows from `covey.toml` and the stored versions.
@@ -41,6 +42,20 @@ package struct SiteStore: Sendable {
 
     package init(dataDirectory: String) { folder = dataDirectory + "/site" }
 
+    /// Runs `body` for a command, with the rights of the gateway's user. That also applies to reading the files that a site file names.
+    package static func open<Result>(of local: GatewayConfiguration, _ body: (SiteStore) throws -> Result) rethrows
+        -> Result
+    {
+        try FolderOwner.act(in: local.gateway.dataDirectory) {
+            try body(SiteStore(dataDirectory: local.gateway.dataDirectory))
+        }
+    }
+
+    /// ``resolve(_:)`` for a command.
+    package static func resolution(of local: GatewayConfiguration) -> Resolution {
+        open(of: local) { $0.resolve(local) }
+    }
+
     // MARK: Versions
 
     /// The newest first. Damaged ones are left out, so that peers send them again.
@@ -56,7 +71,7 @@ package struct SiteStore: Sendable {
     }
 
     /// The secrets come first, so that a version never lacks them after a power cut.
-    func write(_ version: SiteVersion) throws(SystemError) {
+    package func write(_ version: SiteVersion) throws(SystemError) {
         try writeSecrets(of: version)
         try write(version.encoded, to: "versions/" + Self.name(of: version.header.key))
     }
@@ -84,6 +99,22 @@ package struct SiteStore: Sendable {
 
     private func path(ofSecret contents: [UInt8]) -> String { "\(folder)/secrets/\(sha256(contents).hexText)" }
 
+    // MARK: Trial
+
+    var trial: VersionTrial { read("trial").flatMap { try? VersionTrial(encoded: $0) } ?? VersionTrial() }
+
+    package func write(_ trial: VersionTrial) throws(SystemError) { try write(trial.encoded, to: "trial") }
+
+    /// Tells the trial that the last run has crashed. Call it before any version is read. A card that cannot be written
+    /// leaves the newest version in use.
+    package func recordCrash() {
+        var trial = trial
+        let before = trial
+        let directive = trial.crashed()
+        if trial != before { try? write(trial) }
+        if case .withdraw(let keys) = directive { keys.forEach(remove) }
+    }
+
     // MARK: Configurations
 
     /// Uses the newest version that fits `local`, but none from before the one that was last in use: that would bring back old
@@ -91,9 +122,15 @@ package struct SiteStore: Sendable {
     package func resolve(_ local: GatewayConfiguration) -> Resolution {
         var refused: [(key: SiteVersion.Key, faults: ConfigurationFaults)] = []
         let last = read(Self.appliedFile).map { String(decoding: $0, as: UTF8.self) }
+        let trial = trial
         for header in headers {
             guard let version = version(header.key) else { continue }
             let path = "site file \(header.key)"
+            if let reason = trial.refusal(of: header.key) {
+                let fault = Fault(line: 1, column: 1, message: reason)
+                refused.append((header.key, ConfigurationFaults(path: path, faults: [fault])))
+                continue
+            }
             do {
                 return Resolution(
                     configuration: try merge(version, into: local, path: path), applied: header.key, refused: refused)
@@ -131,20 +168,34 @@ package struct SiteStore: Sendable {
             guard let contents = version.files.values.first(where: { self.path(ofSecret: $0) == file }) else {
                 continue
             }
-            do { _ = try BrokerSetup.password(in: contents, of: login) } catch {
+            do { _ = try BrokerUser.all(in: contents, of: login) } catch {
                 throw ConfigurationFaults(path: path, faults: [Fault(line: 1, column: 1, message: error.description)])
             }
         }
         return merged
     }
 
-    /// Reads a password for root. The gateway's user could have replaced one of the store's with a link to any file.
-    static func readSecret(_ path: String) throws(SystemError) -> [UInt8] {
-        let contents = try File.read(path, limit: 4096)
-        guard !path.contains("/site/secrets/") || path.hasSuffix(sha256(contents).hexText) else {
-            throw SystemError("read", path, number: EBADMSG)
+    /// Checks a site file against `local`, and makes a version of it. Files that it names and lacks are those of the newest
+    /// version. Writes nothing.
+    ///
+    /// - Parameter path: The name of the file in messages.
+    package func makeVersion(
+        _ header: SiteVersion.Header, text: [UInt8], files given: [String: [UInt8]], path: String,
+        local: GatewayConfiguration
+    ) -> (version: SiteVersion, checked: Result<GatewayConfiguration, ConfigurationFaults>) {
+        var known = headers.lazy.compactMap { version($0.key) }.first?.files ?? [:]
+        var files = given
+        for login in SiteConfiguration.Login.allCases where files[login.attachment] == nil {
+            // Sensors have the passwords that are in use.
+            let path = local.site?.address?.passwordFiles[login] ?? login.boardPasswordFile(in: local.folder)
+            let earlier = try? File.read(path, limit: 4096)
+            files[login.attachment] = known[login.attachment] ?? earlier ?? Array((generatePassword() + "\n").utf8)
         }
-        return contents
+        known.merge(files) { $1 }
+        let checked = Result { () throws(ConfigurationFaults) in
+            try merge(SiteVersion(header, text: text, files: known), into: local, path: path) { files[$0] = known[$0] }
+        }
+        return (SiteVersion(header, text: text, files: files), checked)
     }
 
     /// Keeps the files of a former site out of the one that this gateway joins. The gateway must not run.

@@ -84,6 +84,10 @@ actor Invitations {
         let names = [site.gateway] + alive.map(\.identity.name) + [site.context.names.name].compactMap(\.self)
         do {
             let attempt = try book.redeem(body, takenNames: names, now: site.clock.uptime)
+            // The new board replaces a dead one of its name.
+            for member in members where member.state == .dead && member.identity.name == attempt.gateway {
+                await site.context.gateway.handle(.forget(member.node))
+            }
             let welcome = Welcome(
                 keys: keys.map { $0.bytes.hexText + "\n" }.joined(),
                 seeds: ([own] + alive.prefix(7).map(\.address)).map(\.text),

@@ -69,7 +69,7 @@ struct CheckCommand: ParsableCommand {
     private static func load(_ path: String) -> Result<GatewayConfiguration, ConfigurationFaults> {
         GatewayConfiguration.load(path: path, inspect: { ClusterFiles.inspect($0) }).flatMap { local in
             if let faults = ConfigurationFaults(path: path, notes: local.notes) { return .failure(faults) }
-            let resolution = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
+            let resolution = SiteStore.resolution(of: local)
             if let faults = resolution.refused.first?.faults ?? resolution.toleratedFaults { return .failure(faults) }
             return .success(resolution.configuration)
         }

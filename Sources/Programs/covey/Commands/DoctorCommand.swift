@@ -7,7 +7,9 @@ import Model
 /// `covey doctor`: checks the machine and everything that the configuration names.
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "doctor", abstract: "Check clock, storage, permissions, GPIO lines, brokers, sinks and peers.",
+        commandName: "doctor",
+        abstract:
+            "Check clock, storage, permissions, GPIO lines, brokers, sinks, peers, and whether the site would survive.",
         discussion: """
             Prints one line per check, with the command or setting that fixes a problem. Changes nothing, and works \
             beside a running gateway. Exits with 1 if there is a problem; warnings are none.
@@ -19,10 +21,28 @@ struct DoctorCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON array.")
     var json = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Also write a new file for a bug report: findings, status, configuration and logs, without secrets.",
+            valueName: "file"),
+        completion: .file())
+    var bundle: String?
+
     func run() async throws {
+        // Before the checks, which give up the rights of root.
+        let report = try bundle.map {
+            (file: try Output(newFile: $0, mode: 0o644), contents: SupportBundle(configuration: file))
+        }
         Progress.begin("checking")
         let findings = await examine(configuration: file)
         Progress.end()
+        if let (file, contents) = report {
+            let lines = findings.map { "\($0.grade.rawValue)  \($0.check)  \(printable($0.text))" }
+            try file.write(contents.text(findings: lines.joined(separator: "\n")))
+            try file.finish()
+            printMessage(
+                "wrote \(bundle ?? ""). It has no passwords or keys, but names, addresses and the newest values")
+        }
         let output = Output()
         if json { try output.line(document(findings)) } else { try print(findings, to: output) }
         try output.flush()

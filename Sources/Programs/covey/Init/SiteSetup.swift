@@ -6,6 +6,7 @@ import Glibc
 import Model
 import Posix
 import Settings
+import SiteVersions
 import TOMLConfiguration
 
 /// `covey init --site`, `--join` and `--address`.
@@ -45,9 +46,9 @@ struct SiteSetup {
         if canStart, let address = bundle.configuration.site?.address {
             try AddressInstaller.check(address)
             let isOurs =
-                SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local).configuration.site?.address?.host
+                SiteStore.resolution(of: local).configuration.site?.address?.host
                 == address.host
-            guard isOurs || !AddressInstaller.isInUse(address) else {
+            guard isOurs || !AddressInstaller.isInUse(address.host, port: address.port) else {
                 throw Failure(
                     .unhealthy,
                     "another machine has \(address.host): choose a free address outside the DHCP pool, or join that site with covey init --join"
@@ -55,9 +56,16 @@ struct SiteSetup {
             }
         }
         if let handover { try write(handover, to: file) }
+        // A start without the devices that have moved would end their alarms.
+        let stored = canStart && handover != nil && !board.isInCluster ? StoredSite(local).begin(with: bundle) : nil
         try write(board, nil)
         guard canStart else { return try report.say("then: covey site apply \(file) --socket \(local.api.socket)") }
-        try SiteChange(client: DaemonClient(path: local.api.socket)).apply(bundle, advises: false)
+        let change = SiteChange(client: DaemonClient(path: local.api.socket))
+        if let stored {
+            try change.follow(stored.description, advises: false)
+        } else {
+            try change.apply(bundle, advises: false)
+        }
         try setUpAddress(onlyIfAny: true)
         try report.say("next: sudo covey invite prints the command that adds a board")
     }
@@ -68,25 +76,44 @@ struct SiteSetup {
         // The whole line of covey invite may be given.
         let text = code == "-" ? readLine() ?? "" : code
         let welcome = try board.redeem(String(text.split(separator: "--join").last ?? ""))
-        let store = SiteStore(dataDirectory: try board.planned.gateway.dataDirectory)
-        if !store.headers.isEmpty {
+        let planned = try board.planned
+        if !SiteStore.open(of: planned, \.headers).isEmpty {
             if ServiceCommand.canStart(path) { ServiceCommand.stop() }
-            do { try store.moveAside() } catch { throw Failure(.unhealthy, error.description) }
+            do { try SiteStore.open(of: planned) { try $0.moveAside() } } catch {
+                throw Failure(.unhealthy, "\(error)")
+            }
         }
         try write(board, welcome)
         guard ServiceCommand.canStart(path) else { return }
-        let change = SiteChange(client: DaemonClient(path: try board.planned.api.socket))
-        let site = try change.wait(for: "the other gateways") { site in
-            site.gateways.rows.count > 1 && (!welcome.hasSiteFile || site.newest.map(site.hasAnswered) ?? false)
+        try meet([], as: board.name, expectsSiteFile: welcome.hasSiteFile)
+    }
+
+    /// Waits until the service has met its peers and has their site file, and then sets up the address.
+    ///
+    /// - Parameter peers: Addresses of gateways that its configuration may not name.
+    func meet(_ peers: [String], as name: String, expectsSiteFile: Bool) throws {
+        let client = DaemonClient(path: try loadConfiguration().api.socket)
+        if !peers.isEmpty {
+            _ = try client.post(
+                "/v1/join?" + peers.prefix(8).map { "address=" + percentEncoded($0) }.joined(separator: "&"))
+        }
+        var metAt: ContinuousClock.Instant?
+        let site = try SiteChange(client: client).wait(for: "the other gateways") { site in
+            guard site.hasPeer else { return false }
+            if let newest = site.newest { return site.hasAnswered(to: newest) }
+            // Peers announce their site files as soon as they have met.
+            let since = metAt ?? .now
+            metAt = since
+            return !expectsSiteFile && since.duration(to: .now) > .seconds(6)
         }
         try report.table(site.gateways)
-        guard site.gateways.rows.count > 1, !welcome.hasSiteFile || site.newest != nil else {
+        guard site.hasPeer, !expectsSiteFile || site.newest != nil else {
             throw Failure(
                 .unhealthy,
                 "no gateway has answered yet: sudo covey doctor shows why. Once one has, run \(AddressInstaller.command)"
             )
         }
-        guard !site.lagging.contains(board.name) else {
+        guard !site.lagging.contains(name) else {
             throw Failure(
                 .unhealthy,
                 "this gateway cannot use the site file: remove the cause, and run \(AddressInstaller.command)")
@@ -113,18 +140,21 @@ struct SiteSetup {
         try report.start(path)
     }
 
+    private func loadConfiguration() throws -> GatewayConfiguration {
+        switch GatewayConfiguration.load(path: path) {
+        case .success(let local): return local
+        case .failure(let faults): throw Failure(.unhealthy, faults.lines.joined(separator: "; "))
+        }
+    }
+
     /// - Parameter onlyIfAny: `true` does nothing for a site without an address.
     func setUpAddress(onlyIfAny: Bool = false) throws {
         guard ServiceCommand.canStart(path) else {
             throw Failure(
                 .usage, "--address changes mosquitto and keepalived: run it with sudo on a machine with covey.service")
         }
-        let local: GatewayConfiguration
-        switch GatewayConfiguration.load(path: path) {
-        case .success(let loaded): local = loaded
-        case .failure(let faults): throw Failure(.unhealthy, faults.lines.joined(separator: "; "))
-        }
-        let resolution = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local)
+        let local = try loadConfiguration()
+        let resolution = SiteStore.resolution(of: local)
         if let fault = resolution.fault {
             throw Failure(.unhealthy, "nothing was changed, as the newest site file does not fit: \(fault)")
         }
@@ -149,7 +179,7 @@ struct SiteSetup {
         }
         try report.say("mosquitto and keepalived are set up; \(site.holders[0]) has the address")
         try report.say(
-            "sensors: host \(address.host), port \(address.port), user sensor; sudo covey init --sensors prints what to enter, with the password"
+            "sensors: host \(address.host), port \(address.port), user \(try BrokerSetup.read(configuration)?.sensors[0].name ?? "sensor"); sudo covey init --sensors prints what to enter, with the password"
         )
     }
 }

@@ -11,8 +11,14 @@ import TOMLConfiguration
 struct SiteChange {
     /// A gateway that has not answered by then gets it later.
     private static let patience = Duration.seconds(30)
+    /// Longer than systemd needs to restart a gateway that hangs.
+    private static let restartPatience = Duration.seconds(50)
+    /// Longer than any trial, which may wait for the board's set-up.
+    private static let trialPatience = Duration.seconds(720)
 
     let client: DaemonClient
+    /// `false` for a command whose output is something else.
+    var printsResult = true
 
     func apply(_ bundle: SiteBundle, isForced: Bool = false, advises: Bool = true) throws {
         try post("/v1/site/apply" + (isForced ? "?force" : ""), body: bundle.request, advises: advises)
@@ -32,21 +38,29 @@ struct SiteChange {
     }
 
     /// - Parameter advises: `false` if the caller sets up the address itself.
-    func post(_ target: String, body: String = "", advises: Bool = true) throws {
+    func post(_ target: String, body: String = "", advises: Bool = true, printsNotes: Bool = true) throws {
         let answer = try client.exchange("POST", target, body: body)
         if let faults = answer.json["faults"] { throw Self.report(faults.elements.compactMap(\.string)) }
         if let failure = answer.failure { throw failure }
-        for note in answer.json["notes"]?.elements ?? [] { printMessage(note.plain) }
-        let version = answer.json.text("version")
-        let site = try wait(for: "the gateways") { $0.hasAnswered(to: version) }
-        let output = Output()
-        let origin = answer.json["copy_of"]?.string.map { ", a copy of \($0)" } ?? ""
-        try output.line("site file \(version)\(origin)")
-        for line in site.gateways.lines(Terminal.current) { try output.line(line) }
-        try output.flush()
+        for note in answer.json["notes"]?.elements ?? [] where printsNotes { printMessage(note.plain) }
+        try follow(answer.json.text("version"), copyOf: answer.json["copy_of"]?.string, advises: advises)
+    }
+
+    /// Waits until the living gateways use a version, and prints them.
+    func follow(_ version: String, copyOf earlier: String? = nil, advises: Bool) throws {
+        try waitForTrial(of: version)
+        let site = try wait(for: "the gateways") { $0.hasAnswered(to: version) && $0.site["setting_up"] != .flag(true) }
+        if printsResult {
+            let output = Output()
+            let origin = earlier.map { ", a copy of \($0)" } ?? ""
+            try output.line("site file \(version)\(origin)")
+            for line in site.gateways.lines(Terminal.current) { try output.line(line) }
+            try output.flush()
+        }
+        if let newest = site.newest, newest != version { printMessage("site file \(newest) has replaced it meanwhile") }
         if advises, site.site["needs_setup"] == .flag(true) {
             printMessage(
-                "the settings of the site's address have changed: run \(AddressInstaller.command) on each board")
+                "the site's address is not set up: run \(AddressInstaller.command) on each board")
         }
         guard site.lagging.isEmpty else {
             throw Failure(
@@ -54,6 +68,42 @@ struct SiteChange {
                 "not in use on \(site.lagging.joined(separator: ", ")); covey site rollback returns to the previous version"
             )
         }
+    }
+
+    /// Throws if the gateway has withdrawn the version. It may crash meanwhile, and start again.
+    private func waitForTrial(of version: String) throws {
+        Progress.begin("trying it on this gateway")
+        defer { Progress.end() }
+        let start = ContinuousClock.now
+        var answeredAt = start
+        while start.duration(to: .now) < Self.trialPatience, answeredAt.duration(to: .now) < Self.restartPatience {
+            if let site = try? client.document("/v1/site") {
+                answeredAt = .now
+                guard site.text("withdrawn") != version else {
+                    let reason = printable(site.text("withdrawn_because"))
+                    throw Failure(
+                        .unhealthy, "site file \(version) is rolled back, and no other gateway got it: \(reason)")
+                }
+                if site["on_trial"]?.string == nil { return }
+            }
+            Progress.tick()
+            usleep(200_000)
+        }
+        throw Failure(
+            .unhealthy,
+            "the gateway has stopped or hangs during the trial of site file \(version), and no other gateway got it: "
+                + "journalctl -u covey shows why")
+    }
+
+    /// Applies the newest version again, with another text or other files.
+    func amend(files: [String: [UInt8]] = [:], text change: (String) throws -> String = { $0 }) throws {
+        guard let newest = SiteText(site: try client.document("/v1/site")).newest else {
+            throw Failure(.usage, "this gateway has no site file: change [site] in covey.toml of each board")
+        }
+        let text = try change(client.document("/v1/site/file?version=\(newest)").text("text"))
+        let body = SiteBundle.request(path: "site file", text: Array(text.utf8), files: files)
+        // Its notes were shown when the text was applied.
+        try post("/v1/site/apply?force", body: body, printsNotes: false)
     }
 
     /// Returns the site when `isDone` holds, or after half a minute.

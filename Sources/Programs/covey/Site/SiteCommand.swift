@@ -11,7 +11,8 @@ import TOMLConfiguration
 struct SiteCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "site", abstract: "Give all gateways one configuration, and see which of them does what.",
-        subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Password.self], defaultSubcommand: Status.self)
+        subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Password.self, Address.self],
+        defaultSubcommand: Status.self)
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -40,8 +41,8 @@ struct SiteCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "apply", abstract: "Check a site file, and give it to all gateways without a restart.",
             discussion: """
-                The passwords, tokens and certificates that it names travel with it. Gateways that are away get it when they \
-                return. Exits with 1 if it has faults, which changes nothing, or if a living gateway does not use it.
+                It runs on this gateway for some seconds first, and is rolled back if it breaks that one. The passwords, tokens \
+                and certificates that it names travel with it. Gateways that are away get it when they return. Exits with 1 if it has faults, which changes nothing, or if a living gateway does not use it.
                 """)
 
         @Argument(help: "The site file.", completion: .file(extensions: ["toml"]))
@@ -81,45 +82,11 @@ struct SiteCommand: ParsableCommand {
         }
     }
 
-    struct Password: ParsableCommand {
-        static let configuration = CommandConfiguration(
-            commandName: "password",
-            abstract: "Print the password that sensors or other programs need at the site's address.")
-
-        /// The gateways' own password is for nobody else.
-        enum User: String, ExpressibleByArgument, CaseIterable {
-            case sensor
-            case `operator`
-        }
-
-        @Argument(help: "sensor, or operator for programs that may also send commands and read alarms.")
-        var user: User
-
-        @Option(help: "The gateway's configuration.", completion: .file(extensions: ["toml"]))
-        var config = ServiceCommand.configuration
-
-        // It reads the gateway's files, so that no route ever returns a password.
-        func run() throws {
-            guard case .success(let local) = GatewayConfiguration.load(path: config, files: .none) else {
-                throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
-            }
-            let configuration = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local).configuration
-            let setup: BrokerSetup?
-            do { setup = try BrokerSetup(configuration) } catch { throw Failure(.unhealthy, "\(error)") }
-            guard let password = setup?.passwords.first(where: { $0.login.rawValue == user.rawValue })?.password else {
-                throw Failure(.usage, "no site with an `address` was found: run this with sudo on one of its boards")
-            }
-            let output = Output()
-            try output.line(password)
-            try output.flush()
-        }
-    }
-
     struct Rollback: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rollback", abstract: "Apply an earlier site file again, with the files that came with it.",
             discussion:
-                "It becomes the newest version, so a second rollback undoes the first. Name a version to go further back."
+                "It becomes the newest version, so a second rollback undoes the first. Name a version to go further back. It also works while the gateway does not run."
         )
 
         @Argument(
@@ -130,11 +97,71 @@ struct SiteCommand: ParsableCommand {
         @Flag(help: "Also if it removes everything, or interrupts the site's address.")
         var force = false
 
+        @Option(help: "The gateway's configuration, if it does not run.", completion: .file(extensions: ["toml"]))
+        var config = ServiceCommand.configuration
+
         @OptionGroup var daemon: DaemonOptions
 
         func run() throws {
+            do { _ = try daemon.client.get("/v1/version") } catch let failure as Failure where failure.code == .noDaemon
+            {
+                guard case .success(let local) = GatewayConfiguration.load(path: config, files: .none),
+                    daemon.socket == nil || daemon.socket == local.api.socket
+                else { throw failure }
+                let (version, origin) = try StoredSite(local).rollBack(to: number)
+                let output = Output()
+                try output.line("site file \(version), a copy of \(origin)")
+                try output.flush()
+                return printMessage(
+                    "the gateway does not answer; it uses this version at its next start, and gives it to the others")
+            }
             let query = versionQuery(number) + (!force ? "" : number == nil ? "?force" : "&force")
             try SiteChange(client: daemon.client).post("/v1/site/rollback" + query)
+        }
+    }
+
+    struct Address: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "address", abstract: "Move the site to another address, as behind a new router.",
+            discussion: "Changes `address` in the site file, and applies that. All boards follow by themselves.")
+
+        @Argument(help: "A free IPv4 address in the boards' network, outside the router's DHCP pool.")
+        var address: String
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() throws {
+            guard SiteConfiguration.isHost(address) else {
+                throw Failure(.usage, "\(quoted(address)) is no IPv4 address, such as 192.168.1.50")
+            }
+            guard let own = FoundInterface.all.first(where: { $0.isNeighbour(address) }) else {
+                throw Failure(.usage, InstalledAddress.networkFault(for: address) ?? "this board has no network")
+            }
+            let change = SiteChange(client: daemon.client)
+            guard
+                try daemon.client.document("/v1/site").text("address") == address || !AddressInstaller.isInUse(address)
+            else {
+                throw Failure(.usage, "another machine has \(address): choose a free address outside the DHCP pool")
+            }
+            let peers = try daemon.client.document("/v1/peers").elements.map {
+                String($0.text("address").prefix { $0 != ":" })
+            }
+            try change.amend { text in
+                guard
+                    let moved = SiteBundle.moving(
+                        text, to: address, boards: ([own.host] + peers.filter(own.isNeighbour)).sorted())
+                else {
+                    throw Failure(.usage, "the site file has no table [site]: change `address` by hand, and apply it")
+                }
+                return moved
+            }
+            let site = try change.wait(for: "the address") { $0.holders.count == 1 }
+            guard site.holders.count == 1 else {
+                throw Failure(.unhealthy, "no single board has \(address) yet: sudo covey doctor shows why")
+            }
+            printMessage(
+                "\(site.holders[0]) has \(address): enter it in the sensors. covey site show >site.toml updates your copy of the site file"
+            )
         }
     }
 }

@@ -10,6 +10,7 @@ struct SiteText {
     private var members: [JSONValue] { site["gateways"]?.elements ?? [] }
     private var versions: [JSONValue] { site["versions"]?.elements ?? [] }
     var newest: String? { versions.first?["version"]?.string }
+    var hasPeer: Bool { members.count { $0.text("state") != "away" } > 1 }
     var holders: [String] { names(site["address_holders"]) }
 
     /// The living gateways that could use the newest version, and do not.

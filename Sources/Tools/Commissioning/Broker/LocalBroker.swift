@@ -1,5 +1,5 @@
 import Console
-import GatewaySite
+package import GatewaySite
 import Glibc
 import MQTTLink
 import Posix
@@ -23,7 +23,6 @@ package enum LocalBroker {
     package static let port = 1883
 
     private static let files = BrokerFiles.board
-    private static let mark = "# Written by covey init --open-broker.\n"
 
     package static func passwordFile(of login: SiteConfiguration.Login) -> String {
         login.boardPasswordFile(in: Paths.folder(of: ServiceCommand.configuration))
@@ -49,48 +48,31 @@ package enum LocalBroker {
     package static func open() throws {
         if state == .missing {
             // Debian's automatic updates hold the lock during the first minutes of a new board.
-            try SystemChange.run(
+            try BoardSystem().run(
                 "DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install mosquitto >/dev/null </dev/null",
                 advice: "run sudo apt update && sudo apt install mosquitto, and then \(command)")
         }
-        let passwords = try SiteConfiguration.Login.allCases.map { login in
-            let path = passwordFile(of: login)
-            if access(path, F_OK) != 0 { try SetupFile(path: path).write(secret: generatePassword() + "\n") }
-            return (login: login, password: try password(of: login))
+        for path in SiteConfiguration.Login.allCases.map(passwordFile) where access(path, F_OK) != 0 {
+            try SetupFile(path: path).write(secret: generatePassword() + "\n")
         }
-        let others = ((try? File.readText(files.passwordFile, limit: 1 << 20)) ?? "").split(separator: "\n").filter {
-            SiteConfiguration.Login(rawValue: String($0.prefix { $0 != ":" })) == nil
-        }
-        try files.write(passwords: BrokerFiles.passwords(passwords), keeping: others.map { $0 + "\n" }.joined())
-        if access(files.accessFile, F_OK) != 0 {
-            try files.write(
-                private: mark + BrokerFiles.accessList(denyingSensors: BrokerSetup.ownFilters), to: files.accessFile)
-        }
-        let isNew = !files.exist
-        if isNew {
-            let queueing = (MosquittoSettings.installed ?? MosquittoSettings("")).missingQueueLines
-            let text = mark + files.listener(port: port) + queueing.map { $0 + "\n" }.joined()
-            try SystemChange.write(text, to: files.settingsFile, mode: 0o644)
-        }
-        // A board may lose its power right after this command.
-        sync()
-        guard system("systemctl enable --quiet mosquitto && systemctl restart mosquitto") != 0 else { return }
-        if isNew {
-            unlink(files.settingsFile)
-            _ = system("systemctl reset-failed mosquitto; systemctl restart mosquitto")
-        }
-        throw Failure(
-            .unhealthy,
-            "mosquitto does not start\(isNew ? " with the new settings, so they were removed" : ""): "
-                + "journalctl -u mosquitto and /var/log/mosquitto/mosquitto.log show why")
+        try BoardServices().install(setup)
     }
 
-    package static func password(of login: SiteConfiguration.Login) throws -> String {
-        let path = passwordFile(of: login)
-        let contents: [UInt8]
-        do { contents = try File.read(path, limit: 4096) } catch { throw Failure(.unhealthy, error.description) }
-        do { return try BrokerSetup.password(in: contents, of: login) } catch {
-            throw Failure(.unhealthy, "\(path): \(error)")
+    /// - Parameter text: That of the password file.
+    package static func setPassword(of login: SiteConfiguration.Login, to text: String) throws {
+        guard state == .open, geteuid() == 0 else {
+            throw Failure(.usage, "run this with sudo, on a board whose broker is from \(command)")
+        }
+        try SetupFile(path: passwordFile(of: login)).write(secret: text)
+        try open()
+    }
+
+    package static var setup: BrokerSetup {
+        get throws {
+            do { return try BrokerSetup(boardIn: Paths.folder(of: ServiceCommand.configuration)) } catch {
+                throw Failure(
+                    .unhealthy, "\(passwordFile(of: .sensor)), or a password beside it, cannot be used: \(error)")
+            }
         }
     }
 
@@ -100,7 +82,7 @@ package enum LocalBroker {
         plan.brokers = [SetupPlan.Broker(name: "local", url: "mqtt://\(host):\(port)")]
         let anonymous = try GatewayConfiguration.load(text: plan.text, path: "/covey.toml").get().brokers[0]
         var sensor = anonymous
-        sensor.username = SiteConfiguration.Login.sensor.rawValue
+        sensor.username = try setup.sensors[0].name
         sensor.passwordFile = passwordFile(of: .sensor)
         func failure(_ broker: BrokerConfiguration) async -> LinkFailure? {
             await BrokerSearch(broker: broker, duration: .zero, timeout: .seconds(10)).run().failure

@@ -46,6 +46,11 @@ package struct MosquittoSettings: Sendable {
         }
     }
 
+    /// The lines with which a gateway watches its broker, except for a limit that has a value already.
+    var missingWatchLines: [String] {
+        BrokerFiles.watchLines.filter { $0.hasPrefix("log_dest") || !keys.contains($0.prefix { $0 != " " }) }
+    }
+
     /// The file that fixes all findings.
     private static let file = "/etc/mosquitto/conf.d/covey.conf"
 

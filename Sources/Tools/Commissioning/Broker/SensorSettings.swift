@@ -10,9 +10,10 @@ package struct SensorSettings {
     private let host: String
     private let port: Int
     private let password: String
-    private let user = SiteConfiguration.Login.sensor.rawValue
+    private let user: String
 
-    package init(host: String, port: Int, password: String) {
+    package init(host: String, port: Int, user: String = "sensor", password: String) {
+        self.user = user
         self.host = host
         self.port = port
         self.password = password
@@ -24,19 +25,21 @@ package struct SensorSettings {
             throw Failure(.usage, "\(path): permission denied; try it with sudo")
         }
         if case .success(let local) = GatewayConfiguration.load(path: path, files: .none) {
-            let merged = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local).configuration
-            let setup: BrokerSetup?
-            do { setup = try BrokerSetup(merged) } catch { throw Failure(.unhealthy, "\(error)") }
-            if let setup, let password = setup.passwords.first(where: { $0.login == .sensor })?.password {
-                self.init(host: setup.address.host, port: setup.address.port, password: password)
+            if let setup = try BrokerSetup.read(SiteStore.resolution(of: local).configuration),
+                let address = setup.address
+            {
+                self.init(
+                    host: address.host, port: address.port, user: setup.sensors[0].name,
+                    password: setup.sensors[0].password)
                 return
             }
         }
         switch LocalBroker.state {
         case .open:
+            let sensor = try LocalBroker.setup.sensors[0]
             self.init(
                 host: FoundInterface.main?.host ?? "ADDRESS-OF-THIS-BOARD", port: LocalBroker.port,
-                password: try LocalBroker.password(of: .sensor))
+                user: sensor.name, password: sensor.password)
         case .foreign(let reason):
             throw Failure(.unhealthy, "Covey has no password for sensors, as it has not set up the broker: \(reason)")
         case .missing, .closed:

@@ -37,6 +37,7 @@ package struct SiteBoard {
     }
 
     package var name: String { configuration.gateway.name }
+    package var isInCluster: Bool { configuration.cluster != nil }
 
     /// Removes the board's own broker and its devices, if the site file at `site` provides that broker. Writes nothing.
     package mutating func handOverBroker(to site: String) throws -> BrokerHandover? {

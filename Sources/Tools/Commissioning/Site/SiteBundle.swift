@@ -10,9 +10,9 @@ package import TOMLConfiguration
 package struct SiteBundle {
     /// `local` with the elements of the file.
     package let configuration: GatewayConfiguration
-    private let path: String
-    private let text: [UInt8]
-    private let files: [String: [UInt8]]
+    let path: String
+    let text: [UInt8]
+    let files: [String: [UInt8]]
 
     /// The names of the files that travel with it.
     package var fileNames: [String] { files.keys.sorted() }
@@ -55,8 +55,21 @@ package struct SiteBundle {
         throw ConfigurationFaults(path: path, faults: [Fault(line: 1, column: 1, message: message)])
     }
 
+    /// The text of a site file with another address, and other `unicast_peers` if it has any. `nil` without a table `[site]`.
+    package static func moving(_ text: String, to host: String, boards: [String]) -> String? {
+        var file = ConfigurationText(text)
+        guard let position = file.positions(of: "site").first else { return nil }
+        file.tables[position].set("address", to: TOMLText.quoted(host))
+        if file.tables[position].has("unicast_peers") {
+            file.tables[position].set("unicast_peers", to: TOMLText.array(boards.map(TOMLText.quoted)))
+        }
+        return file.text
+    }
+
     /// The body of `POST /v1/site/apply`.
-    package var request: String {
+    package var request: String { Self.request(path: path, text: text, files: files) }
+
+    package static func request(path: String, text: [UInt8], files: [String: [UInt8]]) -> String {
         var json = JSONWriter()
         json.object { json in
             json.key("path")

@@ -48,7 +48,7 @@ struct RingExportCommand: ParsableCommand {
         let file = ring.file
         let source = try file.map { try StoppedRing($0, withCopies: true) as any ReadingSource } ?? daemon.client
         // The file is created only after the source was opened.
-        let target = try output.map(Output.init(newFile:)) ?? Output()
+        let target = try output.map { try Output(newFile: $0) } ?? Output()
         try query.run({ source }, ReadingPrinter(format.ofReadings, to: target, terminal: .current, now: now), now)
         try target.finish()
     }

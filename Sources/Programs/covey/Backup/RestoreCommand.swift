@@ -9,20 +9,30 @@ import Posix
 import Settings
 import TOMLConfiguration
 
-/// `covey restore`: sets up the replacement of a gateway whose card is lost.
+/// `covey restore`: sets up the replacement of a gateway whose card is lost, from its peers or from a backup.
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Replace a gateway of the cluster whose card is lost.",
+        commandName: "restore", abstract: "Replace a gateway whose card is lost, from a backup or from its cluster.",
         discussion: """
-            Gets the configuration and the identity of the lost gateway from the others, writes them, and starts the \
-            service. The other gateways have its readings: covey query returns them, and pending ones are uploaded.
+            Writes the configuration and the identity of the lost gateway, starts the service, and sets up broker and \
+            address. With a name, they come from the other gateways, which also have its readings. With --from, they come \
+            from a file of covey backup, and no other gateway is needed.
             """)
 
     @Argument(help: ArgumentHelp("Name of the lost gateway, or the start of its node id.", valueName: "gateway"))
-    var gateway: String
+    var gateway: String?
 
-    @Option(help: ArgumentHelp("A copy of the cluster's key.", valueName: "file"), completion: .file())
-    var clusterKey: String
+    @Option(help: ArgumentHelp("A file of covey backup.", valueName: "file"), completion: .file())
+    var from: String?
+
+    @Flag(help: "With --from: do not look for a living site.")
+    var alone = false
+
+    @Option(
+        help: ArgumentHelp(
+            "A copy of the cluster's key. A backup needs it only if the key has changed since.", valueName: "file"),
+        completion: .file())
+    var clusterKey: String?
 
     @Option(
         help: ArgumentHelp(
@@ -39,20 +49,35 @@ struct RestoreCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long to wait for the other gateways.", valueName: "time"))
     var timeout = "60s"
 
+    func validate() throws {
+        guard (gateway == nil) != (from == nil) else {
+            throw ValidationError("name either the lost gateway, or --from FILE")
+        }
+        guard from != nil || clusterKey != nil && !alone else {
+            throw ValidationError("a gateway of the cluster needs --cluster-key FILE, and no --alone")
+        }
+    }
+
+    var givenKey: [UInt8]? {
+        get throws {
+            do { return try clusterKey.map { try File.read($0, limit: Self.keyBytes) } } catch {
+                throw Failure(.usage, "\(error); copy the key from another gateway of the cluster")
+            }
+        }
+    }
+
     func run() async throws {
+        if let from { return try await BackupRestoration(self).run(from: from) }
         guard let limit = Duration(text: timeout), limit > .zero else {
             throw Failure(.usage, "--timeout \"\(timeout)\" is not a duration; write 30s or 2 min")
         }
         let file = SetupFile(path: output)
         try file.checkReplaceable(force: force)
-        let key: [UInt8]
-        do { key = try File.read(clusterKey, limit: Self.keyBytes) } catch {
-            throw Failure(.usage, "\(error.description); copy the key from another gateway of the cluster")
-        }
+        let key = try givenKey ?? []
         Progress.begin("looking for other gateways", isDelayed: false)
         defer { Progress.end() }
-        let visit = try ClusterVisit(keyFile: absolutePath(clusterKey), seeds: seed)
-        let copy = try await visit.configuration(of: gateway, within: limit)
+        let (copy, peers) = try await ClusterVisit(key: key, seeds: seed).configuration(
+            of: gateway ?? "", within: limit)
         Progress.end()
         let text = String(decoding: copy.text, as: UTF8.self)
         guard let restored = RestoredConfiguration(text: text, name: copy.name, node: copy.node, path: output) else {
@@ -67,6 +92,8 @@ struct RestoreCommand: AsyncParsableCommand {
             throw Failure(.unhealthy, "\(copy.name) needs more: " + faults.lines.joined(separator: "; "))
         }
         try report.start(output)
+        guard ServiceCommand.canStart(output) else { return }
+        try SiteSetup(path: output, name: nil, force: false).meet(peers, as: copy.name, expectsSiteFile: false)
     }
 
     /// Several keys fit.
@@ -74,7 +101,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
     /// Writes the cluster's key to the place that the configuration names.
     private func write(_ key: [UInt8], to path: String?) throws {
-        guard let path, path != absolutePath(clusterKey), (try? File.read(path, limit: Self.keyBytes)) != key else {
+        guard let path, (try? File.read(path, limit: Self.keyBytes)) != key else {
             return
         }
         _ = try SetupFile(path: path).write(String(decoding: key, as: UTF8.self))

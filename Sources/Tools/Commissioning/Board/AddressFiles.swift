@@ -7,29 +7,53 @@ package struct AddressFiles {
     /// Each file that Covey may replace begins with it.
     static let mark = "# Written by covey init --address, which replaces it.\n"
 
-    private let setup: BrokerSetup
-    private let interface: String
+    static let dropInFile = "/etc/systemd/system/keepalived.service.d/covey.conf"
 
-    package init(_ setup: BrokerSetup, interface: String) {
+    private let setup: BrokerSetup
+    private let address: BrokerSetup.Address
+    private let interface: String
+    /// The program that keepalived runs to read the lease.
+    package let checkFile: String
+
+    /// `nil` for a set-up without an address.
+    ///
+    /// - Parameter folder: That of `covey.toml`.
+    package init?(_ setup: BrokerSetup, interface: String, folder: String) {
+        guard let address = setup.address else { return nil }
         self.setup = setup
+        self.address = address
         self.interface = interface
+        checkFile = InstalledAddress.checkFile(in: folder)
+    }
+
+    func files(on system: BoardSystem) throws -> [ServiceFile] {
+        let broker = BrokerFiles.site
+        let topics = broker.accessList(setup, present: system.read(broker.accessFile))
+        return try broker.files(setup, settings: mosquitto(folder: broker.folder), accessList: topics, on: system) + [
+            ServiceFile(
+                path: InstalledAddress.keepalivedFile, text: keepalived(user: "covey"), effect: .restartKeepalived),
+            ServiceFile(path: Self.dropInFile, text: dropIn, effect: .restartKeepalived),
+            ServiceFile(path: checkFile, text: check, access: .gatewayProgram, effect: .none),
+        ]
     }
 
     /// - Parameter folder: The folder of the files with ``passwords`` and ``accessList``.
     package func mosquitto(folder: String) -> String {
-        Self.mark + BrokerFiles(name: BrokerFiles.site.name, folder: folder).listener(port: setup.address.port) + """
-            # For a gateway that restarts. The limit protects the memory while a board is dead.
-            queue_qos0_messages true
-            max_queued_messages 100000
-            max_inflight_messages 4096
+        Self.mark
+            + BrokerFiles(name: BrokerFiles.site.name, mark: Self.mark, folder: folder).listener(port: address.port)
+            + BrokerFiles.watchLines.map { $0 + "\n" }.joined() + """
+                # For a gateway that restarts. The limit protects the memory while a board is dead.
+                queue_qos0_messages true
+                max_queued_messages 100000
+                max_inflight_messages 4096
 
-            """
+                """
     }
 
     /// In plain text, for `mosquitto_passwd -U`.
-    package var passwords: String { BrokerFiles.passwords(setup.passwords) }
+    package var passwords: String { BrokerFiles.passwords(setup) }
 
-    package var accessList: String { Self.mark + BrokerFiles.accessList(denyingSensors: setup.deniedTopics) }
+    package var accessList: String { BrokerFiles.site.accessList(setup, present: nil) }
 
     /// It runs every second, so it starts no other program.
     package var check: String {
@@ -39,11 +63,11 @@ package struct AddressFiles {
             # Settings: \(setup.digest)
             # interface \(interface)
             if [ "$1" = senior ]; then
-                [ -e \(Self.shellWord(BrokerSetup.seniorityFile(of: setup.leaseFile))) ]
+                [ -e \(Self.shellWord(BrokerSetup.seniorityFile(of: address.leaseFile))) ]
                 exit
             fi
-            true 2>/dev/null >\(Self.shellWord(BrokerSetup.markFile(of: setup.leaseFile)))
-            read -r lease 2>/dev/null <\(Self.shellWord(setup.leaseFile)) || exit 1
+            true 2>/dev/null >\(Self.shellWord(BrokerSetup.markFile(of: address.leaseFile)))
+            read -r lease 2>/dev/null <\(Self.shellWord(address.leaseFile)) || exit 1
             read -r uptime _ </proc/uptime
             [ "${uptime%.*}" -lt "$lease" ]
 
@@ -54,8 +78,8 @@ package struct AddressFiles {
 
     /// - Parameter user: The gateway's, who may read the lease.
     package func keepalived(user: String) -> String {
-        let host = setup.address.host
-        let peers = setup.address.unicastPeers.filter { !FoundInterface.all.map(\.host).contains($0) }
+        let host = address.host
+        let peers = address.unicastPeers.filter { !FoundInterface.all.map(\.host).contains($0) }
         let unicast = peers.isEmpty ? "" : "    unicast_peer {\n" + peers.map { "        \($0)\n" }.joined() + "    }\n"
         // Two sites in one network need different ids, and their addresses differ in the last number.
         let id = max(1, Int(host.split(separator: ".").last ?? "") ?? 1)
@@ -69,7 +93,7 @@ package struct AddressFiles {
 
             # It has no weight: with nopreempt, only a fault makes a board give up the address.
             vrrp_script covey_lease {
-                script "\(setup.checkFile)"
+                script "\(checkFile)"
                 interval 1
                 timeout 5
                 init_fail
@@ -77,7 +101,7 @@ package struct AddressFiles {
 
             # A board that hears nothing takes the address too. The weight makes the working holder keep it, and announce it again.
             vrrp_script covey_senior {
-                script "\(setup.checkFile) senior"
+                script "\(checkFile) senior"
                 interval 2
                 timeout 5
                 weight 50
@@ -108,7 +132,7 @@ package struct AddressFiles {
     }
 
     /// A keepalived that is killed leaves the address on its board.
-    var dropIn: String {
+    private var dropIn: String {
         Self.mark + """
             [Unit]
             StartLimitIntervalSec=0
@@ -116,7 +140,7 @@ package struct AddressFiles {
             [Service]
             Restart=always
             RestartSec=1s
-            ExecStopPost=-ip address delete \(setup.address.host)/32 dev \(interface)
+            ExecStopPost=-ip address delete \(address.host)/32 dev \(interface)
 
             """
     }

@@ -1,0 +1,92 @@
+/// What the log of mosquitto 2.0 tells of its clients. The lines that matter are:
+/// ```
+/// 1798581682: New connection from 10.0.0.7:43256 on port 1883.
+/// 1798581682: New client connected from 10.0.0.7:43256 as bed3 (p2, c1, k60, u'sensor').
+/// 1798581682: Client bed3 disconnected, not authorised.
+/// 1798581682: Client bed3 disconnected due to oversize packet.
+/// ```
+/// In place of the id of a refused client, version 2.0.11 writes `<unknown>`.
+package struct BrokerLog: Sendable {
+    /// A client that the broker has turned away.
+    private struct Refusal {
+        var count = 0
+        var last = Duration.zero
+    }
+
+    private static let limit = 1024
+    /// A person who mistypes a password is not reported.
+    private static let reportedCount = 2
+    /// Sensors that sleep try once in an hour, or less often.
+    private static let memory = Duration.seconds(2 * 3600)
+    /// A client sends its login within this time.
+    private static let loginTime = Duration.seconds(5)
+
+    /// Connections without a login, as `HOST:PORT`.
+    private var pending: [(endpoint: String, at: Duration)] = []
+    /// By the client's id, or else its host.
+    private var refusedLogins: [String: Refusal] = [:]
+    private var oversized: [String: Refusal] = [:]
+    /// The user of each connection.
+    package private(set) var users: [String: String] = [:]
+
+    package init() {}
+
+    package mutating func read(_ line: String, now: Duration) {
+        pending.removeAll { now - $0.at > Self.loginTime }
+        guard let start = line.firstRange(of: ": ")?.upperBound else { return }
+        let text = line[start...]
+        if let endpoint = text.between("New connection from ", " on port ") {
+            pending = pending.suffix(Self.limit - 1) + [(endpoint, now)]
+        } else if let endpoint = text.between("New client connected from ", " as ") {
+            pending.removeAll { $0.endpoint == endpoint }
+            refusedLogins[Self.host(of: endpoint)] = nil
+            if let id = text.between("New client connected from \(endpoint) as ", " (p") { refusedLogins[id] = nil }
+            guard users.count < Self.limit * 8, let user = text.ranges(of: ", u'").last else { return }
+            users[endpoint] = String(text[user.upperBound...].dropLast(3))
+        } else if let id = text.between("Client ", " disconnected, not authorised.") {
+            // The line does not name the connection, so the host is known only if one host waits.
+            let hosts = Set(pending.map { Self.host(of: $0.endpoint) })
+            if hosts.count == 1 { pending.removeFirst() }
+            let client = hosts.count == 1 ? hosts.first ?? id : id
+            guard client != "<unknown>", !id.hasPrefix("covey-") else { return }
+            Self.count(client, in: &refusedLogins, now: now)
+        } else if let id = text.between("Client ", " disconnected due to oversize packet.") {
+            Self.count(id, in: &oversized, now: now)
+        }
+    }
+
+    private static func count(_ client: String, in refusals: inout [String: Refusal], now: Duration) {
+        refusals = refusals.filter { now - $0.value.last < memory }
+        guard refusals.count < limit || refusals[client] != nil else { return }
+        refusals[client, default: Refusal()].count += 1
+        refusals[client]?.last = now
+    }
+
+    package static func host(of endpoint: String) -> String {
+        String(endpoint[..<(endpoint.lastIndex(of: ":") ?? endpoint.endIndex)].trimmingPrefix("::ffff:"))
+    }
+
+    package mutating func forgetRefusedLogins() { refusedLogins = [:] }
+
+    /// Forgets the users of connections that have ended.
+    package mutating func keepUsers(of endpoints: Set<String>) { users = users.filter { endpoints.contains($0.key) } }
+
+    /// Hosts or ids, sorted.
+    package func clientsWithRefusedLogin(now: Duration) -> [String] {
+        refusedLogins.filter { $0.value.count >= Self.reportedCount && now - $0.value.last < Self.memory }.keys.sorted()
+    }
+
+    /// Ids, sorted.
+    package func clientsWithOversizedMessage(now: Duration) -> [String] {
+        oversized.filter { now - $0.value.last < Self.memory }.keys.sorted()
+    }
+}
+
+extension Substring {
+    /// The text between a beginning and the first `end`, shortened to a length for messages.
+    fileprivate func between(_ prefix: String, _ end: String) -> String? {
+        guard hasPrefix(prefix) else { return nil }
+        let rest = dropFirst(prefix.count)
+        return rest.firstRange(of: end).map { String(rest[..<$0.lowerBound].prefix(64)) }
+    }
+}

@@ -1,0 +1,195 @@
+import Duties
+import Environment
+import GatewayLog
+import GatewayRuntime
+import Glibc
+import Logging
+import Model
+import Posix
+import SiteVersions
+import Synchronization
+import TOMLConfiguration
+
+/// The shell of ``SetupMachine``. It compares the board's set-up with the configuration, and asks the privileged unit to update it.
+final class SetupWatcher: Sendable {
+    /// The result of reading the board's files.
+    private struct Look {
+        var setup: BrokerSetup?
+        /// Why mosquitto and keepalived must be set up; `nil` if they are.
+        var setupFault: String?
+        var interfaceFault: String?
+        var networkFault: String?
+        var wantedInterface: String?
+
+        /// Blocks.
+        init(_ configuration: GatewayConfiguration?) {
+            guard let configuration else { return }
+            let host = configuration.site?.address?.host
+            do { setup = try BrokerSetup(configuration) } catch {
+                setupFault = host.map { _ in "the site's brokers cannot be set up: \(error)" }
+            }
+            guard let host, let setup else { return }
+            let installed = InstalledAddress(folder: configuration.folder)
+            if !installed.matches(setup) {
+                setupFault = "mosquitto and keepalived are not set up for the present settings of the site"
+            }
+            interfaceFault = installed.interfaceFault(for: host)
+            networkFault = InstalledAddress.networkFault(for: host)
+            wantedInterface = installed.wantedInterface(for: host)
+        }
+    }
+
+    private struct State {
+        var machine = SetupMachine()
+        var look = Look(nil)
+        /// That of the configuration which ``look`` is of.
+        var edition: Int?
+        /// When keepalived has last read the lease; `nil` without an address.
+        var leaseReadAt: Duration?
+        var wasWorking = false
+        /// The edition of the configuration that has changed the settings of a working address.
+        var changingEdition: Int?
+        var repair: (file: String, at: Duration)?
+    }
+
+    /// Longer than the start of keepalived.
+    private static let leasePatience = Duration.seconds(15)
+    private static let lookInterval = Duration.seconds(15)
+    private static let repairWarningTime = Duration.seconds(86_400)
+
+    private let site: SiteSurroundings
+    private let broker: BrokerWatcher
+    private let hasSiteFile: @Sendable () -> Bool
+    /// `nil` if the gateway is no service of systemd.
+    private let runtimeFolder = getenv("RUNTIME_DIRECTORY").map { String(cString: $0) }
+    private let state = Mutex(State())
+
+    init(_ site: SiteSurroundings, broker: BrokerWatcher, hasSiteFile: @escaping @Sendable () -> Bool) {
+        self.site = site
+        self.broker = broker
+        self.hasSiteFile = hasSiteFile
+    }
+
+    /// `true` while the unit works, or has yet to be asked for the configuration in effect.
+    var isPending: Bool {
+        state.withLock { [edition = site.context.live.edition] state in
+            if case .asked = state.machine.state { true } else { runtimeFolder != nil && state.edition != edition }
+        }
+    }
+
+    var trialState: VersionTrial.Setup {
+        guard !isPending else { return .pending }
+        return state.withLock { state in
+            guard case .failed(let error) = state.machine.state, state.changingEdition == state.edition else {
+                return .settled
+            }
+            return .failed(error)
+        }
+    }
+
+    var watchesRightInterface: Bool { state.withLock { $0.look.interfaceFault == nil } }
+
+    /// `true` if mosquitto and keepalived run with the site's present settings.
+    var isSetUp: Bool { state.withLock { $0.look.setupFault == nil && runsKeepalived($0) } }
+
+    /// Reads the files anew.
+    func isOutdated() async -> Bool { await look().setupFault != nil }
+
+    private func runsKeepalived(_ state: State) -> Bool {
+        state.leaseReadAt.map { site.clock.uptime - $0 <= Self.leasePatience } ?? true
+    }
+
+    var conditions: [Condition] {
+        let state = state.withLock(\.self)
+        let repair = state.repair.flatMap { file, time in
+            site.clock.uptime - time < Self.repairWarningTime
+                ? Condition(.brokerRepaired, "", "mosquitto did not start with its database, which is now \(file)")
+                : nil
+        }
+        return [isPending ? nil : addressCondition(state), repair].compactMap(\.self)
+    }
+
+    private func addressCondition(_ state: State) -> Condition? {
+        guard let host = site.context.configuration.site?.address?.host else { return nil }
+        if let fault = state.look.networkFault {
+            return Condition(
+                .siteAddressUnguarded, host, fault,
+                remedy: "for a new network, run sudo covey site address ADDRESS on one board")
+        }
+        if let fault = state.look.setupFault {
+            guard case .failed(let error) = state.machine.state else { return Condition(.siteSetupNeeded, "", fault) }
+            return Condition(.siteSetupNeeded, "", "\(fault): \(error)")
+        }
+        if let fault = state.look.interfaceFault {
+            return Condition(.siteAddressUnguarded, host, fault, remedy: "run sudo covey init --address")
+        }
+        guard !runsKeepalived(state) else { return nil }
+        return Condition(
+            .siteAddressUnguarded, host, "keepalived does not run, so this board cannot take or give up \(host)")
+    }
+
+    func run() async {
+        var lookedAt = Duration.zero
+        var request: SetupRequest?
+        for await _ in site.duties.updates() {
+            let (edition, now) = (site.context.live.edition, site.clock.uptime)
+            let before = state.withLock(\.self)
+            // In this order, as the unit answers before it ends.
+            let isUnitBusy = request?.isUnitBusy ?? false
+            let answer = request?.answer
+            if answer != nil { request = nil }
+            let isFaulty = before.look.setupFault != nil || before.look.interfaceFault != nil
+            var look = before.look
+            if answer != nil || edition != before.edition
+                || now - lookedAt >= (isFaulty ? .seconds(1) : Self.lookInterval)
+            {
+                look = await self.look()
+                lookedAt = now
+            }
+            if let error = answer?.error {
+                site.log.line(.error, source: "board set-up", "the board's services cannot be set up: \(error)")
+            }
+            let wanted = settings(of: look)
+            let mustAsk = state.withLock { [look] state in
+                if state.wasWorking, state.look.setup?.address != nil, look.setup != state.look.setup {
+                    state.changingEdition = edition
+                }
+                state.look = look
+                state.edition = edition
+                if let answer { state.machine.answered(error: answer.error, now: now) }
+                if let file = answer?.setAside { state.repair = (file, now) }
+                let isSound = look.setupFault == nil && look.interfaceFault == nil && runsKeepalived(state)
+                state.wasWorking = look.setup == nil || isSound && broker.isConnected
+                return state.machine.step(wanted: wanted, isWorking: state.wasWorking, isUnitBusy: isUnitBusy, now: now)
+            }
+            guard mustAsk, let runtimeFolder else { continue }
+            do { request = try SetupRequest.send(look.setup, in: runtimeFolder) } catch {
+                state.withLock { $0.machine.answered(error: error.description, now: now) }
+            }
+        }
+    }
+
+    private func look() async -> Look {
+        let configuration = site.context.configuration
+        // A gateway without such a broker must not wait for its disk.
+        return configuration.ownBroker == nil ? Look(nil) : await site.onDisk { _ in Look(configuration) }
+    }
+
+    private func settings(of look: Look) -> String? {
+        guard runtimeFolder != nil else { return nil }
+        if let setup = look.setup { return setup.digest + (look.wantedInterface ?? "") }
+        // A gateway that has lost its site file leaves the board as it is.
+        return hasSiteFile() && site.context.configuration.ownBroker == nil ? "no address" : nil
+    }
+
+    /// Looks whether keepalived has read the lease. Call it every second. It does not wait for the disk.
+    func followLease() {
+        let configuration = site.context.configuration
+        guard configuration.site?.address != nil else { return state.withLock { $0.leaseReadAt = nil } }
+        let wasRead = unlink(BrokerSetup.markFile(of: BrokerSetup.leaseFile(of: configuration))) == 0
+        state.withLock { [now = site.clock.uptime] state in
+            // keepalived starts anew with its set-up.
+            if wasRead || state.leaseReadAt == nil || state.look.setupFault != nil { state.leaseReadAt = now }
+        }
+    }
+}

@@ -1,0 +1,154 @@
+import Console
+import Glibc
+import LogFormat
+import Model
+import Posix
+
+/// A backup that has been read to its end, and found whole.
+package final class BackupFile {
+    /// What the data directory gets.
+    package enum Extent {
+        case all
+        /// Identity and readings. The gateway gets the rest from its peers, like one with a new card: old values of a bucket
+        /// could otherwise outvote newer ones.
+        case own(withKey: Bool)
+    }
+
+    package let manifest: BackupManifest
+    package let configuration: String
+    /// The contents of ``BackupManifest/files``.
+    package let files: [[UInt8]]
+    /// `data_dir/cluster.key`; `nil` if the key was never rotated.
+    package let rotatedKey: [UInt8]?
+    package let hasSiteFile: Bool
+    private let path: String
+    private let descriptor: Int32
+
+    /// Changes nothing.
+    package init(_ path: String) throws {
+        self.path = path
+        descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw Failure(.usage, SystemError("open", path).description) }
+        let archive = try ArchiveReader(descriptor: descriptor, name: path)
+        guard try archive.next()?.path == BackupManifest.entry,
+            let json = JSONValue(try archive.readAll(limit: 1 << 20)),
+            let format = json["covey_backup"]?.integer
+        else { throw archive.foreign }
+        guard format <= BackupManifest.format else {
+            throw Failure(.usage, "\(path) is from a later version of Covey: install that one; nothing was changed")
+        }
+        let manifest = BackupManifest(json)
+        let wanted = [BackupManifest.configurationEntry] + manifest.files.indices.map { "files/\($0)" }
+        var contents: [String: [UInt8]] = [:]
+        var hasSiteFile = false
+        while let (entry, size) = try archive.next() {
+            Progress.tick()
+            if wanted.contains(entry) || entry == "data/cluster.key" {
+                contents[entry] = try archive.readAll(limit: BackupWriter.fileLimit)
+            } else if Self.dataFile(entry) == nil, Self.position(ofSegment: entry, size: size, manifest) == nil {
+                throw archive.foreign
+            }
+            hasSiteFile = hasSiteFile || entry.hasPrefix("data/site/versions/")
+        }
+        guard wanted.allSatisfy(contents.keys.contains) else { throw archive.foreign }
+        self.manifest = manifest
+        self.hasSiteFile = hasSiteFile
+        configuration = String(decoding: contents[wanted[0]] ?? [], as: UTF8.self)
+        files = wanted.dropFirst().map { contents[$0] ?? [] }
+        rotatedKey = contents["data/cluster.key"]
+    }
+
+    deinit { close(descriptor) }
+
+    private static func dataFile(_ entry: String) -> DataFile? {
+        entry.hasPrefix("data/") ? DataFile(path: String(entry.dropFirst(5))) : nil
+    }
+
+    private static func position(ofSegment entry: String, size: Int, _ manifest: BackupManifest) -> Int? {
+        guard entry.hasPrefix("ring/"), let index = UInt16(entry.dropFirst(5)), size == Geometry.standard.segmentBytes,
+            (Int(index) + 1) * size <= manifest.ringBytes
+        else { return nil }
+        return Int(index) * size
+    }
+
+    /// Fills a data directory, as its owner. The gateway must not run. After a failure the directory is as it was.
+    ///
+    /// - Returns: The folder that has the earlier contents; `nil` if there were none.
+    package func unpack(into directory: String, extent: Extent) throws -> String? {
+        try FolderOwner.act(in: directory) {
+            let stage = directory + "/.restoring"
+            let mask = umask(0o077)
+            defer {
+                umask(mask)
+                Self.removeStage(stage)
+            }
+            do {
+                let lock = try InstanceLock(directory: directory)
+                Self.removeStage(stage)
+                try fill(stage, extent: extent)
+                return try withExtendedLifetime(lock) { try Self.replaceContents(of: directory, with: stage) }
+            } catch let error where !(error is Failure) {
+                throw Failure(.unhealthy, "\(error)")
+            }
+        }
+    }
+
+    private func fill(_ stage: String, extent: Extent) throws {
+        try File.makeDirectory(stage)
+        if manifest.ringBytes > 0 {
+            try File.replace(stage + "/ring", with: [])
+            try FileDisk.grow(stage + "/ring", to: manifest.ringBytes)
+        }
+        let archive = try ArchiveReader(descriptor: descriptor, name: path)
+        while let (entry, size) = try archive.next() {
+            if let position = Self.position(ofSegment: entry, size: size, manifest) {
+                try Self.copy(archive, to: stage + "/ring", flags: 0, at: position)
+            }
+            switch (Self.dataFile(entry), extent) {
+            case (nil, _), (.shared, .own), (.key, .own(withKey: false)): continue
+            default: break
+            }
+            let file = "\(stage)/\(entry.dropFirst(5))"
+            try File.makeDirectory(String(file[..<(file.lastIndex(of: "/") ?? file.endIndex)]))
+            try Self.copy(archive, to: file, flags: O_CREAT | O_TRUNC, at: 0)
+        }
+        sync()
+    }
+
+    private static func copy(_ archive: ArchiveReader, to path: String, flags: Int32, at start: Int) throws {
+        let descriptor = open(path, O_WRONLY | O_CLOEXEC | flags, 0o600)
+        guard descriptor >= 0 else { throw SystemError("open", path) }
+        defer { close(descriptor) }
+        var position = start
+        while let bytes = try archive.read() {
+            Progress.tick()
+            let count = pwrite(descriptor, bytes, bytes.count, position)
+            guard count == bytes.count else { throw SystemError("write", path, number: count < 0 ? errno : ENOSPC) }
+            position += count
+        }
+    }
+
+    /// Moves only what a gateway would read, as the directory may have other things too.
+    private static func replaceContents(of directory: String, with stage: String) throws -> String? {
+        let earlier = File.names(in: directory).filter {
+            DataFile(path: $0) != nil
+                || ["ring", "index", "site", "state", "crashes.json", "last-configuration.toml"].contains($0)
+        }
+        let aside = "\(directory)/before-restore-\(time(nil))"
+        if !earlier.isEmpty { try File.makeDirectory(aside) }
+        for (names, source, target) in [(earlier, directory, aside), (File.names(in: stage), stage, directory)] {
+            for name in names where rename("\(source)/\(name)", "\(target)/\(name)") != 0 {
+                throw SystemError("rename", "\(source)/\(name)")
+            }
+        }
+        try File.syncDirectory(directory)
+        return earlier.isEmpty ? nil : aside
+    }
+
+    private static func removeStage(_ stage: String) {
+        for folder in DataFile.folders.reversed().map({ "\(stage)/\($0)" }) {
+            for name in File.names(in: folder) { unlink(folder + name) }
+            rmdir(folder)
+        }
+    }
+}

@@ -1,0 +1,84 @@
+import Console
+import GatewaySite
+import Glibc
+package import Model
+import Posix
+package import TOMLConfiguration
+
+/// Writes the backup of a gateway, which may run meanwhile.
+package struct BackupWriter {
+    static let fileLimit = 4 << 20
+
+    private let path: String
+    private let local: GatewayConfiguration
+
+    /// - Parameter local: The configuration at `path`, without a site file.
+    package init(path: String, local: GatewayConfiguration) {
+        self.path = path
+        self.local = local
+    }
+
+    /// `true` if a file begins as a backup does.
+    package static func isBackup(_ path: String) -> Bool {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return (try? ArchiveReader(descriptor: descriptor, name: path).next())?.path == BackupManifest.entry
+    }
+
+    /// - Parameters:
+    ///   - name: That of the output, for messages.
+    ///   - peers: `HOST:PORT` of the other gateways.
+    package func write(to descriptor: Int32, name: String, withReadings: Bool, peers: [String], now: Milliseconds)
+        throws
+    {
+        let archive = try ArchiveWriter(descriptor: descriptor, name: name)
+        let directory = local.gateway.dataDirectory
+        try SiteStore.open(of: local) { store in
+            guard access(directory, R_OK | X_OK) == 0, access(directory + "/site", R_OK) == 0 || errno == ENOENT else {
+                throw Failure(
+                    .usage, SystemError("read", directory).description + "; try it with sudo, on a gateway that has run"
+                )
+            }
+            let ring = withReadings ? try LiveCopy(directory + "/ring") : nil
+            let files = files
+            let manifest = BackupManifest(
+                gateway: local.gateway.name, time: now,
+                files: files.map { String($0.trimmingPrefix(local.folder + "/")) },
+                ringBytes: ring?.size ?? 0, address: store.resolve(local).configuration.site?.address?.host,
+                peers: peers)
+            try archive.add(BackupManifest.entry, manifest.encoded)
+            try archive.add(BackupManifest.configurationEntry, read(path))
+            for (index, file) in files.enumerated() { try archive.add("files/\(index)", read(file)) }
+            for file in DataFile.folders.flatMap({ folder in
+                File.names(in: "\(directory)/\(folder)").map { folder + $0 }
+            }) {
+                guard let kind = DataFile(path: file), withReadings || kind != .statistics, !file.hasSuffix("-wal"),
+                    let copy = try LiveCopy("\(directory)/\(file)")
+                else { continue }
+                try (file.hasSuffix(".db") ? copy.addDatabase : copy.add)(archive, "data/" + file)
+            }
+            // After the statistics, which then have no reading that the ring lacks.
+            try ring?.addRing(to: archive)
+        }
+        try archive.finish()
+    }
+
+    /// The files that the configuration names, and the passwords of the broker.
+    private var files: [String] {
+        let passwords = SiteConfiguration.Login.allCases.flatMap {
+            [$0.boardPasswordFile(in: local.folder), local.site?.address?.passwordFiles[$0]].compactMap(\.self)
+        }
+        let named = local.files + [local.cluster?.keyFile].compactMap(\.self)
+        return Set(named + passwords).filter { access($0, F_OK) == 0 || errno != ENOENT }.sorted()
+    }
+
+    private func read(_ path: String) throws -> [UInt8] {
+        let bytes: [UInt8]
+        do { bytes = try File.read(path, limit: Self.fileLimit + 1) } catch {
+            throw Failure(.unhealthy, error.description + "; the gateway's user must be able to read it")
+        }
+        guard bytes.count <= Self.fileLimit else { throw Failure(.unhealthy, "\(path) has more than 4 MiB") }
+        return bytes
+    }
+}

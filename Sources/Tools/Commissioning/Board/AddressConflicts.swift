@@ -1,0 +1,52 @@
+import Console
+import GatewaySite
+import Posix
+
+/// What keeps a board from a part in the site's address.
+struct AddressConflicts {
+    let host: String
+    let port: Int
+    var system = BoardSystem()
+
+    /// Throws the first. Changes nothing.
+    func check() throws {
+        let missing = ["mosquitto", "keepalived"].filter { !system.has("/usr/sbin/" + $0) }
+        guard missing.isEmpty else {
+            throw Failure(
+                .unhealthy, "the site's address needs more: sudo apt install \(missing.joined(separator: " "))")
+        }
+        for path in [InstalledAddress.keepalivedFile, AddressFiles.dropInFile, BrokerFiles.site.settingsFile] {
+            guard system.read(path)?.hasPrefix(AddressFiles.mark) == false else { continue }
+            throw Failure(.unhealthy, "\(path) was not written by Covey, and is not replaced: move it away")
+        }
+        let folder = BrokerFiles.mosquittoFolder
+        let included = File.names(in: system.place(of: folder + "/conf.d")).filter { $0.hasSuffix(".conf") }.map {
+            "\(folder)/conf.d/\($0)"
+        }
+        let own = [BrokerFiles.site.settingsFile, BrokerFiles.board.settingsFile]
+        for path in [folder + "/mosquitto.conf"] + included where !own.contains(path) {
+            guard let line = Self.conflict(in: system.read(path) ?? "", port: port) else { continue }
+            throw Failure(.unhealthy, "\(path) has `\(line)`, which conflicts with the site's broker: remove that line")
+        }
+        let isOwn = FoundInterface.all.contains { $0.host == host && !$0.isFloating }
+        guard !isOwn, !FoundInterface.defaultRoutes.contains(where: { $0.router == host }) else {
+            throw Failure(
+                .unhealthy,
+                "\(host) is \(isOwn ? "this board's own address" : "the router"): give the site an address that no machine has"
+            )
+        }
+    }
+
+    /// The first line with which mosquitto would not start, or would not apply the passwords.
+    static func conflict(in text: String, port: Int) -> String? {
+        text.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace) }.first { words in
+            guard words.count > 1 else { return false }
+            switch words[0] {
+            case "listener", "port": return words[1] == "\(port)"
+            case "password_file", "acl_file": return true
+            case "allow_anonymous", "per_listener_settings": return words[1] == "true"
+            default: return false
+            }
+        }?.joined(separator: " ")
+    }
+}

@@ -1,0 +1,150 @@
+import Console
+package import GatewaySite
+import Glibc
+import Posix
+import Settings
+import TOMLConfiguration
+
+/// Sets up, updates, repairs and removes Covey's files for Debian's mosquitto and keepalived, as root.
+///
+/// A person begins that with `covey init`. From then on `covey-setup.service` follows the gateway's requests.
+package struct BoardServices {
+    package struct Outcome {
+        /// The paths of the files that were written or removed.
+        package var changed: [String] = []
+        /// The new name of mosquitto's database, if that was set aside.
+        package var setAside: String?
+    }
+
+    /// Only root may enter it.
+    static let stateFolder = "/var/lib/covey-setup"
+    /// It exists from `covey init --address` on, so that a site can get its address back after a site file without one.
+    private static let consentFile = stateFolder + "/site"
+
+    private let system: BoardSystem
+    /// That of `covey.toml`.
+    private let folder = Paths.folder(of: ServiceCommand.configuration)
+
+    package init(_ system: BoardSystem = BoardSystem()) { self.system = system }
+
+    private var hasSiteFiles: Bool {
+        system.has(BrokerFiles.site.settingsFile)
+            || system.read(InstalledAddress.keepalivedFile)?.hasPrefix(AddressFiles.mark) ?? false
+    }
+
+    /// `true` if the board updates the set-up of the site's address by itself.
+    package var followsSite: Bool { hasSiteFiles || system.has(Self.consentFile) }
+
+    /// Does what a gateway asks for, if a person has set up that kind of broker before.
+    ///
+    /// - Parameter setup: `nil` for a site without an address.
+    package func follow(_ setup: BrokerSetup?) throws -> Outcome {
+        try exclusively {
+            guard let setup else { return try removeAddress() }
+            let isWanted =
+                setup.address == nil ? !hasSiteFiles && system.has(BrokerFiles.board.settingsFile) : followsSite
+            return isWanted ? try update(setup, startsAll: false) : Outcome()
+        }
+    }
+
+    /// Sets up the board at a person's command.
+    @discardableResult
+    package func install(_ setup: BrokerSetup) throws -> Outcome {
+        try exclusively {
+            let outcome = try update(setup, startsAll: true)
+            for service in setup.address == nil ? ["mosquitto"] : ["mosquitto", "keepalived"] {
+                try system.run("systemctl is-enabled --quiet \(service) || systemctl enable --quiet \(service)")
+            }
+            return outcome
+        }
+    }
+
+    /// Takes the board out of the site's address for good. Returns `false` if it had no part in one.
+    package func uninstall() throws -> Bool {
+        try exclusively {
+            guard followsSite else { return false }
+            _ = try removeAddress()
+            system.remove(Self.consentFile)
+            try system.run("systemctl disable --quiet keepalived")
+            return true
+        }
+    }
+
+    private func update(_ setup: BrokerSetup, startsAll: Bool) throws -> Outcome {
+        guard let address = setup.address else {
+            return try ServiceUpdate(system: system, files: boardFiles(setup)).perform(startsAll: startsAll)
+        }
+        try AddressConflicts(host: address.host, port: address.port, system: system).check()
+        // While the board is in another network, or in none, the rest of the set-up still follows.
+        let installed = InstalledAddress(folder: system.place(of: folder))
+        guard let interface = installed.wantedInterface(for: address.host) ?? installed.interface,
+            interface.utf8.allSatisfy({ isalnum(Int32($0)) != 0 || "_.:-".utf8.contains($0) }),
+            let files = AddressFiles(setup, interface: interface, folder: folder)
+        else { throw Failure(.unhealthy, "no network interface of this board can have \(address.host)") }
+        // They may have a person's additions.
+        let replaced = BrokerFiles.board.paths.filter(system.has).flatMap { path in
+            [
+                ServiceFile(path: path + ".old", text: system.read(path), access: .root, effect: .none),
+                ServiceFile(
+                    path: path, text: nil, access: path.hasSuffix(".conf") ? .everybody : .mosquitto,
+                    effect: .restartBroker),
+            ]
+        }
+        let outcome = try ServiceUpdate(system: system, files: replaced + files.files(on: system)).perform(
+            startsAll: startsAll)
+        try keepConsent()
+        return outcome
+    }
+
+    private func keepConsent() throws {
+        if !system.has(Self.consentFile) { try system.write(AddressFiles.mark, to: Self.consentFile, access: .root) }
+    }
+
+    /// The settings get only the lines that they lack, as a person may have changed them.
+    private func boardFiles(_ setup: BrokerSetup) throws -> [ServiceFile] {
+        let files = BrokerFiles.board
+        let main = system.place(of: BrokerFiles.mosquittoFolder + "/mosquitto.conf")
+        let present = MosquittoSettings(file: main) ?? MosquittoSettings("")
+        var settings =
+            system.read(files.settingsFile)
+            ?? files.mark + files.listener(port: LocalBroker.port)
+            + present.missingQueueLines.map { $0 + "\n" }.joined()
+        for line in present.missingWatchLines where !settings.contains(line) {
+            settings += (settings.hasSuffix("\n") ? "" : "\n") + line + "\n"
+        }
+        let topics = files.accessList(setup, present: system.read(files.accessFile))
+        return try files.files(setup, settings: settings, accessList: topics, on: system)
+    }
+
+    private func removeAddress() throws -> Outcome {
+        guard hasSiteFiles else { return Outcome() }
+        try keepConsent()
+        let keepalived = [InstalledAddress.keepalivedFile, AddressFiles.dropInFile].filter {
+            system.read($0)?.hasPrefix(AddressFiles.mark) ?? true
+        }
+        let isOurs = keepalived.contains(InstalledAddress.keepalivedFile)
+        let files =
+            keepalived.map { ServiceFile(path: $0, text: nil, effect: isOurs ? .restartKeepalived : .none) }
+            + BrokerFiles.site.paths.map {
+                ServiceFile(
+                    path: $0, text: nil, access: $0.hasSuffix(".conf") ? .everybody : .mosquitto, effect: .restartBroker
+                )
+            }
+            + [
+                ServiceFile(
+                    path: InstalledAddress.checkFile(in: folder), text: nil, access: .gatewayProgram, effect: .none)
+            ]
+        return try ServiceUpdate(system: system, files: files).perform(startsAll: false)
+    }
+
+    /// The unit and a person's command may run at the same time.
+    private func exclusively<Result>(_ body: () throws -> Result) throws -> Result {
+        let path = system.place(of: Self.stateFolder)
+        mkdir(path, 0o700)
+        let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw Failure(.unhealthy, SystemError("open", path).description) }
+        defer { close(descriptor) }
+        flock(descriptor, LOCK_EX)
+        return try body()
+    }
+}

@@ -1,0 +1,116 @@
+import Console
+import GatewaySite
+import Model
+import TLS
+import TOMLConfiguration
+
+/// The three files with which Covey gives Debian's mosquitto a listener, users and their topics. Users that a person has added stay.
+struct BrokerFiles {
+    static let mosquittoFolder = "/etc/mosquitto"
+    /// Those of `covey init --open-broker`.
+    static let board = BrokerFiles(name: "covey-sensors", mark: "# Written by covey init --open-broker.\n")
+    /// Those of `covey init --address`, which replace the others.
+    static let site = BrokerFiles(name: "covey-site", mark: AddressFiles.mark)
+    /// The gateway reads the log. The limit protects its memory, as the library reads each message whole.
+    static let watchLines = ["log_dest topic", "max_packet_size 16777216"]
+
+    private static let ownPart = "# Covey keeps the lines from here to the next such comment up to date.\n"
+    private static let endOfOwnPart = "# Your own lines may follow.\n"
+
+    let name: String
+    /// The first line of settings and access list.
+    let mark: String
+    var folder = mosquittoFolder
+
+    var settingsFile: String { "\(folder)/conf.d/\(name).conf" }
+    var passwordFile: String { "\(folder)/\(name).passwd" }
+    var accessFile: String { "\(folder)/\(name).acl" }
+    var paths: [String] { [settingsFile, passwordFile, accessFile] }
+
+    var exist: Bool { BoardSystem().has(settingsFile) }
+
+    /// The lines of ``settingsFile`` that admit the users from all networks.
+    func listener(port: Int) -> String {
+        "listener \(port)\nallow_anonymous false\npassword_file \(passwordFile)\nacl_file \(accessFile)\n"
+    }
+
+    func files(_ setup: BrokerSetup, settings: String, accessList: String, on system: BoardSystem) throws
+        -> [ServiceFile]
+    {
+        let others = (system.read(passwordFile) ?? "").split(separator: "\n").filter { line in
+            line.contains(":") && BrokerUser.login(of: String(line.prefix { $0 != ":" })) == nil
+        }
+        let passwords = try Self.hashedPasswords(setup, on: system) + others.map { $0 + "\n" }.joined()
+        return [
+            ServiceFile(path: passwordFile, text: passwords, access: .mosquitto, effect: .reloadBroker),
+            ServiceFile(path: accessFile, text: accessList, access: .mosquitto, effect: .reloadBroker),
+            ServiceFile(path: settingsFile, text: settings, effect: .restartBroker),
+        ]
+    }
+
+    // MARK: Passwords
+
+    /// In plain text, for `mosquitto_passwd -U`.
+    static func passwords(_ setup: BrokerSetup) -> String { setup.users.map { "\($0.name):\($0.password)\n" }.joined() }
+
+    /// Each hashing has another salt. The result is kept, so that equal passwords give an equal file.
+    private static func hashedPasswords(_ setup: BrokerSetup, on system: BoardSystem) throws -> String {
+        let (plain, kept) = (passwords(setup), BoardServices.stateFolder + "/passwords")
+        func record(of hashed: String) -> String { sha256(Array((plain + hashed).utf8)).hexText + "\n" + hashed }
+        if let text = system.read(kept), case let hashed = String(text.drop { $0 != "\n" }.dropFirst()),
+            record(of: hashed) == text
+        {
+            return hashed
+        }
+        try system.write(plain, to: kept, access: .root)
+        do { try system.run("mosquitto_passwd -U \(system.place(of: kept))") } catch {
+            system.remove(kept)
+            throw error
+        }
+        let hashed = system.read(kept) ?? ""
+        try system.write(record(of: hashed), to: kept, access: .root)
+        return hashed
+    }
+
+    // MARK: Topics
+
+    /// - Parameter present: The file as it is. The lines of a person stay.
+    func accessList(_ setup: BrokerSetup, present: String?) -> String {
+        let own = setup.users.map { user in
+            let further =
+                switch user.login {
+                case .sensor: setup.deniedTopics.map { "topic deny \($0)\n" }.joined()
+                case .gateway: "topic read $SYS/broker/log/#\n"
+                case .operator: ""
+                }
+            return "\nuser \(user.name)\n\(further)topic readwrite #\n"
+        }
+        let text = present ?? ""
+        if let start = text.firstRange(of: Self.ownPart),
+            let end = text[start.upperBound...].firstRange(of: Self.endOfOwnPart)
+        {
+            return text[..<start.upperBound] + own.joined() + text[end.lowerBound...]
+        }
+        // A file of an earlier version lacks the comments.
+        return mark + Self.ownPart + own.joined() + Self.endOfOwnPart + Self.linesOfPerson(in: text)
+    }
+
+    /// The lines that no version of Covey has written, each below its user.
+    private static func linesOfPerson(in text: String) -> String {
+        var blocks: [(user: Substring, lines: [Substring])] = [("", [])]
+        for line in text.split(separator: "\n") where !line.hasPrefix("# Written by covey") {
+            if line.hasPrefix("user ") {
+                blocks.append((line.dropFirst(5), []))
+            } else {
+                blocks[blocks.count - 1].lines.append(line)
+            }
+        }
+        return blocks.map { user, lines in
+            let isOwn = BrokerUser.login(of: String(user)) != nil
+            let kept = lines.filter { !isOwn || $0 != "topic readwrite #" && !$0.hasPrefix("topic deny covey") }
+            // Lines before the first user are for clients without one, which these brokers refuse.
+            let rules = user.isEmpty ? kept.filter { !$0.hasPrefix("topic") } : kept
+            return rules.isEmpty ? "" : (user.isEmpty ? "" : "user \(user)\n") + rules.map { $0 + "\n" }.joined()
+        }.joined()
+    }
+}

@@ -1,0 +1,63 @@
+import Console
+import GatewaySite
+import Model
+import Posix
+import Settings
+package import SiteVersions
+package import TOMLConfiguration
+
+/// Adds versions to the site files of a gateway that does not run.
+package struct StoredSite {
+    private let local: GatewayConfiguration
+
+    package init(_ local: GatewayConfiguration) { self.local = local }
+
+    /// Makes an earlier version the newest. It does not parse the newest, which may be what stops the gateway.
+    ///
+    /// - Parameter name: A number, or a number and an id; `nil` for the version before the newest.
+    package func rollBack(to name: String?) throws -> (version: SiteVersion.Key, origin: SiteVersion.Key) {
+        try SiteStore.open(of: local) { store in
+            let machine = VersionMachine(stored: store.headers)
+            let found = name.map(machine.keys) ?? [machine.previous?.key].compactMap(\.self)
+            guard found.count == 1, let earlier = store.version(found[0]) else {
+                let stored = machine.versions.map(\.key.description).joined(separator: ", ")
+                throw Failure(
+                    stored.isEmpty ? .noDaemon : .usage,
+                    stored.isEmpty
+                        ? "no gateway answers, and no site file was found in \(local.gateway.dataDirectory): run this with sudo"
+                        : "there is no such earlier site file; this gateway has \(stored)")
+            }
+            return (
+                try add(earlier.text, files: earlier.namedFiles, path: "site file \(found[0])", to: store), found[0]
+            )
+        }
+    }
+
+    /// Stores the first version, for its trial at the next start. Returns `nil` if the gateway has one already, or must check this one.
+    package func begin(with bundle: SiteBundle) -> SiteVersion.Key? {
+        let site = bundle.configuration
+        guard site.site?.name != local.gateway.name, !site.siteNotes.contains(where: \.failsCheck) else { return nil }
+        return SiteStore.open(of: local) { store in
+            store.headers.isEmpty
+                ? try? add(bundle.text, files: bundle.files, path: bundle.path, isHeld: true, to: store) : nil
+        }
+    }
+
+    private func add(_ text: [UInt8], files: [String: [UInt8]], path: String, isHeld: Bool = false, to store: SiteStore)
+        throws -> SiteVersion.Key
+    {
+        let header = VersionMachine(stored: store.headers).nextHeader(
+            id: .random(in: .min ... .max), author: local.gateway.name, time: SystemClock(trust: .always).stamp.wall)
+        let (version, checked) = store.makeVersion(header, text: text, files: files, path: path, local: local)
+        if case .failure(let faults) = checked {
+            throw Failure(.unhealthy, "nothing was changed: " + faults.lines.joined(separator: "; "))
+        }
+        var trial = VersionTrial()
+        trial.hold(header.key, inUse: nil)
+        do {
+            if isHeld { try store.write(trial) }
+            try store.write(version)
+        } catch { throw Failure(.unhealthy, error.description) }
+        return header.key
+    }
+}

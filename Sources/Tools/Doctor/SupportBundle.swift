@@ -1,0 +1,68 @@
+import Commissioning
+import ControlClient
+import GatewaySetup
+import GatewaySite
+import Glibc
+import Model
+import Posix
+import Settings
+import SiteVersions
+import TOMLConfiguration
+
+/// The text of `covey doctor --bundle`: what a bug report needs of one board, without secrets.
+package struct SupportBundle {
+    private static let commands = [
+        "uname -srm; grep PRETTY_NAME /etc/os-release; uptime; free -m; df -h / /var/lib/covey",
+        "ip -brief address; ip route",
+        "dpkg-query -W covey mosquitto keepalived",
+        "systemctl status --no-pager --lines 0 covey covey-setup.path mosquitto keepalived",
+        "journalctl --no-pager --quiet --lines 500 --unit covey",
+        "journalctl --no-pager --quiet --lines 200 --unit covey-setup --unit mosquitto --unit keepalived",
+        "journalctl --no-pager --quiet --lines 50 --dmesg --priority warning",
+        "tail -n 200 /var/log/mosquitto/mosquitto.log",
+    ]
+    private static let targets = ["/v1/status", "/v1/site", "/v1/peers", "/v1/devices"]
+
+    private var mask = SecretMask()
+    private var sections: [(title: String, text: String)] = []
+    private var documents: [(title: String, json: JSONValue)] = []
+
+    /// Collects all but the findings. Call it before ``examine(configuration:)``, as only root may read the logs.
+    package init(configuration path: String) {
+        sections.append((path, mask.masking(configuration: (try? File.read(path, limit: 4 << 20)) ?? [0])))
+        // The secrets of a configuration with faults are not known, so the logs could not be cleaned of them.
+        guard case .success(let local) = GatewayConfiguration.load(path: path, files: .note) else { return }
+        SiteStore.open(of: local) { store in
+            let passwords = SiteConfiguration.Login.allCases.map { $0.boardPasswordFile(in: local.folder) }
+            for file in local.files + passwords { mask.learn(file: (try? File.read(file, limit: 1 << 20)) ?? []) }
+            let versions = store.headers.compactMap { store.version($0.key) }
+            for contents in versions.flatMap(\.files.values) { mask.learn(file: contents) }
+            // The logs may have the secrets of earlier versions.
+            let texts = versions.map {
+                (title: "site file \($0.header.key)", text: mask.masking(configuration: $0.text))
+            }
+            sections += texts.prefix(1)
+        }
+        let client = DaemonClient(path: local.api.socket, timeout: .seconds(5))
+        documents = Self.targets.map { ($0, (try? client.document($0)) ?? .text("no answer")) }
+        if path == ServiceCommand.configuration {
+            sections += Self.commands.map { ($0, Self.output(of: $0)) }
+        } else {
+            sections.append(("logs", "they are collected only for the service; add those of this gateway yourself"))
+        }
+    }
+
+    private static func output(of command: String) -> String {
+        guard let pipe = popen("exec 2>&1; " + command, "r") else { return "it cannot be run" }
+        defer { pclose(pipe) }
+        var bytes = [UInt8](repeating: 0, count: 1 << 20)
+        let count = fread(&bytes, 1, bytes.count, pipe)
+        return String(decoding: bytes[..<count], as: UTF8.self)
+    }
+
+    package func text(findings: String) -> String {
+        let texts = [("covey \(programVersion) doctor", findings)] + sections
+        let masked = texts.map { ($0.0, mask.masking($0.1)) } + documents.map { ($0.title, mask.masking($0.json)) }
+        return masked.map { "===== \($0.0)\n\($0.1)\n\n" }.joined()
+    }
+}

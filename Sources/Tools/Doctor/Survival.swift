@@ -1,0 +1,58 @@
+package import ConnectorKit
+package import Model
+
+/// Answers whether a site with an address would survive the loss of a board.
+package struct Survival {
+    private static let name = "survival"
+
+    /// The answer of `/v1/site`.
+    private let site: JSONValue
+    /// Those of all gateways.
+    private let conditions: [Condition]
+
+    package init(site: JSONValue, conditions: [Condition]) {
+        self.site = site
+        self.conditions = conditions
+    }
+
+    package var findings: [Finding] {
+        guard let address = site["address"]?.string, let ready = site["address_ready"]?.elements.map(\.plain) else {
+            return []
+        }
+        let holders = site["address_holders"]?.elements.map(\.plain) ?? []
+        let standbys = (site["gateways"]?.elements ?? []).filter { !holders.contains($0.text("name")) }
+        let able = standbys.map { $0.text("name") }.filter { ready.contains($0) && fault(of: $0) == nil }
+        var findings = standbys.filter { !able.contains($0.text("name")) }.map { gateway in
+            let name = gateway.text("name")
+            let reason =
+                switch gateway.text("state") {
+                case "away": "it is away"
+                case "outside": "its version is too old"
+                default: fault(of: name) ?? "its broker, card or keepalived does not work"
+                }
+            return Finding(
+                Self.name, able.isEmpty ? .problem : .warning, "\(name) cannot take over \(address): \(reason)",
+                remedy: "sudo covey doctor on \(name)")
+        }
+        findings += conditions.filter { $0.code == ConditionKind.siteAddressBypassed.code }.map {
+            Finding(
+                Self.name, .warning, "some sensors would not survive \($0.subject)",
+                remedy: "enter \(address) as their broker")
+        }
+        if standbys.isEmpty {
+            findings.append(
+                Finding(Self.name, .warning, "no other board could take over", remedy: "sudo covey invite adds one"))
+        } else if !able.isEmpty, holders.count == 1 {
+            findings.append(
+                Finding(
+                    Self.name, .ok, "if \(holders[0]) fails, \(able.joined(separator: " or ")) takes over \(address)"))
+        }
+        return findings
+    }
+
+    private func fault(of gateway: String) -> String? {
+        let own = site["gateways"]?.elements.first?.text("name")
+        let codes = [ConditionKind.siteAddressUnguarded, .siteSetupNeeded].map(\.code)
+        return conditions.first { codes.contains($0.code) && $0.peer ?? own == gateway }?.text
+    }
+}

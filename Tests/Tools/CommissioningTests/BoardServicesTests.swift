@@ -1,0 +1,170 @@
+import Commissioning
+import Foundation
+import GatewaySite
+import Model
+import Testing
+
+/// The privileged unit, in a folder and with a stand-in for systemd. Booted boards have the real services.
+@Suite final class BoardServicesTests {
+    private let root = NSTemporaryDirectory() + "covey-board-\(UUID())"
+    private var commands: [String] = []
+    private var hasFailed = false
+
+    private static let settings = "/etc/mosquitto/conf.d/covey-site.conf"
+    private static let keepalived = "/etc/keepalived/keepalived.conf"
+    private static let database = "/var/lib/mosquitto/mosquitto.db"
+
+    init() throws {
+        for path in ["/usr/sbin/mosquitto", "/usr/sbin/keepalived", "/etc/mosquitto/mosquitto.conf", Self.database] {
+            try write("sound\n", to: path)
+        }
+        try write("# interface eth0\n", to: "/etc/covey/site-address.sh")
+        for folder in ["/run/covey", "/etc/systemd/system"] { try write("", to: folder + "/.keep") }
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    private func write(_ text: String, to path: String) throws {
+        let url = URL(fileURLWithPath: root + path)
+        try FileManager.default.createDirectory(at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
+        try text.write(to: url, atomically: false, encoding: .utf8)
+    }
+
+    private func read(_ path: String) -> String? { try? String(contentsOfFile: root + path, encoding: .utf8) }
+
+    /// Its mosquitto starts neither at port 1884 nor with zeros in its database.
+    private var services: BoardServices {
+        BoardServices(
+            BoardSystem(root: root) { [self] command in
+                if command.contains("is-failed") { return hasFailed && command.hasSuffix("mosquitto") }
+                if command.contains("is-active") { return !command.contains("activating") }
+                let action = command.split(separator: " ").suffix(2).joined(separator: " ")
+                if ["restart", "reload"].contains(where: action.hasPrefix) { commands.append(action) }
+                return action != "restart mosquitto"
+                    || read(Self.settings)?.contains("listener 1884") != true
+                        && read(Self.database)?.contains("\0") != true
+            })
+    }
+
+    private func setup(_ changes: [String: Any] = [:]) throws -> BrokerSetup? {
+        let own = ["", "-set", "-result", "-state", "-state-set", "-values", "-alarms"].map { "covey\($0)/#" }
+        var request: [String: Any] = [
+            "address": "198.51.100.50", "port": 1883, "lease_file": "/run/covey/lease", "denied_topics": own,
+            "users": ["gateway": "gggggggg", "sensor": "ssssssss", "operator": "oooooooo"],
+        ]
+        request.merge(changes) { $1 }
+        if let topic = changes["topic"] as? String { request["denied_topics"] = own + [topic] }
+        try JSONSerialization.data(withJSONObject: request, options: .sortedKeys).write(
+            to: URL(fileURLWithPath: root + "/run/covey/setup-request"))
+        return try #require(SetupRequest.take(in: root + "/run/covey")).setup
+    }
+
+    private func install() throws {
+        try services.install(#require(try setup()))
+        commands = []
+    }
+
+    @Test func `a board follows only after a person has set it up`() throws {
+        #expect(try services.follow(setup()).changed.isEmpty && read(Self.keepalived) == nil)
+        try install()
+        #expect(try services.follow(setup()).changed.isEmpty && commands.isEmpty)
+        _ = try services.follow(nil)
+        #expect(read(Self.keepalived) == nil && read(Self.settings) == nil)
+        // This machine has no interface in that network.
+        try write("# interface eth0\n", to: "/etc/covey/site-address.sh")
+        _ = try services.follow(setup(["address": "198.51.100.51"]))
+        #expect(read(Self.keepalived)?.contains("198.51.100.51/32") == true)
+        #expect(try services.uninstall() && services.follow(setup()).changed.isEmpty)
+    }
+
+    @Test func `a new login restarts nothing, and keeps the users of a person`() throws {
+        try install()
+        let (passwords, topics) = ("/etc/mosquitto/covey-site.passwd", "/etc/mosquitto/covey-site.acl")
+        try write((read(passwords) ?? "") + "grafana:$7$hash\n", to: passwords)
+        try write("user sensor\ntopic deny covey/#\ntopic readwrite #\nuser grafana\ntopic read #\n", to: topics)
+        _ = try services.follow(
+            setup(["users": ["gateway": "gggggggg", "sensor2": "nnnnnnnn", "operator": "oooooooo"]]))
+        #expect(commands == ["reload mosquitto"])
+        #expect(
+            read(passwords)?.split(separator: "\n").map { $0.prefix { $0 != ":" } } == [
+                "gateway", "operator", "sensor2", "grafana",
+            ])
+        let list = try #require(read(topics))
+        #expect(
+            list.hasSuffix("user grafana\ntopic read #\n") && list.contains("user sensor2\ntopic deny")
+                && !list.contains("user sensor\n"))
+    }
+
+    @Test func `a set-up that does not start is undone`() throws {
+        try install()
+        let before = [Self.settings, "/etc/covey/site-address.sh", Self.database].map(read)
+        #expect(throws: (any Error).self) { try services.follow(setup(["port": 1884])) }
+        #expect([Self.settings, "/etc/covey/site-address.sh", Self.database].map(read) == before)
+        #expect(commands.last == "restart mosquitto" && read("/var/lib/covey-setup/undo.json") == nil)
+    }
+
+    @Test func `the last working files outlast a power cut during an update`() throws {
+        try install()
+        let working = try #require(read(Self.settings))
+        let journal = try JSONSerialization.data(withJSONObject: [Self.settings: working])
+        try write(String(decoding: journal, as: UTF8.self), to: "/var/lib/covey-setup/undo.json")
+        try write(working.replacing("1883", with: "1884"), to: Self.settings)
+        #expect(throws: (any Error).self) { try services.follow(setup(["port": 1884])) }
+        #expect(read(Self.settings) == working)
+    }
+
+    @Test func `files with zeros are repaired, and a database with zeros is set aside`() throws {
+        try install()
+        let sound = read(Self.keepalived)
+        for path in [Self.keepalived, Self.database] { try write("\0\0\0\0", to: path) }
+        hasFailed = true
+        let outcome = try services.follow(setup())
+        #expect(outcome.changed == [Self.keepalived] && read(Self.keepalived) == sound)
+        #expect(outcome.setAside.flatMap(read) == "\0\0\0\0" && read(Self.database) == nil)
+    }
+
+    @Test func `a person's own file is never replaced or removed`() throws {
+        try install()
+        try write("vrrp_instance own {}\n", to: Self.keepalived)
+        #expect(throws: (any Error).self) { try services.follow(setup(["address": "198.51.100.51"])) }
+        _ = try services.follow(nil)
+        #expect(read(Self.keepalived) == "vrrp_instance own {}\n" && !commands.contains("restart keepalived"))
+    }
+
+    @Test func `a request brings no text of its own into a file`() {
+        let requests: [[String: Any]] = [
+            ["address": "198.51.100.50\nnotify /bin/sh"], ["unicast_peers": ["}"]], ["port": 22],
+            ["lease_file": "/a\nreboot"],
+            ["topic": "a\nuser x"], ["denied_topics": []], ["users": ["gateway": "gggggggg"]],
+            ["users": ["gateway": "gggggggg", "sensor": "ssssssss\nroot:x", "operator": "oooooooo"]],
+            ["users": ["gateway": "gggggggg", "sensor": "ssssssss", "operator": "oooooooo", "sensor+2": "xxxxxxxx"]],
+        ]
+        for request in requests { #expect(throws: BrokerSetup.Fault.self, "\(request)") { try setup(request) } }
+    }
+}
+
+/// The lines are those of mosquitto 2.0.11 and 2.0.21.
+@Suite struct BrokerLogTests {
+    @Test(arguments: ["<unknown>", "bed 1"]) func `a client is named after two refusals, until it logs in`(id: String) {
+        var log = BrokerLog()
+        for count in 0..<2 {
+            #expect(log.clientsWithRefusedLogin(now: .zero).isEmpty)
+            log.read("1798581682: New connection from 10.0.0.7:4325\(count) on port 1883.", now: .zero)
+            log.read("1798581682: Client \(id) disconnected, not authorised.", now: .zero)
+        }
+        #expect(log.clientsWithRefusedLogin(now: .zero) == ["10.0.0.7"])
+        #expect(log.clientsWithRefusedLogin(now: .seconds(7200)).isEmpty)
+        log.read("1798581683: New client connected from 10.0.0.7:43282 as bed 1 (p2, c1, k60, u'sensor2').", now: .zero)
+        #expect(log.clientsWithRefusedLogin(now: .zero).isEmpty && log.users == ["10.0.0.7:43282": "sensor2"])
+    }
+
+    @Test func `no host is blamed while several wait`() {
+        var log = BrokerLog()
+        for host in ["10.0.0.7", "10.0.0.8"] { log.read("1: New connection from \(host):1 on port 1883.", now: .zero) }
+        for _ in 0..<2 { log.read("1: Client <unknown> disconnected, not authorised.", now: .zero) }
+        log.read("1: Client camera disconnected due to oversize packet.", now: .zero)
+        #expect(
+            log.clientsWithRefusedLogin(now: .zero).isEmpty && log.clientsWithOversizedMessage(now: .zero) == ["camera"]
+        )
+    }
+}
