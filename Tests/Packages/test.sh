@@ -171,6 +171,15 @@ test_purge() {
     echo "# Written by covey init --address, which replaces it." >"$keepalived"
     expect "a purge accepts the set-up of a site" inside /packages/postrm purge
     [ ! -e "$keepalived" ] || fail "$suite: the purged board could still take the site's address"
+    local broker=$root/etc/mosquitto
+    mkdir -p "$broker/conf.d"
+    echo "listener 1883" >"$broker/conf.d/covey-site.conf"
+    printf 'sensor2:hash\ngrafana:hash\n' >"$broker/covey-site.passwd"
+    expect "a purge accepts a broker with the owner's users" inside /packages/postrm purge
+    [ -e "$broker/conf.d/covey-site.conf" ] || fail "$suite: the purge locked out the owner's users"
+    sed -i /grafana/d "$broker/covey-site.passwd"
+    expect "a purge accepts the broker of a site" inside /packages/postrm purge
+    [ ! -e "$broker/conf.d/covey-site.conf" ] || fail "$suite: the purge left the broker open"
 }
 
 # Runs service.sh in the tree, with systemd as its first process and without a network.

@@ -18,9 +18,11 @@ package enum FolderOwner {
             return Identity(user: geteuid(), group: getegid(), groups: groups)
         }
 
+        func tryToAssume(saved: uid_t = 0) -> Bool { covey_set_identity(user, saved, group, groups, groups.count) == 0 }
+
         /// Ends the process if that fails, as the caller would go on with the wrong rights.
         func assume(saved: uid_t = 0) {
-            guard covey_set_identity(user, saved, group, groups, groups.count) != 0 else { return }
+            guard !tryToAssume(saved: saved) else { return }
             perror("covey: cannot change to user \(user)")
             exit(1)
         }
@@ -57,7 +59,11 @@ package enum FolderOwner {
             owner = Identity(user: entry.pw_uid, group: entry.pw_gid, groups: Array(groups.prefix(Int(count))))
         }
         let root = Identity.present
-        owner.assume()
+        // The root of a container may lack the right.
+        guard owner.tryToAssume() else {
+            _ = root.tryToAssume()
+            return nil
+        }
         defer { root.assume() }
         // Unlike a check of the folder's own mode, this does not depend on anything that its owner can change.
         return stat(folder, &status) == 0 ? owner : nil

@@ -1,7 +1,7 @@
 /// Decides when a gateway asks the privileged unit to update or repair the files of mosquitto and keepalived. Pure.
 ///
 /// It asks at its start, whenever the settings change, and when a service has not worked for some seconds. Repairs are
-/// asked for at growing intervals.
+/// asked for at growing intervals. It also asks once an hour, as a service reads its files only at its start.
 package struct SetupMachine: Sendable {
     package enum State: Hashable, Sendable {
         /// The unit has done its work, or there is none to do.
@@ -23,10 +23,13 @@ package struct SetupMachine: Sendable {
     /// Also the pause after a failure, as each attempt may restart the broker twice.
     private static let longestPause = Duration.seconds(600)
 
+    private static let checkInterval = Duration.seconds(3600)
+
     package private(set) var state = State.settled
     /// Those of the last request.
     package private(set) var settings: String?
     private var faultySince: Duration?
+    private var askedAt = Duration.zero
     private var nextRepair = Duration.zero
     private var pause = Self.shortestPause
 
@@ -48,7 +51,7 @@ package struct SetupMachine: Sendable {
         if case .asked = state { return false }
         guard wanted != nil, let faultySince else {
             state = .settled
-            return false
+            return now - askedAt >= Self.checkInterval && ask(if: wanted != nil, now: now)
         }
         guard now - faultySince >= Self.faultPatience, now >= nextRepair else { return false }
         pause = min(pause * 2, Self.longestPause)
@@ -57,6 +60,7 @@ package struct SetupMachine: Sendable {
 
     private mutating func ask(if isNeeded: Bool, now: Duration) -> Bool {
         state = isNeeded ? .asked(at: now) : .settled
+        askedAt = now
         nextRepair = now + pause
         return isNeeded
     }

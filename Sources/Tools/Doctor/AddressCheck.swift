@@ -36,6 +36,13 @@ struct AddressCheck: Sendable {
                     Self.name, .problem, "mosquitto and keepalived are not set up for the site's present settings",
                     remedy: AddressInstaller.command)
             }
+            if configuration.folder == Paths.folder(of: ServiceCommand.configuration),
+                let path = AddressInstaller.lostFile
+            {
+                return Finding(
+                    Self.name, .problem, "\(path) is missing or empty, and its service would not start again",
+                    remedy: AddressInstaller.command)
+            }
             if let fault = installed.interfaceFault(for: address.host) {
                 return Finding(Self.name, .problem, fault, remedy: AddressInstaller.command)
             }

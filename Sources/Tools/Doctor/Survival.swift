@@ -32,7 +32,7 @@ package struct Survival {
                 }
             return Finding(
                 Self.name, able.isEmpty ? .problem : .warning, "\(name) cannot take over \(address): \(reason)",
-                remedy: "sudo covey doctor on \(name)")
+                remedy: name == own ? nil : "sudo covey doctor on \(name)")
         }
         findings += conditions.filter { $0.code == ConditionKind.siteAddressBypassed.code }.map {
             Finding(
@@ -50,8 +50,9 @@ package struct Survival {
         return findings
     }
 
+    private var own: String? { site["gateways"]?.elements.first?.text("name") }
+
     private func fault(of gateway: String) -> String? {
-        let own = site["gateways"]?.elements.first?.text("name")
         let codes = [ConditionKind.siteAddressUnguarded, .siteSetupNeeded].map(\.code)
         return conditions.first { codes.contains($0.code) && $0.peer ?? own == gateway }?.text
     }

@@ -74,6 +74,15 @@ import Testing
         #expect(machine.state == .failed("no port"))
     }
 
+    @Test func `a working board is checked once an hour`() {
+        var machine = SetupMachine()
+        let times = (0..<8000).filter { second in
+            defer { machine.answered(error: nil, now: .seconds(second)) }
+            return machine.step(wanted: "a", isWorking: true, isUnitBusy: false, now: .seconds(second))
+        }
+        #expect(times == [0, 3600, 7200])
+    }
+
     @Test(arguments: [false, true]) func `a slow unit is waited for, and a missing one is not`(isBusy: Bool) {
         var machine = SetupMachine()
         let asked = (0..<120).count {

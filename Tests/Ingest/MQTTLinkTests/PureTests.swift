@@ -5,6 +5,15 @@ import Testing
 @testable import MQTTLink
 
 @Suite struct PureTests {
+    @Test func `a broker that is gone after two short connections is not taken for a clone`() {
+        var attempts = Attempts(BrokerSettings(name: "a", host: "127.0.0.1", clientID: "a"), seed: 1)
+        let now = MonotonicInstant(nanoseconds: 0)
+        let codes = [now, now, nil].map {
+            attempts.failed(LinkFailure($0 == nil ? .refused : .lost, ""), at: now, connectedAt: $0).failure.code
+        }
+        #expect(codes == [.lost, .takenOver, .refused])
+    }
+
     @Test("Random reconnect delays grow, and start again at the base only after a stable connection")
     func backOff() {
         var random = SeededRandom(seed: 7)

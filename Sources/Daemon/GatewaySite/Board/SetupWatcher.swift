@@ -47,6 +47,8 @@ final class SetupWatcher: Sendable {
         /// When keepalived has last read the lease; `nil` without an address.
         var leaseReadAt: Duration?
         var wasWorking = false
+        /// `true` if the last request has repeated the settings of the one before.
+        var isRepair = false
         /// The edition of the configuration that has changed the settings of a working address.
         var changingEdition: Int?
         var repair: (file: String, at: Duration)?
@@ -106,7 +108,14 @@ final class SetupWatcher: Sendable {
                 ? Condition(.brokerRepaired, "", "mosquitto did not start with its database, which is now \(file)")
                 : nil
         }
-        return [isPending ? nil : addressCondition(state), repair].compactMap(\.self)
+        guard case .asked(let time) = state.machine.state, !state.isRepair else {
+            return [addressCondition(state), repair].compactMap(\.self)
+        }
+        // New settings are no fault until the unit has had its chance. A mere check ends at once.
+        var update = Condition(
+            .siteSetupNeeded, "", "the board is updating mosquitto and keepalived", remedy: "wait a moment")
+        update.severity = .warning
+        return [site.clock.uptime - time > .seconds(2) ? update : nil, repair].compactMap(\.self)
     }
 
     private func addressCondition(_ state: State) -> Condition? {
@@ -160,7 +169,11 @@ final class SetupWatcher: Sendable {
                 if let file = answer?.setAside { state.repair = (file, now) }
                 let isSound = look.setupFault == nil && look.interfaceFault == nil && runsKeepalived(state)
                 state.wasWorking = look.setup == nil || isSound && broker.isConnected
-                return state.machine.step(wanted: wanted, isWorking: state.wasWorking, isUnitBusy: isUnitBusy, now: now)
+                let isRepair = state.machine.settings == wanted
+                let mustAsk = state.machine.step(
+                    wanted: wanted, isWorking: state.wasWorking, isUnitBusy: isUnitBusy, now: now)
+                if mustAsk { state.isRepair = isRepair }
+                return mustAsk
             }
             guard mustAsk, let runtimeFolder else { continue }
             do { request = try SetupRequest.send(look.setup, in: runtimeFolder) } catch {

@@ -54,7 +54,8 @@ struct Attempts {
         let isSoon = lasted.map { $0 < settings.reconnect.stableAfter } ?? false
         endedSoon = failure.code == .lost && isSoon ? endedSoon + 1 : lasted == nil ? endedSoon : 0
         // Many brokers do not report that another client with the same id has replaced this one.
-        let reported = endedSoon >= Self.endedSoonToDoubt ? LinkFailure.takenOver(clientID: settings.clientID) : failure
+        let reported =
+            isSoon && endedSoon >= Self.endedSoonToDoubt ? LinkFailure.takenOver(clientID: settings.clientID) : failure
         return (reported, pacer.failed(connectedFor: lasted, using: &random))
     }
 }

@@ -51,7 +51,7 @@ struct BackupRestoration {
         let aside = try backup.unpack(
             into: local.gateway.dataDirectory, extent: peers.isEmpty ? .all : .own(withKey: options.clusterKey == nil))
         for (path, contents) in files {
-            do { try File.makeDirectory(Paths.folder(of: path)) } catch { throw Failure(.unhealthy, error.description) }
+            makeFolder(Paths.folder(of: path))
             if let old = try? File.read(path, limit: 4 << 20), old != contents { rename(path, path + ".old") }
             try SetupFile(path: path).write(secret: contents)
         }
@@ -128,6 +128,14 @@ struct BackupRestoration {
             "\(printable(machine)) answers, but no gateway accepts the backup's key; nothing was changed. "
                 + "If the site lives, add --cluster-key with its present key, or use covey invite. If it does not, add --alone"
         )
+    }
+
+    /// New folders get the group of their parent, through which the service reads them. A failure shows with the first file.
+    private func makeFolder(_ path: String) {
+        guard access(path, F_OK) != 0, case let parent = Paths.folder(of: path), parent != path else { return }
+        makeFolder(parent)
+        var status = stat()
+        if stat(parent, &status) == 0, mkdir(path, 0o750) == 0 { _ = chown(path, .max, status.st_gid) }
     }
 
     private func makeDataDirectory(_ path: String, isService: Bool) throws {

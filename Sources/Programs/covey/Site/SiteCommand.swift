@@ -103,20 +103,26 @@ struct SiteCommand: ParsableCommand {
         @OptionGroup var daemon: DaemonOptions
 
         func run() throws {
-            do { _ = try daemon.client.get("/v1/version") } catch let failure as Failure where failure.code == .noDaemon
+            var client = daemon.client
+            if !Self.answers(client), case .success(let local) = GatewayConfiguration.load(path: config, files: .none),
+                [nil, local.api.socket].contains(daemon.socket ?? environment("COVEY_SOCKET"))
             {
-                guard case .success(let local) = GatewayConfiguration.load(path: config, files: .none),
-                    daemon.socket == nil || daemon.socket == local.api.socket
-                else { throw failure }
-                let (version, origin) = try StoredSite(local).rollBack(to: number)
-                let output = Output()
-                try output.line("site file \(version), a copy of \(origin)")
-                try output.flush()
-                return printMessage(
-                    "the gateway does not answer; it uses this version at its next start, and gives it to the others")
+                client = DaemonClient(path: local.api.socket)
+                guard Self.answers(client) else { return try rollBackStored(local) }
             }
             let query = versionQuery(number) + (!force ? "" : number == nil ? "?force" : "&force")
-            try SiteChange(client: daemon.client).post("/v1/site/rollback" + query)
+            try SiteChange(client: client).post("/v1/site/rollback" + query)
+        }
+
+        private static func answers(_ client: DaemonClient) -> Bool { (try? client.get("/v1/version")) != nil }
+
+        private func rollBackStored(_ local: GatewayConfiguration) throws {
+            let (version, origin) = try StoredSite(local).rollBack(to: number)
+            let output = Output()
+            try output.line("site file \(version), a copy of \(origin)")
+            try output.flush()
+            printMessage(
+                "the gateway does not answer; it uses this version at its next start, and gives it to the others")
         }
     }
 

@@ -24,6 +24,14 @@ package struct AddressInstaller {
             .unhealthy, fault ?? "this board has no network, so it cannot have the site's address \(address.host)")
     }
 
+    /// A file of the set-up that is missing or empty. Any user can find that out.
+    package static var lostFile: String? {
+        (BrokerFiles.site.paths + [InstalledAddress.keepalivedFile, AddressFiles.dropInFile]).first { path in
+            var status = stat()
+            return stat(path, &status) == 0 ? status.st_size == 0 : errno == ENOENT
+        }
+    }
+
     /// `true` if some machine has the address: it accepts a connection, or refuses it.
     package static func isInUse(_ host: String, port: Int = LocalBroker.port) -> Bool {
         do {

@@ -76,13 +76,19 @@ struct ServiceUpdate {
                 system.remove(file.path)
             }
         }
+        // The broker first, or the board would take the address and lose it again.
+        let setAside = Result { try updateBroker(effects) }
         if effects.contains(.restartKeepalived) {
             try system.run("systemctl daemon-reload")
-            // The gateway lets it take the address only with a working broker. Its unit does not start without its file.
+            // Its unit succeeds without a start if it has no file.
             guard restart("keepalived") else {
                 throw Failure(.unhealthy, "keepalived does not start: journalctl -u keepalived shows why")
             }
         }
+        return try setAside.get()
+    }
+
+    private func updateBroker(_ effects: Set<ServiceFile.Effect>) throws -> String? {
         if effects.contains(.restartBroker) { return try restartBroker() }
         guard effects.contains(.reloadBroker) else { return nil }
         // Clients whose login is still valid stay connected.
