@@ -95,8 +95,10 @@ with tarfile.open(folder / "north.tar.gz") as archive, tarfile.open(fileobj=esca
     for member in archive:
         copy.addfile(member, archive.extractfile(member))
     copy.addfile(tarfile.TarInfo("data/state/../../escaped.db"))
-flipped = bytearray(whole)
-flipped[len(whole) // 2] ^= 1
+# Other contents with the old checksum. A flipped bit of the file itself may only change which zeros are repeated.
+changed = bytearray(gzip.decompress(whole))
+changed[-4096] ^= 1
+flipped = gzip.compress(changed)[:-8] + whole[-8:]
 cut = [b"", whole[:100], whole[: len(whole) // 2], whole[:-3]]
 for contents in *cut, flipped, gzip.compress(b"other" * 500), gzip.decompress(whole), escaping.getvalue():
     (folder / "bad").write_bytes(contents)
