@@ -69,6 +69,8 @@ air -4
 eventually 30 is_told 'ALARM frost'
 eventually 10 python3 "$here/browser.py" "$link" site-air
 say "the sensor's password, the alarm and the phone's link work unchanged"
+air 8
+eventually 30 is_told 'cleared frost'
 
 say "== a lost card, from the peers"
 cut_power east
