@@ -40,6 +40,7 @@ import Testing
                 if command.contains("is-active") { return !command.contains("activating") }
                 let action = command.split(separator: " ").suffix(2).joined(separator: " ")
                 if ["restart", "reload"].contains(where: action.hasPrefix) { commands.append(action) }
+                if command.contains("systemctl disable") { commands.append("disable keepalived") }
                 return action != "restart mosquitto"
                     || read(Self.settings)?.contains("listener 1884") != true
                         && read(Self.database)?.contains("\0") != true
@@ -75,6 +76,7 @@ import Testing
         _ = try services.follow(setup(["address": "198.51.100.51"]))
         #expect(read(Self.keepalived)?.contains("198.51.100.51/32") == true)
         #expect(try services.uninstall() && services.follow(setup()).changed.isEmpty)
+        #expect(commands.contains("disable keepalived"))
     }
 
     @Test func `a new login restarts nothing, and keeps the users of a person`() throws {
@@ -129,6 +131,7 @@ import Testing
         #expect(throws: (any Error).self) { try services.follow(setup(["address": "198.51.100.51"])) }
         _ = try services.follow(nil)
         #expect(read(Self.keepalived) == "vrrp_instance own {}\n" && !commands.contains("restart keepalived"))
+        #expect(try services.uninstall() && !commands.contains("disable keepalived"))
     }
 
     @Test func `a request brings no text of its own into a file`() {

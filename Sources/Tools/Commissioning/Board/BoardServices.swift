@@ -65,7 +65,8 @@ package struct BoardServices {
             guard followsSite else { return false }
             _ = try removeAddress()
             system.remove(Self.consentFile)
-            try system.run("systemctl disable --quiet keepalived")
+            // A file that is still there is a person's own, and needs the service.
+            if !system.has(InstalledAddress.keepalivedFile) { try system.run("systemctl disable --quiet keepalived") }
             return true
         }
     }
