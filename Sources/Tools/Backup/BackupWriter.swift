@@ -56,7 +56,11 @@ package struct BackupWriter {
                 guard let kind = DataFile(path: file), withReadings || kind != .statistics, !file.hasSuffix("-wal"),
                     let copy = try LiveCopy("\(directory)/\(file)")
                 else { continue }
-                try (file.hasSuffix(".db") ? copy.addDatabase : copy.add)(archive, "data/" + file)
+                if file.hasSuffix(".db") {
+                    try copy.addDatabase(to: archive, as: "data/" + file)
+                } else {
+                    try copy.add(to: archive, as: "data/" + file)
+                }
             }
             // After the statistics, which then have no reading that the ring lacks.
             try ring?.addRing(to: archive)

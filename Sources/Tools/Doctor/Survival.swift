@@ -54,6 +54,7 @@ package struct Survival {
 
     private func fault(of gateway: String) -> String? {
         let codes = [ConditionKind.siteAddressUnguarded, .siteSetupNeeded].map(\.code)
-        return conditions.first { codes.contains($0.code) && $0.peer ?? own == gateway }?.text
+        let conditionsOfGateway = conditions.filter { ($0.peer ?? own) == gateway }
+        return conditionsOfGateway.first { codes.contains($0.code) }?.text
     }
 }

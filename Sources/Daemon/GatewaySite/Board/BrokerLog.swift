@@ -23,7 +23,7 @@ package struct BrokerLog: Sendable {
 
     /// Connections without a login, as `HOST:PORT`.
     private var pending: [(endpoint: String, at: Duration)] = []
-    /// By the client's id, or else its host.
+    /// By the client's host, or by its id if the host is unknown.
     private var refusedLogins: [String: Refusal] = [:]
     private var oversized: [String: Refusal] = [:]
     /// The user of each connection.
@@ -46,8 +46,8 @@ package struct BrokerLog: Sendable {
         } else if let id = text.between("Client ", " disconnected, not authorised.") {
             // The line does not name the connection, so the host is known only if one host waits.
             let hosts = Set(pending.map { Self.host(of: $0.endpoint) })
-            if hosts.count == 1 { pending.removeFirst() }
-            let client = hosts.count == 1 ? hosts.first ?? id : id
+            var client = id
+            if hosts.count == 1 { client = Self.host(of: pending.removeFirst().endpoint) }
             guard client != "<unknown>", !id.hasPrefix("covey-") else { return }
             Self.count(client, in: &refusedLogins, now: now)
         } else if let id = text.between("Client ", " disconnected due to oversize packet.") {

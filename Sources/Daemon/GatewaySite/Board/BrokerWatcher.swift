@@ -105,7 +105,9 @@ final class BrokerWatcher: Sendable {
         guard sensors.count == 2 else { return nil }
         let old = sensors[1].name
         let text = "the old login \(old) is valid beside \(sensors[0].name)"
-        let hosts = Set(clients.filter { users[$0.remote] ?? old == old }.map(\.remoteHost)).sorted()
+        // The user of a client is unknown if it logged in before the gateway began to watch.
+        let suspects = clients.filter { users[$0.remote] == nil || users[$0.remote] == old }
+        let hosts = Set(suspects.map(\.remoteHost)).sorted()
         guard let names = list(hosts) else { return Condition(.oldLoginValid, "", text) }
         return Condition(.oldLoginValid, old, "\(text), and may be in use by \(names)")
     }

@@ -156,7 +156,7 @@ final class SetupWatcher: Sendable {
                 lookedAt = now
             }
             if let error = answer?.error {
-                site.log.line(.error, source: "board set-up", "the board's services cannot be set up: \(error)")
+                site.log.line(.error, source: "board set-up", "cannot set up mosquitto or keepalived: \(error)")
             }
             let wanted = settings(of: look)
             let mustAsk = state.withLock { [look] state in

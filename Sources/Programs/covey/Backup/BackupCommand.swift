@@ -41,9 +41,11 @@ struct BackupCommand: ParsableCommand {
                 now: SystemClock(trust: .always).stamp.wall)
         }
         guard file != "-" else {
-            guard isatty(STDOUT_FILENO) == 0 else { throw Failure(.usage, "a backup is no text: add >FILE") }
+            guard isatty(STDOUT_FILENO) == 0 else {
+                throw Failure(.usage, "a backup is binary, and cannot go to a terminal: add >FILE")
+            }
             try write(to: STDOUT_FILENO, name: "standard output")
-            return printMessage("the backup has passwords and keys: let only yourself read it")
+            return printMessage("the backup has passwords and keys: keep it private")
         }
         guard access(file, F_OK) != 0 || BackupWriter.isBackup(file) else {
             throw Failure(.usage, "\(file) exists and is no backup, so it is not replaced")

@@ -27,7 +27,7 @@ extension SiteCommand {
         @Argument(help: "sensor, or operator for programs that may also send commands and read alarms.")
         var user: User
 
-        @Flag(help: "Make a new one. That of the operator ends at once.")
+        @Flag(help: "Make a new password. The operator's old one stops working at once.")
         var renew = false
 
         @Flag(help: "End the old login of the sensors.")

@@ -110,7 +110,8 @@ struct SiteCommand: ParsableCommand {
                 client = DaemonClient(path: local.api.socket)
                 guard Self.answers(client) else { return try rollBackStored(local) }
             }
-            let query = versionQuery(number) + (!force ? "" : number == nil ? "?force" : "&force")
+            var query = versionQuery(number)
+            if force { query += query.isEmpty ? "?force" : "&force" }
             try SiteChange(client: client).post("/v1/site/rollback" + query)
         }
 

@@ -110,7 +110,9 @@ struct BrokerFiles {
             let kept = lines.filter { !isOwn || $0 != "topic readwrite #" && !$0.hasPrefix("topic deny covey") }
             // Lines before the first user are for clients without one, which these brokers refuse.
             let rules = user.isEmpty ? kept.filter { !$0.hasPrefix("topic") } : kept
-            return rules.isEmpty ? "" : (user.isEmpty ? "" : "user \(user)\n") + rules.map { $0 + "\n" }.joined()
+            guard !rules.isEmpty else { return "" }
+            let heading = user.isEmpty ? "" : "user \(user)\n"
+            return heading + rules.map { $0 + "\n" }.joined()
         }.joined()
     }
 }
