@@ -86,9 +86,14 @@ struct RestoringTests {
         let (fleet, first) = try await filled(3, storage: Self.unscrubbed)
         let ring = try RingFile(of: first)
         let blocks = try ring.blocks()
+        // The index or the statistics may come upon the damage first. Peers would restore it before the order.
+        let peers = fleet.members.dropFirst()
+        for peer in peers { await peer.kill() }
         try ring.spoil(every: 20, of: blocks.dropFirst(10))
         #expect(try await repairStopped(first).ending == .exited(2), "a gateway runs there")
-        let ordered = try first.runCommand(["ring", "repair"])
+        let ordered = try first.runCommand(["ring", "repair", "--wait", "10 min"])
+        #expect(await first.process?.waitForLog(containing: "ring repair finished") == true)
+        for peer in peers { try await peer.start() }
         #expect(await ordered.waitForExit() == .exited(0), "\(ordered.log)")
         #expect(ordered.log.contains { $0.hasSuffix("have come back from peers") }, "\(ordered.log)")
         #expect(ordered.log.last == "nothing is missing")
