@@ -441,7 +441,8 @@ addFolder(
     [
         module("Console", ["Model"], small),
         module(
-            "Backup", ["CZlib", "Console", "GatewaySite", "LogFormat", "Model", "Posix", "TOMLConfiguration"], small),
+            "Backup",
+            ["CZlib", "Console", "GatewaySite", "LogFormat", "Model", "Posix", "Settings", "TOMLConfiguration"], small),
         module("ControlClient", ["Console", "Model", "Posix"], small),
         module("Manual", ["GatewayStatus", "Model", "Settings"], small),
         module(

@@ -5,7 +5,8 @@ import Glibc
 /// file there with a link to one that only root may read or write. New files also get the right owner this way.
 ///
 /// It changes all threads of the process, so the daemon never uses it. It has no effect for other users than root, in a folder of
-/// root, or in one that its owner cannot reach, such as a card that is mounted below `/root`.
+/// root, in one that its owner cannot reach, such as a card that is mounted below `/root`, or in a container whose root may not change
+/// its user.
 package enum FolderOwner {
     private struct Identity {
         let user: uid_t
@@ -53,10 +54,7 @@ package enum FolderOwner {
         guard geteuid() == 0, stat(folder, &status) == 0, status.st_uid != 0 else { return nil }
         var owner = Identity(user: status.st_uid, group: status.st_gid, groups: [])
         if let entry = getpwuid(status.st_uid)?.pointee {
-            var count: CInt = 256
-            var groups = [gid_t](repeating: 0, count: Int(count))
-            _ = getgrouplist(entry.pw_name, entry.pw_gid, &groups, &count)
-            owner = Identity(user: entry.pw_uid, group: entry.pw_gid, groups: Array(groups.prefix(Int(count))))
+            owner = Identity(user: entry.pw_uid, group: entry.pw_gid, groups: entry.groups)
         }
         let root = Identity.present
         // The root of a container may lack the right.

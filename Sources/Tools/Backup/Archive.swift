@@ -90,7 +90,7 @@ final class ArchiveReader {
 
     deinit { gzclose(file) }
 
-    var foreign: Failure { Failure(.usage, "\(name) is no backup of Covey; nothing was changed") }
+    var foreign: Failure { Failure(.usage, "\(name) is not a backup of Covey; nothing was changed") }
 
     /// Skips the rest of the present entry. Returns `nil` at the end, once gzip's checksum has been found right.
     func next() throws -> (path: String, size: Int)? {

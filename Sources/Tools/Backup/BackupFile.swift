@@ -3,6 +3,7 @@ import Glibc
 import LogFormat
 import Model
 import Posix
+import Settings
 
 /// A backup that has been read to its end, and found whole.
 package final class BackupFile {
@@ -109,7 +110,7 @@ package final class BackupFile {
             default: break
             }
             let file = "\(stage)/\(entry.dropFirst(5))"
-            try File.makeDirectory(String(file[..<(file.lastIndex(of: "/") ?? file.endIndex)]))
+            try File.makeDirectory(Paths.folder(of: file))
             try Self.copy(archive, to: file, flags: O_CREAT | O_TRUNC, at: 0)
         }
         sync()

@@ -1,4 +1,5 @@
 import Glibc
+import Posix
 
 /// Explains why a connection to a socket failed, and what to do about it.
 enum SocketDiagnosis {
@@ -57,11 +58,8 @@ enum SocketDiagnosis {
         }
         let group = String(cString: entry.pointee.gr_name)
         guard let user = getpwuid(getuid()) else { return Rights(group: group) }
-        var count: CInt = 256
-        var groups = [gid_t](repeating: 0, count: Int(count))
-        _ = getgrouplist(user.pointee.pw_name, user.pointee.pw_gid, &groups, &count)
         return Rights(
             group: group, user: String(cString: user.pointee.pw_name),
-            isMember: groups.prefix(max(0, Int(count))).contains(status.st_gid))
+            isMember: user.pointee.groups.contains(status.st_gid))
     }
 }

@@ -109,10 +109,7 @@ extension Account {
         let number = Ownership(of: socket)?.user ?? service ?? geteuid()
         guard let entry = getpwuid(number) else { return Account(name: "\(number)", user: number, groups: []) }
         let user = entry.pointee
-        var count: CInt = 256
-        var groups = [gid_t](repeating: 0, count: Int(count))
-        _ = getgrouplist(user.pw_name, user.pw_gid, &groups, &count)
         return Account(
-            name: String(cString: user.pw_name), user: user.pw_uid, groups: Set(groups.prefix(max(0, Int(count)))))
+            name: String(cString: user.pw_name), user: user.pw_uid, groups: Set(user.groups))
     }
 }

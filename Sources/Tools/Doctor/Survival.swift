@@ -55,6 +55,10 @@ package struct Survival {
     private func fault(of gateway: String) -> String? {
         let codes = [ConditionKind.siteAddressUnguarded, .siteSetupNeeded].map(\.code)
         let conditionsOfGateway = conditions.filter { ($0.peer ?? own) == gateway }
-        return conditionsOfGateway.first { codes.contains($0.code) }?.text
+        // The warning of `site-setup-needed` says that the board is updating its set-up.
+        let faults = conditionsOfGateway.filter {
+            $0.code != ConditionKind.siteSetupNeeded.code || $0.severity != .warning
+        }
+        return faults.first { codes.contains($0.code) }?.text
     }
 }

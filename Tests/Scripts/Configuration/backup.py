@@ -70,7 +70,7 @@ assert code == 0 and "only its owner may read it" in " ".join(text.split()), tex
 assert (folder / "north.tar.gz").stat().st_mode & 0o777 == 0o600
 assert covey("backup", "small.tar.gz", "--no-readings", "--config", "north.toml")[0] == 0
 assert not any(name.startswith("ring") for name in tarfile.open(folder / "small.tar.gz").getnames())
-assert "is no backup" in covey("backup", "site.toml", "--config", "north.toml")[1]
+assert "is not a backup" in covey("backup", "site.toml", "--config", "north.toml")[1]
 
 north.send("air", t=-9)
 until("the receiver has refused the alarm", lambda: "Cannot POST" in ask(north, "status", "--json"))

@@ -47,13 +47,13 @@ import Testing
             })
     }
 
-    private func setup(_ changes: [String: Any] = [:]) throws -> BrokerSetup? {
+    private func setup(_ changes: [String: Any?] = [:]) throws -> BrokerSetup? {
         let own = ["", "-set", "-result", "-state", "-state-set", "-values", "-alarms"].map { "covey\($0)/#" }
         var request: [String: Any] = [
             "address": "198.51.100.50", "port": 1883, "lease_file": "/run/covey/lease", "denied_topics": own,
             "users": ["gateway": "gggggggg", "sensor": "ssssssss", "operator": "oooooooo"],
         ]
-        request.merge(changes) { $1 }
+        for (name, value) in changes { request[name] = value }
         if let topic = changes["topic"] as? String { request["denied_topics"] = own + [topic] }
         try JSONSerialization.data(withJSONObject: request, options: .sortedKeys).write(
             to: URL(fileURLWithPath: root + "/run/covey/setup-request"))
@@ -95,6 +95,18 @@ import Testing
         #expect(
             list.hasSuffix("user grafana\ntopic read #\n") && list.contains("user sensor2\ntopic deny")
                 && !list.contains("user sensor\n"))
+    }
+
+    @Test func `a person's command leaves the topics of uploads closed to sensors`() throws {
+        try services.install(#require(try setup(["address": nil])))
+        _ = try services.follow(setup(["address": nil, "topic": "plant/out/#"]))
+        try services.install(#require(try setup(["address": nil])))
+        #expect(read("/etc/mosquitto/covey-sensors.acl")?.ranges(of: "topic deny plant/out/#\n").count == 1)
+    }
+
+    @Test func `a request that is not JSON does not keep the unit busy`() throws {
+        try write("\0\0", to: "/run/covey/setup-request")
+        #expect(SetupRequest.take(in: root + "/run/covey") == nil && read("/run/covey/setup-request.taken") == nil)
     }
 
     @Test func `a set-up that does not start is undone`() throws {

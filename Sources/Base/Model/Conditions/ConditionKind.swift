@@ -133,7 +133,8 @@ package struct ConditionKind: Hashable, Sendable {
         "A new site file has failed its trial on this gateway. The others never got it.",
         remedy: "correct the file, and apply it again")
     package static let siteAddressBypassed = ConditionKind(
-        "site-address-bypassed", .warning, "Clients use the own address of one board, and would fail with that board.",
+        "site-address-bypassed", .warning,
+        "Clients connect to one board instead of the site's address, and would fail with that board.",
         remedy: "give them the site's address as their broker")
     package static let clientsRefused = ConditionKind(
         "clients-refused", .warning, "The broker that Covey has set up refuses the login or a message of a client.",

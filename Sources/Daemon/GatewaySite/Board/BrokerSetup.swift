@@ -32,7 +32,7 @@ package struct BrokerSetup: Hashable, Sendable {
     package let address: Address?
     package let users: [BrokerUser]
     /// Filters of the topics that sensors may not use.
-    package let deniedTopics: [String]
+    package var deniedTopics: [String]
 
     /// The present one first.
     package var sensors: [BrokerUser] { users.filter { $0.login == .sensor } }

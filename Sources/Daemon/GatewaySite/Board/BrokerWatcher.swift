@@ -49,7 +49,7 @@ final class BrokerWatcher: Sendable {
             conditions.append(
                 Condition(
                     .siteAddressBypassed, site.gateway,
-                    "the own address of \(site.gateway) is the broker of \(clients), which would fail with that board",
+                    "these clients connect to \(site.gateway) instead of the site's address, and would fail with it: \(clients)",
                     remedy: "enter \(address.host) as the broker there"))
         }
         return conditions

@@ -50,12 +50,16 @@ package struct SetupRequest: Sendable {
 
     // MARK: The unit
 
-    /// Removes the request from the folder. Returns `nil` if there is none, or if it is no JSON.
+    /// Removes the request from the folder. Returns `nil` if there is none, or if it is not JSON.
     package static func take(in folder: String) -> SetupRequest? {
         FolderOwner.act(in: folder) {
             // The gateway may write the next one meanwhile.
             guard rename(folder + "/setup-request", folder + taken) == 0 else { return nil }
-            return read(folder + taken).map { SetupRequest(folder: folder, id: $0.text("id"), json: $0) }
+            guard let json = read(folder + taken) else {
+                unlink(folder + taken)
+                return nil
+            }
+            return SetupRequest(folder: folder, id: json.text("id"), json: json)
         }
     }
 

@@ -48,7 +48,7 @@ struct BackupCommand: ParsableCommand {
             return printMessage("the backup has passwords and keys: keep it private")
         }
         guard access(file, F_OK) != 0 || BackupWriter.isBackup(file) else {
-            throw Failure(.usage, "\(file) exists and is no backup, so it is not replaced")
+            throw Failure(.usage, "\(file) exists and is not a backup, so it is not replaced")
         }
         let output = try PrivateFile(file)
         try write(to: output.descriptor, name: file)

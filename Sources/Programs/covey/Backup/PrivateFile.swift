@@ -2,6 +2,7 @@ import Console
 import Glibc
 import Model
 import Posix
+import Settings
 
 /// A file that only the person who runs the command may read, also with sudo. It gets its name once it is complete.
 final class PrivateFile {
@@ -31,7 +32,7 @@ final class PrivateFile {
         guard fsync(descriptor) == 0, fstat(descriptor, &status) == 0, rename(temporary, path) == 0 else {
             throw Failure(.unhealthy, SystemError("write", path).description)
         }
-        try? File.syncDirectory(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".")
+        try? File.syncDirectory(Paths.folder(of: path))
         return (ByteCount(Int64(status.st_size)), status.st_mode & 0o077 == 0)
     }
 }

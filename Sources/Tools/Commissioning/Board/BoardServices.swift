@@ -51,6 +51,12 @@ package struct BoardServices {
     @discardableResult
     package func install(_ setup: BrokerSetup) throws -> Outcome {
         try exclusively {
+            var setup = setup
+            if setup.address == nil {
+                // Only the gateway knows the topics of its uploads and notifiers.
+                let present = BrokerFiles.deniedTopics(in: system.read(BrokerFiles.board.accessFile) ?? "")
+                for topic in present where !setup.deniedTopics.contains(topic) { setup.deniedTopics.append(topic) }
+            }
             let outcome = try update(setup, startsAll: true)
             for service in setup.address == nil ? ["mosquitto"] : ["mosquitto", "keepalived"] {
                 try system.run("systemctl is-enabled --quiet \(service) || systemctl enable --quiet \(service)")
@@ -86,9 +92,7 @@ package struct BoardServices {
         let replaced = BrokerFiles.board.paths.filter(system.has).flatMap { path in
             [
                 ServiceFile(path: path + ".old", text: system.read(path), access: .root, effect: .none),
-                ServiceFile(
-                    path: path, text: nil, access: path.hasSuffix(".conf") ? .everybody : .mosquitto,
-                    effect: .restartBroker),
+                BrokerFiles.removal(of: path),
             ]
         }
         let outcome = try ServiceUpdate(system: system, files: replaced + files.files(on: system)).perform(
@@ -126,11 +130,7 @@ package struct BoardServices {
         let isOurs = keepalived.contains(InstalledAddress.keepalivedFile)
         let files =
             keepalived.map { ServiceFile(path: $0, text: nil, effect: isOurs ? .restartKeepalived : .none) }
-            + BrokerFiles.site.paths.map {
-                ServiceFile(
-                    path: $0, text: nil, access: $0.hasSuffix(".conf") ? .everybody : .mosquitto, effect: .restartBroker
-                )
-            }
+            + BrokerFiles.site.paths.map(BrokerFiles.removal)
             + [
                 ServiceFile(
                     path: InstalledAddress.checkFile(in: folder), text: nil, access: .gatewayProgram, effect: .none)

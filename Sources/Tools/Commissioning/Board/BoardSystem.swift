@@ -1,6 +1,7 @@
 import Console
 import Glibc
 import Posix
+import Settings
 
 /// The files and programs of a board, as root uses them to set up other services.
 package struct BoardSystem {
@@ -38,7 +39,8 @@ package struct BoardSystem {
 
     /// Returns when it is durable. The file never has more readers than it will have in the end.
     func write(_ text: String, to path: String, access: Access) throws {
-        let (path, folder) = (place(of: path), place(of: String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])))
+        let path = place(of: path)
+        let folder = Paths.folder(of: path)
         let mask = umask(0o022)
         defer { umask(mask) }
         mkdir(folder, 0o755)

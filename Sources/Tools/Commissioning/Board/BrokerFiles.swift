@@ -48,6 +48,11 @@ struct BrokerFiles {
         ]
     }
 
+    static func removal(of path: String) -> ServiceFile {
+        ServiceFile(
+            path: path, text: nil, access: path.hasSuffix(".conf") ? .everybody : .mosquitto, effect: .restartBroker)
+    }
+
     // MARK: Passwords
 
     /// In plain text, for `mosquitto_passwd -U`.
@@ -93,6 +98,14 @@ struct BrokerFiles {
         }
         // A file of an earlier version lacks the comments.
         return mark + Self.ownPart + own.joined() + Self.endOfOwnPart + Self.linesOfPerson(in: text)
+    }
+
+    /// The filters that Covey's part of an access list closes to sensors.
+    static func deniedTopics(in text: String) -> [String] {
+        guard let start = text.firstRange(of: ownPart), let end = text[start.upperBound...].firstRange(of: endOfOwnPart)
+        else { return [] }
+        return text[start.upperBound..<end.lowerBound].split(separator: "\n").filter { $0.hasPrefix("topic deny ") }
+            .map { String($0.dropFirst("topic deny ".count)) }
     }
 
     /// The lines that no version of Covey has written, each below its user.
