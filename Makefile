@@ -26,7 +26,7 @@ JOBS      := $(shell nproc)
 # Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
 COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)
 
-BUILD_PACKAGES := build-essential libmosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
+BUILD_PACKAGES := build-essential libmosquitto-dev mosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
     libcurl4-openssl-dev libpq-dev librdkafka-dev libsystemd-dev libqrencode-dev tzdata python3
 RUN_PACKAGES   := mosquitto
 # Depends on libgpiod, which the program loads if it has GPIO devices. The package of the library itself is named differently in each Debian
@@ -34,7 +34,8 @@ RUN_PACKAGES   := mosquitto
 GPIO_PACKAGES  := libgpiod-dev
 BENCH_PACKAGES := serf etcd-server iproute2 nftables util-linux
 STORE_PACKAGES := liblmdb0 librocksdb-dev
-ARM64_PACKAGES := mmdebstrap debian-archive-keyring qemu-user-static binutils git
+ARM64_PACKAGES := mmdebstrap debian-archive-keyring qemu-user-static binutils git gcc-aarch64-linux-gnu libc6-dev-arm64-cross \
+    libmosquitto-dev mosquitto-dev
 DEB_PACKAGES   := binutils python3 apt-utils gnupg
 DEB_TEST_PACKAGES := mmdebstrap debian-archive-keyring systemd-container lintian qemu-user-static mosquitto mosquitto-clients \
     iproute2
@@ -47,7 +48,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
+.PHONY: stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
@@ -69,6 +70,7 @@ help:
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
+	@echo "make stamp-events  restarts, kills, power cuts and a partition on a broker with stamps: SHARE=0.1 of a processor (root)"
 	@echo "make modbus-soak  an hour on a Modbus line with late, damaged and missing answers"
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make test-statistics  compares averages and consumption with Home Assistant's; needs micromamba"
@@ -96,12 +98,17 @@ setup-run: setup-build
 setup-test: setup-build
 	$(call apt_install,$(TEST_PACKAGES))
 
+# $(call plugin,FOLDER[,COMPILER]) builds the plugin for mosquitto. Tests, demonstration and packages find it beside the program.
+plugin = mkdir -p "$(1)" && $(or $(2),$(CC)) -O2 -Wall -Wextra -Werror -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIC -shared -s \
+    -Wl,-z,relro,-z,now -o "$(1)/stamps.so.new" Sources/C/MosquittoPlugin/stamps.c && mv "$(1)/stamps.so.new" "$(1)/stamps.so"
+
 build: setup-build
 	$(COMPILE)
 
 run: setup-run
 	$(COMPILE) $(DEMO) --product covey $(QUIETLY)
 	$(COMPILE) $(DEMO) --product covey-demo $(QUIETLY)
+	@$(call plugin,$$($(SWIFT) build $(DEMO) --show-bin-path))
 	@exec "$$($(SWIFT) build $(DEMO) --show-bin-path)/covey-demo"
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
@@ -126,7 +133,8 @@ TESTED := $(CURDIR)/$(BUILD)/whole/debug
 LAB    = env COVEY_CACHE="$(CACHE)" COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_LAB_PYTHON="$(CACHE)/python/bin/python" \
     PYTHONPATH="$(PYTHONPATH)"
 # Package.swift explains COVEY_TARGETS. A selection may need none of the other packages, which SwiftPM remarks on.
-COMPILE_TESTS = $(COMPILE) $(WHOLE) --build-tests $(QUIETLY) -e "/dependency .* is not used by any target/d"
+COMPILE_TESTS = $(COMPILE) $(WHOLE) --build-tests $(QUIETLY) -e "/dependency .* is not used by any target/d" && \
+    $(call plugin,$(TESTED))
 
 test-program: setup-build
 	COVEY_TARGETS=gate $(COMPILE_TESTS)
@@ -215,7 +223,8 @@ board: board-kernel $(if $(PACKAGE),,deb)
 	        first-reading three-commands own-broker power-cut outputs sandbox drivers clock-1970 full-disk cluster site relays \
 	        broker-repair later-years crashes-and-backup && \
 	    if [ -n "$(EARLIER)" ]; then \
-	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade; fi
+	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade && \
+	        $(BOARDS) COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs site-upgrade; fi
 
 SEEDS ?= 1..2000
 
@@ -229,6 +238,11 @@ sim: setup-build
 sim-plant: setup-build
 	$(COMPILE) -c release --product covey-sim
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS)
+
+# Restarts, kills, power cuts and a partition with three gateways on a broker with stamps. With SHARE=0.1 each has a tenth of a processor.
+SHARE ?= 1
+stamp-events: release setup-test
+	$(SUDO) env PYTHONPATH="$(PYTHONPATH)" Tests/Runner/isolate.sh python3 -Bu Tests/Scripts/Tools/stamp_events.py $(BUILD)/covey $(SHARE)
 
 # An hour on a Modbus line with late, damaged and missing answers.
 modbus-soak: test-program lab-python
@@ -267,12 +281,14 @@ reference: setup-build
 release: setup-build
 	$(COMPILE) $(RELEASE) --product covey
 	strip -o $(BUILD)/covey "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
+	$(call plugin,$(BUILD))
 
 # For the boards: needs no Swift on this machine, as it brings Debian's compiler and the boards' libraries (4 GB in the cache folder).
 arm64:
 	$(call apt_install,$(ARM64_PACKAGES))
 	Deploy/arm64/fetch.sh "$(CACHE)/arm64"
 	Deploy/arm64/build.sh "$(CACHE)/arm64" $(BUILD)/arm64 $(SMALL)
+	$(call plugin,$(BUILD)/arm64,aarch64-linux-gnu-gcc)
 	Deploy/arm64/check.sh "$(CACHE)/arm64" $(BUILD)/arm64/covey
 	Deploy/arm64/test.sh "$(CACHE)/arm64"
 
@@ -305,6 +321,8 @@ test-container: $(if $(PACKAGE),,deb)
 install: release
 	$(if $(DESTDIR),,$(call apt_install,$(GPIO_PACKAGES)))
 	install -D -m 755 $(BUILD)/covey $(DESTDIR)$(PREFIX)/bin/covey
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/covey $(BUILD)/stamps.so
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/covey Deploy/install-stamps
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey{,-outputs,-setup}.service Deploy/covey-setup.path
 	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
@@ -321,6 +339,7 @@ install: release
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/covey $(BUILD)/covey.schema.json
 	Deploy/install-manual.sh $(DESTDIR)$(PREFIX)/share/doc/covey
 	@if [ -z "$(DESTDIR)" ]; then systemd-sysusers; systemd-tmpfiles --create; chgrp covey /etc/covey/covey.toml; \
+	    $(PREFIX)/lib/covey/install-stamps; \
 	    udevadm control --reload && udevadm trigger --subsystem-match=gpio; systemctl daemon-reload || true; fi
 
 # Each program starts what it needs, prints its tables and puts them into the page.

@@ -177,20 +177,20 @@ addFolder(
     [
         module("Devices", ["CZlib", "Catalogue", "Environment", "Model"]),
         module("Modbus", ["Catalogue", "Devices", "Model"], small),
-        module("MQTTSession", ["Devices", "Environment"], fast),
+        module("MQTTSession", ["Devices", "Environment", "LogFormat", "Model"], fast),
         module(
             "MQTTLink",
-            ["CMosquitto", "COpenSSL", "Devices", "Environment", "MQTTSession", "Model", "TLS", "Threads"]),
-        module("SharedFeeds", ["Environment", "Model", "Replication"], fast),
+            ["CMosquitto", "COpenSSL", "Devices", "Environment", "LogFormat", "MQTTSession", "Model", "TLS", "Threads"]),
+        module("SharedFeeds", ["Environment", "LogFormat", "Model", "Replication"], fast),
         module("GPIOLines", ["CGPIOD", "Catalogue", "Devices", "Environment", "Model", "Threads"]),
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
         tests(
             "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
         tests("DevicesTests", ["Decoders", "Devices", "Drivers", "Environment", "Model"]),
         tests("ModbusTests", ["Devices", "Environment", "Modbus", "Model"]),
-        tests("MQTTSessionTests", ["Devices", "Environment", "MQTTSession"]),
+        tests("MQTTSessionTests", ["Devices", "Environment", "LogFormat", "MQTTSession", "Model"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
-        tests("SharedFeedsTests", ["Environment", "Model", "SharedFeeds"]),
+        tests("SharedFeedsTests", ["Environment", "LogFormat", "Model", "SharedFeeds"]),
     ])
 
 addFolder(

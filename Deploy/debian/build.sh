@@ -5,6 +5,7 @@
 #
 # NATIVE-PROGRAM runs on this machine and describes its commands, for packages of other architectures.
 # Environment:
+#   PLUGIN                 the plugin for mosquitto; default: stamps.so beside PROGRAM
 #   VERSION                the package's version; default: the program's, with the time of the last change unless the commit's tag is
 #                          vVERSION
 #   SOURCE_DATE_EPOCH      the time of all files; default: that of the last change
@@ -17,6 +18,7 @@ usage="usage: build.sh PROGRAM FOLDER [NATIVE-PROGRAM]"
 program=$(realpath "${1:?$usage}")
 folder=$(realpath "${2:?$usage}")
 native=$(realpath "${3:-$program}")
+plugin=$(realpath -e "${PLUGIN:-${program%/*}/stamps.so}")
 here=$(cd "$(dirname "$0")" && pwd -P)
 cd "$here/../.."
 
@@ -86,6 +88,8 @@ add() {
     install -D -m "${3:-644}" "$1" "$stage/$2"
 }
 add "$program" usr/bin/covey 755
+add "$plugin" usr/lib/covey/stamps.so
+add Deploy/install-stamps usr/lib/covey/install-stamps 755
 add Deploy/covey.service usr/lib/systemd/system/covey.service
 add Deploy/covey-outputs.service usr/lib/systemd/system/covey-outputs.service
 add Deploy/covey-setup.service usr/lib/systemd/system/covey-setup.service

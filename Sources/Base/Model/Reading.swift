@@ -152,10 +152,16 @@ package struct Reading: Hashable, Sendable {
         self.deviceTime = deviceTime
     }
 
-    /// `true` for a value from a device's history that was measured before `other`, and must not replace it as the
-    /// current one.
+    /// `true` for a value from a device's history or a broker's queue that was measured before `other`, and must not replace
+    /// it as the current one.
     package func predates(_ other: Reading) -> Bool {
-        guard let deviceTime, stamp.isEarlier(than: other.stamp) else { return false }
+        guard let deviceTime else {
+            // Smaller differences may come from the ways in which times are estimated.
+            let margin: Int64 = 2_000_000
+            return stamp.uptime.rawValue + margin < other.stamp.uptime.rawValue && stamp.boot == other.stamp.boot
+                && other.quality != .stale
+        }
+        guard stamp.isEarlier(than: other.stamp) else { return false }
         return other.deviceTime.map { deviceTime < $0 } ?? (other.quality != .stale)
     }
 }

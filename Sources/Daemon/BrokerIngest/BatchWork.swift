@@ -3,6 +3,7 @@ import GatewayCore
 import GatewaySetup
 import LogFormat
 import Model
+import RingLog
 import TOMLConfiguration
 
 /// A batch of messages while the devices decode it.
@@ -21,10 +22,13 @@ struct BatchWork: Sendable {
     private var indexes: [DeviceID: Int] = [:]
     /// The readings of each message in the batch, of all its devices.
     private(set) var readings: [[Reading]]
+    /// The stamp of each message, on each route that this gateway processes.
+    var stamps: [[StampMark]]
     var counts: [(device: DeviceID, counts: StreamCounts)] = []
 
     init(messages: Int) {
         readings = Array(repeating: [], count: messages)
+        stamps = Array(repeating: [], count: messages)
     }
 
     mutating func add(_ message: RoutedMessage, at place: Int, for device: DeviceID, configured: DeviceConfiguration) {
@@ -35,6 +39,18 @@ struct BatchWork: Sendable {
         }
         shares[index].messages.append(message)
         shares[index].places.append(place)
+    }
+
+    /// - Parameter mark: Returns the mark of the message with this index.
+    func entries(of broker: String, mark: (Int) -> DeliveryMark?) -> [Entry] {
+        var entries: [Entry] = []
+        entries.reserveCapacity(readings.count)
+        for index in readings.indices {
+            let mark = mark(index)
+            guard !readings[index].isEmpty || mark != nil || !stamps[index].isEmpty else { continue }
+            entries.append(readings[index], mark: mark, stamps: stamps[index], of: broker)
+        }
+        return entries
     }
 
     mutating func countDuplicate(_ device: DeviceID) {

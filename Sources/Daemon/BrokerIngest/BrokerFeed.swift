@@ -35,8 +35,9 @@ actor BrokerFeed {
     private let site: SiteFeed?
     /// Messages that were stored although they may be redeliveries.
     nonisolated let possibleDuplicates = Atomic(0)
-    /// `nil` if no other gateway may read this broker.
-    private nonisolated let reader: SharedReader?
+    private nonisolated let reader: SharedReader
+    /// `true` if other gateways may process messages without stamps.
+    private let sharesGuesses: Bool
     /// Batches that are being processed, those taken over from other gateways included.
     private var deliveries = 0
     private var hasWaitedForAnnouncements = false
@@ -47,7 +48,7 @@ actor BrokerFeed {
     init(
         broker: String, routes: [BrokerRoute], roster: DeviceRegistry, directory: DeviceDirectory,
         gateway: GatewayActor,
-        clock: any Environment.Clock, ownTopics: String, log: LimitedLog, reader: SharedReader?,
+        clock: any Environment.Clock, ownTopics: String, log: LimitedLog, reader: SharedReader,
         discoveryLinks: DiscoveryLinks? = nil, site: SiteFeed? = nil,
         discovered: @escaping @Sendable (Discovery.Find) -> Void
     ) {
@@ -61,6 +62,8 @@ actor BrokerFeed {
         self.ownTopics = ownTopics
         self.log = log
         self.reader = reader
+        // No other gateway has the reports about a former session.
+        sharesGuesses = reader.isShared && broker == reader.name
         self.discoveryLinks = discoveryLinks
         self.site = site
         self.discovered = discovered
@@ -94,83 +97,104 @@ actor BrokerFeed {
         await sessionLoss.withLock { $0.take() }?.value
         if hasReconnected.exchange(false, ordering: .acquiring) { sparkplug.reconnected() }
         await waitForAnnouncements(batch)
-        let stored = await findStored(batch)
+        let usesStamps = batch.messages.contains { $0.stamp != nil } ? await reader.usesStamps : false
+        let stored = await findStored(batch, usesStamps: usesStamps)
         var work = BatchWork(messages: batch.messages.count)
+        let found = await route(batch, stored: stored, usesStamps: usesStamps, &work)
+        let share = await share(found.claims, usesStamps: usesStamps, &work)
+        for (place, rejection) in found.rejections where !share.repeated.contains(place) {
+            reject(rejection, of: Ledger.unrouted, &work)
+            directory.noteUnrouted(batch.messages[place].message, rejection, clock: clock)
+        }
+        for claim in share.claims { add(claim, at: claim.place, &work) }
+        await decode(&work)
+        await commit(work, batch, leaving: share.stoodBy, usesStamps: usesStamps)
+        if let taken = share.taken { await reader.finished(taken) }
+        return true
+    }
+
+    /// Finds the routes and devices of the messages.
+    private func route(_ batch: LinkBatch, stored: Set<Int>, usesStamps: Bool, _ work: inout BatchWork) async -> (
+        claims: [Claim], rejections: [(place: Int, rejection: Rejection)]
+    ) {
+        let needsAnchors = batch.messages.contains { $0.stamp.map { $0.age == nil } ?? false }
+        let anchors = needsAnchors ? await gateway.read { $0.ring.clock.anchors } : []
+        let times = MessageTime.all(of: batch, now: clock.now, stamp: clock.stamp, anchors: anchors)
         var claims: [Claim] = []
         claims.reserveCapacity(batch.messages.count)
+        var rejections: [(place: Int, rejection: Rejection)] = []
         let hasLostAddress = site?.holders.isFormer(broker) ?? false
         for (index, inbound) in batch.messages.enumerated() {
             if inbound.isFurtherCopy || isAnnouncement(inbound.message.topic) { continue }
+            let isStamped = usesStamps && inbound.stamp != nil
+            func claim(_ route: Int, for device: DeviceID?) -> Claim {
+                Claim(inbound: inbound, place: index, time: times[index], route: routes[route], device: device)
+            }
+            func claimStamp(on routes: [Int]) {
+                if isStamped { claims += routes.map { claim($0, for: nil) } }
+            }
             // Routes and Sparkplug's births read the payload before any device does.
             if directory.crashGuard.isSetAside(inbound.message) {
                 reject(.setAside(inbound.message), of: Ledger.unrouted, &work)
+                claimStamp(on: router.routes(matching: inbound.message.topic))
                 continue
             }
             let slot = directory.crashGuard.begin(inbound.message)
             defer { directory.crashGuard.end(slot) }
             let routing = router.route(inbound.message)
+            claimStamp(on: routing.idleRoutes)
             // The sensor has said `Online` at the new broker long before the old one misses it.
             if stored.contains(index) || hasLostAddress && inbound.message.hasWillPayload {
                 work.countDuplicate(routing.targets.first?.device ?? Ledger.unrouted)
+                claimStamp(on: routing.targets.map(\.route))
                 continue
             }
-            for rejection in routing.rejections {
-                reject(rejection, of: Ledger.unrouted, &work)
-                directory.noteUnrouted(inbound.message, rejection, clock: clock)
-            }
+            for rejection in routing.rejections { rejections.append((index, rejection)) }
             for target in routing.targets {
-                claims.append(Claim(place: index, device: target.device, route: routes[target.route]))
+                claims.append(claim(target.route, for: target.device))
                 guard routes[target.route].kind == .sparkplug else { continue }
                 let (decoder, request) = sparkplug.receive(inbound.message, now: clock.now, wall: clock.stamp.wall)
                 claims[claims.count - 1].decoder = decoder
                 if let request { discoveryLinks?.send(request, to: broker) }
-                claims += deaths(after: claims[claims.count - 1])
+                let deaths = deaths(after: target.device, on: routes[target.route])
+                if inbound.stamp != nil {
+                    claims[claims.count - 1].deaths = deaths
+                    continue
+                }
+                for device in deaths {
+                    claims.append(claim(target.route, for: device))
+                    claims[claims.count - 1].decoder = SparkplugHost.offline
+                }
             }
         }
-        let share = await share(claims, batch)
-        let now = (monotonic: clock.now, stamp: clock.stamp)
-        for claim in share.claims {
-            add(
-                batch.messages[claim.place], at: claim.place, for: claim.device, claim.route, claim.decoder,
-                now: now, &work)
-        }
-        await decode(&work)
-        await commit(work, batch, leaving: share.stoodBy)
-        if let taken = share.taken { await reader?.finished(taken) }
-        return true
+        return (claims, rejections)
     }
 
     /// The devices that have died with a Sparkplug node. After a restart they are known only by their names.
-    private func deaths(after node: Claim) -> [Claim] {
+    private func deaths(after node: DeviceID, on route: BrokerRoute) -> [DeviceID] {
         var devices = Set(sparkplug.takeDeaths().flatMap { router.route($0).targets.map(\.device) })
         if sparkplug.lacksDevices {
-            let prefix = node.device.rawValue + "/"
+            let prefix = node.rawValue + "/"
             devices.formUnion(
-                directory.all.filter { $0.entry.pattern == node.route.device.id && $0.id.rawValue.hasPrefix(prefix) }
-                    .map(\.id))
+                directory.all.filter { $0.entry.pattern == route.device.id && $0.id.rawValue.hasPrefix(prefix) }.map(
+                    \.id))
         }
-        return devices.subtracting([node.device]).sorted().map {
-            Claim(place: node.place, device: $0, route: node.route, decoder: SparkplugHost.offline)
-        }
+        return devices.subtracting([node]).sorted()
     }
 
-    /// Processes messages that another gateway should have processed. They have been acknowledged already.
+    /// Processes messages that another gateway should have processed.
     func takeOver(_ taken: BatchID, _ messages: [SharedReader.Shared]) async {
         begin()
         defer { end() }
         var work = BatchWork(messages: messages.count)
-        let now = (monotonic: clock.now, stamp: clock.stamp)
-        for (index, message) in messages.enumerated() {
-            // A reload may have removed the route, but the message was acknowledged when it existed.
-            let standby = message.payload
-            add(standby.inbound, at: index, for: standby.device, standby.route, standby.decoder, now: now, &work)
-        }
+        // A reload may have removed the route, but the message has arrived when it existed.
+        for (index, message) in messages.enumerated() { add(message.payload, at: index, &work) }
         await decode(&work)
-        let entries = work.readings.flatMap([Entry].init(message:))
+        let entries = work.entries(of: reader.name) { _ in nil }
         if !entries.isEmpty || !work.counts.isEmpty {
             await gateway.commit(Submission(entries: entries, counts: work.counts, window: .zero))
         }
-        await reader?.finished(taken)
+        await reader.finished(taken)
     }
 
     /// Topics are subscribed before their announcements are saved. After a crash in between, the broker's queue has messages of devices that are
@@ -197,74 +221,76 @@ actor BrokerFeed {
         waitingForEnd.removeAll()
     }
 
-    /// One message for one device.
-    private struct Claim {
-        let place: Int
-        let device: DeviceID
-        let route: BrokerRoute
-        /// For formats in which earlier messages say how to read this one.
-        var decoder: (any Decoder)?
-    }
-
     /// `true` for topics that this gateway or another one of its cluster publishes.
     private func isAnnouncement(_ topic: String) -> Bool {
         if topic.hasPrefix(ownTopics) || site?.isOwnTopic(topic) ?? false { return true }
-        guard let reader, topic.hasPrefix("covey/") else { return false }
+        guard reader.isShared, topic.hasPrefix("covey/") else { return false }
         let rest = topic.dropFirst("covey/".count)
         return reader.isForeign(String(rest.prefix { $0 != "/" }))
     }
 
-    /// Selects the claims that this gateway processes, and the messages that other gateways process completely.
-    private func share(
-        _ claims: [Claim], _ batch: LinkBatch
-    ) async -> (claims: [Claim], stoodBy: Set<Int>, taken: BatchID?) {
-        guard let reader else { return (claims, [], nil) }
+    /// The part of a batch that this gateway processes. Messages are given by their indexes.
+    private struct Share {
+        var claims: [Claim]
+        /// Other gateways process them completely.
+        var stoodBy: Set<Int> = []
+        /// This gateway has stored them before.
+        var repeated: Set<Int> = []
+        var taken: BatchID?
+    }
+
+    private func share(_ claims: [Claim], usesStamps: Bool, _ work: inout BatchWork) async -> Share {
         // Retained messages are no readings. Each gateway rejects and counts its own.
-        let shared = claims.indices.filter { !batch.messages[claims[$0].place].message.isRetained }
-        guard !shared.isEmpty else { return (claims, [], nil) }
-        let admission = await reader.admit(shared.map { message(claims[$0], batch) })
-        var others: Set<Int> = []
-        for (index, decision) in zip(shared, admission.decisions) where decision != .process { others.insert(index) }
-        let taken = claims.indices.filter { !others.contains($0) }.map { claims[$0] }
-        let stoodBy = Set(others.map { claims[$0].place }).subtracting(taken.map(\.place))
-        for device in Set(others.map { claims[$0].device }) {
-            await directory[device]?.device.activeOnPeer(now: clock.now)
+        let offered = claims.indices.filter { index in
+            let inbound = claims[index].inbound
+            return !inbound.message.isRetained && (sharesGuesses || usesStamps && inbound.stamp != nil)
         }
-        return (taken, stoodBy, admission.taken)
+        guard !offered.isEmpty else { return Share(claims: claims) }
+        let admission = await reader.admit(
+            offered.map { claims[$0].shared(isCompared: reader.isShared, usesStamps: usesStamps) },
+            usesStamps: usesStamps)
+        var share = Share(claims: claims, taken: admission.taken)
+        var others: Set<Int> = []
+        var devicesOnPeers: Set<DeviceID> = []
+        for (index, decision) in zip(offered, admission.decisions) where decision != .process {
+            let claim = claims[index]
+            others.insert(index)
+            if decision == .duplicate, claim.inbound.stamp != nil, claim.inbound.isRedelivery || !reader.isShared {
+                if share.repeated.insert(claim.place).inserted { work.countDuplicate(claim.device ?? Ledger.unrouted) }
+            } else if reader.isShared {
+                devicesOnPeers.formUnion(claim.deaths + [claim.device].compactMap(\.self))
+            }
+        }
+        guard !others.isEmpty else { return share }
+        share.claims = claims.indices.filter { !others.contains($0) }.map { claims[$0] }
+        share.stoodBy = Set(others.map { claims[$0].place }).subtracting(share.claims.map(\.place))
+        for device in devicesOnPeers { await directory[device]?.device.activeOnPeer(now: clock.now) }
+        return share
     }
 
-    private func message(_ claim: Claim, _ batch: LinkBatch) -> SharedReader.Shared {
-        let inbound = batch.messages[claim.place]
-        let message = inbound.message
-        return SharedReader.Shared(
-            route: claim.route.shared, topic: message.topic.stableHash, hash: message.deliveryHash,
-            bytes: message.topic.utf8.count + message.payload.count, arrival: inbound.arrival,
-            messageID: inbound.messageID, isRedelivery: inbound.isRedelivery, wasInFlight: inbound.wasInFlight,
-            isQueued: inbound.isQueued,
-            payload: StandbyMessage(inbound: inbound, device: claim.device, route: claim.route, decoder: claim.decoder))
-    }
-
-    private func add(
-        _ inbound: InboundMessage, at place: Int, for device: DeviceID, _ route: BrokerRoute, _ decoder: (any Decoder)?,
-        now: (monotonic: MonotonicInstant, stamp: Stamp), _ work: inout BatchWork
-    ) {
+    private func add(_ claim: Claim, at place: Int, _ work: inout BatchWork) {
+        if let mark = claim.mark { work.stamps[place].append(mark) }
+        guard let device = claim.device else { return }
+        let (inbound, route) = (claim.inbound, claim.route)
         guard inbound.oversize == 0 else {
             let detail =
                 "\(inbound.message.topic): \(inbound.oversize) bytes, at most \(Limits.payloadBytes) are taken"
             return reject(Rejection(.tooLarge, detail), of: device, &work)
         }
-        let age = Microseconds(inbound.arrival.duration(to: now.monotonic).nanoseconds / 1000)
-        let message = RoutedMessage(
-            message: inbound.message, decoder: decoder ?? route.decoder,
-            stamp: now.stamp.earlier(by: age),
-            isQueued: inbound.isQueued, rules: route.device.rules)
-        work.add(message, at: place, for: device, configured: route.device)
+        func add(for device: DeviceID, _ decoder: any Decoder) {
+            let message = RoutedMessage(
+                message: inbound.message, decoder: decoder, stamp: claim.time.stamp, isQueued: claim.time.isQueued,
+                delay: claim.time.delay, rules: route.device.rules)
+            work.add(message, at: place, for: device, configured: route.device)
+        }
+        add(for: device, claim.decoder ?? route.decoder)
+        for device in claim.deaths { add(for: device, SparkplugHost.offline) }
     }
 
-    /// The indexes of messages that are stored already.
-    private func findStored(_ batch: LinkBatch) async -> Set<Int> {
+    /// The indexes of messages that seem to be stored already. Stamps need no such guess.
+    private func findStored(_ batch: LinkBatch, usesStamps: Bool) async -> Set<Int> {
         var suspects = StoredMessages()
-        for (place, inbound) in batch.messages.enumerated() {
+        for (place, inbound) in batch.messages.enumerated() where !usesStamps || inbound.stamp == nil {
             suspects.add(
                 at: place, messageID: inbound.messageID, qos: inbound.qos, isRedelivery: inbound.isRedelivery,
                 isQueued: inbound.isQueued, hasRestartedID: inbound.hasRestartedID,
@@ -294,20 +320,18 @@ actor BrokerFeed {
     }
 
     /// - Parameter others: The indexes of messages that other gateways process. They get no marks here.
-    private func commit(_ work: BatchWork, _ batch: LinkBatch, leaving others: Set<Int>) async {
-        let (broker, readings, counts) = (broker, work.readings, work.counts)
-        let marks = batch.messages.map { ($0.messageID, $0.message.deliveryHash, $0.qos) }
-        await gateway.commit { core in
+    private func commit(_ work: BatchWork, _ batch: LinkBatch, leaving others: Set<Int>, usesStamps: Bool) async {
+        let marks: [(id: UInt16, hash: UInt64)?] = batch.messages.enumerated().map { index, inbound in
+            // QoS 0 has no acknowledgements, and so no redeliveries.
+            guard inbound.qos > 0, !others.contains(index), !usesStamps || inbound.stamp == nil else { return nil }
+            return (inbound.messageID, inbound.message.deliveryHash)
+        }
+        await gateway.commit { [broker, name = reader.name] core in
             let session = core.session(of: broker)
-            var entries: [Entry] = []
-            entries.reserveCapacity(marks.count)
-            for (index, (id, hash, qos)) in marks.enumerated() {
-                // QoS 0 has no acknowledgements, and so no redeliveries.
-                let mark =
-                    qos > 0 && !others.contains(index) ? DeliveryMark(session: session, message: id, hash: hash) : nil
-                if !readings[index].isEmpty || mark != nil { entries.append(readings[index], mark: mark) }
+            let entries = work.entries(of: name) {
+                marks[$0].map { DeliveryMark(session: session, message: $0.id, hash: $0.hash) }
             }
-            return Submission(entries: entries, counts: counts, window: .zero)
+            return Submission(entries: entries, counts: work.counts, window: .zero)
         }
     }
 

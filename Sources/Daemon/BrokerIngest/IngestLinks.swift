@@ -10,7 +10,8 @@ import Logging
 package import MQTTLink
 import Membership
 import Model
-import SharedFeeds
+import Posix
+package import SharedFeeds
 import Synchronization
 package import TOMLConfiguration
 
@@ -65,7 +66,8 @@ package final class IngestLinks: Sendable {
         let feed: BrokerFeed
         let link: IngestLink
         let routes: CurrentRoutes
-        let reader: SharedReader?
+        let reader: SharedReader
+        /// As configured. A gateway without a cluster shares nothing all the same.
         let isShared: Bool
     }
 
@@ -113,11 +115,15 @@ package final class IngestLinks: Sendable {
             let routes = try context.routes(from: broker.name, in: configuration)
             guard configuration.reads(from: broker.name) else { continue }
             let held = await memory.exchange(broker.name, for: routes.subscriptions)
-            entries[broker.name] = await Self.entry(broker, routes, held: held, configuration, context)
-            guard let client = await memory.formerClient(of: broker) else { continue }
+            let entry = await Self.entry(broker, routes, held: held, configuration, context)
+            entries[broker.name] = entry
+            let place = CardPlace.of(dataDirectory: configuration.gateway.dataDirectory)
+            guard let client = await memory.formerClient(of: broker, at: place) else { continue }
             formerSessions.append(
-                await Self.formerSession(broker, client, routes, held: held, configuration, context) {
-                    await memory.storeClient(of: broker)
+                await Self.formerSession(
+                    broker, client, routes, held: held, reader: entry.reader, configuration, context
+                ) {
+                    await memory.storeClient(of: broker, at: place)
                 })
         }
         self.entries = Mutex(entries)
@@ -138,7 +144,11 @@ package final class IngestLinks: Sendable {
 
     package func remove(_ broker: String) async {
         let old = entries.withLock { $0.removeValue(forKey: broker) }
-        if let reader = old?.reader { await context.sharing?.remove(reader) }
+        if let reader = old?.reader { await retire(reader) }
+    }
+
+    private func retire(_ reader: SharedReader) async {
+        if reader.isShared { await context.sharing?.remove(reader) } else { await reader.retire() }
     }
 
     /// The link was stopped. Other gateways process the broker's messages now.
@@ -147,17 +157,21 @@ package final class IngestLinks: Sendable {
     /// Ends all takeovers for a gateway that leaves, as peers would rely on readings that leave with it. Returns when the last messages are durable.
     package func endSharing() async {
         for entry in entries.withLock({ Array($0.values) }) {
-            guard let reader = entry.reader else { continue }
-            await context.sharing?.remove(reader)
+            guard entry.reader.isShared else { continue }
+            await retire(entry.reader)
             await entry.feed.waitUntilIdle()
         }
     }
 
     /// The readers of shared brokers, sorted by the broker's name.
     package var readers: [(name: String, reader: SharedReader)] {
-        entries.withLock { entries in
-            entries.compactMap { name, entry in entry.reader.map { (name: name, reader: $0) } }
-        }.sorted { $0.name < $1.name }
+        entries.withLock { $0.map { (name: $0.key, reader: $0.value.reader) } }.filter(\.reader.isShared).sorted {
+            $0.name < $1.name
+        }
+    }
+
+    package func stampStatus(_ broker: String) async -> StampStatus {
+        await entries.withLock { $0[broker]?.reader }?.stampStatus ?? StampStatus()
     }
 
     /// Applies a new configuration to the link of `broker`. Messages that are being processed use the old routes.
@@ -186,7 +200,7 @@ package final class IngestLinks: Sendable {
         }
         if !isUrgent { _ = await memory.exchange(broker.name, for: routes.subscriptions) }
         // In this order, no part gets a message of a route that it does not know.
-        await old.reader?.setRoutes(routes.map(\.shared))
+        await old.reader.setRoutes(routes.map(\.shared))
         await old.feed.setRoutes(routes)
         old.routes.value = routes
         old.link.setFilters(routes.subscriptions)
@@ -204,7 +218,7 @@ package final class IngestLinks: Sendable {
     /// `true` if the id of a shared broker has changed since the connection was made. A broker on a loopback address is identified by the address of
     /// its gateway, which may change, or arrive long after the start.
     package func hasMoved(_ broker: BrokerConfiguration) -> Bool {
-        guard let reader = entries.withLock({ $0[broker.name]?.reader }) else { return false }
+        guard let reader = entries.withLock({ $0[broker.name]?.reader }), reader.isShared else { return false }
         return context.sharing?.id(of: broker, node: reader.node) != reader.id
     }
 
@@ -213,36 +227,33 @@ package final class IngestLinks: Sendable {
         _ broker: BrokerConfiguration, _ routes: [BrokerRoute], held: [String], reader former: SharedReader? = nil,
         _ configuration: GatewayConfiguration, _ shared: Context
     ) async -> Entry {
-        var added: SharedReader?
-        if former == nil, broker.shared { added = await shared.sharing?.add(broker, routes: routes.map(\.shared)) }
         await former?.setRoutes(routes.map(\.shared))
-        let reader = former ?? added
+        let reader = if let former { former } else { await shared.makeReader(of: broker, routes: routes.map(\.shared)) }
         let settings = configuration.ingestSettings(of: broker)
-        await reader?.setCommitWindow(settings.effectiveCommitWindow)
+        await reader.setCommitWindow(settings.effectiveCommitWindow)
         let feed = BrokerFeed(
             broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
             gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
             reader: reader, discoveryLinks: shared.discoveryLinks, site: shared.site, discovered: shared.discovered)
-        if let reader {
-            await shared.sharing?.begin(reader) { await feed.takeOver($0, $1) }
-        }
+        await reader.begin { await feed.takeOver($0, $1) }
         let current = CurrentRoutes(routes)
         let tell = shared.events(broker.name) { feed.sessionLost() }
         let link = IngestLink(
             settings: settings, filters: routes.subscriptions,
             held: held, seed: shared.seed, away: shared.away,
             // They show the rules whether a change was missed.
-            repeatsRetained: configuration.monitoring.hasRules,
+            repeatsRetained: configuration.monitoring.hasRules, gate: reader.gate,
             events: { event in
                 tell(event)
                 switch event {
-                case .resolved(let addresses): reader?.link(.resolved(addresses))
+                case .resolved(let addresses): reader.link(.resolved(addresses))
                 case .connected(let sessionPresent, _):
                     feed.reconnected()
-                    reader?.link(.up(hasSession: sessionPresent))
-                case .disconnected: reader?.link(.down)
-                case .refused(let filter, _): reader?.link(.refused(current.subscribed(by: filter)))
-                case .subscribed(let filter, _): reader?.link(.granted(current.subscribed(by: filter)))
+                    reader.link(.up(hasSession: sessionPresent))
+                case .disconnected: reader.link(.down)
+                case .refused(let filter, _): reader.link(.refused(current.subscribed(by: filter)))
+                case .subscribed(let filter, _): reader.link(.granted(current.subscribed(by: filter)))
+                case .stamps(let support): reader.link(.stamps(support))
                 default: break
                 }
             },
@@ -251,50 +262,70 @@ package final class IngestLinks: Sendable {
     }
 
     private static func formerSession(
-        _ broker: BrokerConfiguration, _ client: String, _ routes: [BrokerRoute], held: [String],
-        _ configuration: GatewayConfiguration, _ shared: Context, finished: @escaping @Sendable () async -> Void
+        _ broker: BrokerConfiguration, _ client: SubscriptionMemory.FormerClient, _ routes: [BrokerRoute],
+        held: [String],
+        reader: SharedReader, _ configuration: GatewayConfiguration, _ shared: Context,
+        finished: @escaping @Sendable () async -> Void
     ) async -> FormerSession {
-        let name = "\(broker.name)/\(client)"
+        let name = "\(broker.name)/\(client.id)"
         // The session has message ids of its own, so the core treats it as another broker.
         let feed = BrokerFeed(
             broker: name, routes: routes, roster: shared.roster, directory: shared.directory, gateway: shared.gateway,
-            clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log, reader: nil,
+            clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log, reader: reader,
             discovered: shared.discovered)
-        var settings = configuration.ingestSettings(of: broker)
+        let present = configuration.ingestSettings(of: broker)
+        var settings = present
         settings.name = name
-        settings.clientID = client
+        settings.clientID = client.id
         settings.silentAlarm = nil
         let link = IngestLink(
-            settings: settings, filters: [], held: held, seed: shared.seed &+ 2, away: shared.away,
+            settings: settings, filters: [], held: held, seed: shared.seed &+ 2, away: shared.away, gate: reader.gate,
             events: { [log = shared.log] event in
                 guard case .connected(true, _) = event else { return }
                 log.line(
                     .notice, source: name,
-                    "broker \(broker.name): reading the messages that were kept for the former client id \(client)")
+                    "broker \(broker.name): reading the messages that were kept for the former client id \(client.id)")
             },
             deliver: { await feed.deliver($0) })
         let node = await shared.gateway.read { $0.identity?.node }
-        let isForeign: @Sendable () async -> Bool = { [gateway = shared.gateway, log = shared.log] in
-            // Of two gateways with one node id, the one that started later changes it. That may be the original.
-            let isForeign = await gateway.read { core in
-                core.identity?.node != node
-                    || core.peers.contains { $0.state == .alive && "covey-\($0.identity.name)" == client }
-            }
-            if isForeign {
-                log.line(
-                    .notice, source: name,
-                    "broker \(broker.name): skipping the session of the former client id \(client): another gateway uses it"
-                )
-            }
-            return isForeign
-        }
+        let formerName = client.id.hasPrefix("covey-") ? String(client.id.dropFirst("covey-".count)) : nil
         return FormerSession(
-            broker: name, link: link, clock: shared.clock, isInCluster: node != nil, isForeign: isForeign,
-            finished: finished)
+            broker: name, link: link, clock: shared.clock, isInCluster: node != nil,
+            isOfOtherPlace: client.isOfOtherPlace,
+            isOfPeer: { [gateway = shared.gateway] in
+                // Of two gateways with one node id, the one that started later changes it. That may be the original.
+                await gateway.read { core in
+                    core.identity?.node != node
+                        || core.peers.contains { $0.state == .alive && $0.identity.name == formerName }
+                }
+            },
+            isOnline: {
+                guard let formerName, formerName != configuration.gateway.name else { return false }
+                var settings = present
+                settings.clientID += "-former"
+                let presence = LocalTopics.presence(formerName)
+                return await settings.retainedMessage(presence.topic) == presence.online
+            },
+            finished: { [log = shared.log] reason in
+                if let reason {
+                    log.line(
+                        .notice, source: name,
+                        "broker \(broker.name): skipping the session of the former client id \(client.id): \(reason)")
+                }
+                await finished()
+            })
     }
 }
 
 extension IngestLinks.Context {
+    fileprivate func makeReader(of broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader {
+        if broker.shared, let reader = await sharing?.add(broker, routes: routes) { return reader }
+        return await SharedReader(
+            broker, node: NodeID(high: 0, low: 0), routes: routes, settings: SharedFeedSettings(), gateway: gateway,
+            clock: clock,
+            locate: nil)
+    }
+
     fileprivate func routes(from broker: String, in configuration: GatewayConfiguration) throws -> [BrokerRoute] {
         try configuration.routes(from: broker) {
             discoveryLinks?.catalog($0, at: BrokerConfiguration.feed(of: broker)).feeds ?? []

@@ -37,6 +37,9 @@ extension LimitedLog {
                     .notice, source: "broker \(name) expiry",
                     "broker \(name): it keeps messages for a gateway that is away for \(granted.text) at most, less than session_expiry"
                 )
+            case .stamps(let support):
+                guard support == .verified else { break }
+                self.line(.info, source: "broker \(name) stamps", "broker \(name): its messages have stamps")
             case .subscribed(let filter, let qos):
                 self.line(
                     .info, source: "broker \(name) subscribed \(filter)",

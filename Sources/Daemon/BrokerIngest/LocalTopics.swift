@@ -31,11 +31,7 @@ package struct LocalTopics: Sendable {
         guard !links.isEmpty else { return }
         var newest: [Series: Reading] = [:]
         for reading in readings.lazy.map(\.reading) where !reading.series.isDownsampled {
-            if reading.deviceTime != nil, let current = latest.reading(of: reading.series),
-                reading.predates(current.reading)
-            {
-                continue
-            }
+            if let current = latest.reading(of: reading.series), reading.predates(current.reading) { continue }
             newest[reading.series] = reading
         }
         for (series, reading) in newest.sorted(by: { $0.key < $1.key }) {

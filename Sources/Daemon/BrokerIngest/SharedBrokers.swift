@@ -57,7 +57,9 @@ package final class SharedBrokers: Sendable {
     package func add(_ broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader? {
         guard let node = await gateway.read({ $0.cluster?.node }) else { return nil }
         let id = id(of: broker, node: node)
-        let reader = SharedReader(node: node, routes: routes, settings: settings, gateway: gateway, clock: clock) {
+        let reader = await SharedReader(
+            broker, node: node, routes: routes, settings: settings, gateway: gateway, clock: clock
+        ) {
             [host, interfaces] in
             Self.locate(broker, id: id, resolved: $0, machine: [host() ?? node.description] + interfaces())
         }
@@ -67,11 +69,6 @@ package final class SharedBrokers: Sendable {
             return true
         }
         return isNew ? reader : nil
-    }
-
-    package func begin(_ reader: SharedReader, takeover: @escaping SharedReader.Takeover) async {
-        guard let view = await gateway.read({ $0.cluster?.brokerView }) else { return }
-        await reader.begin(view, takeover: takeover)
     }
 
     package func remove(_ reader: SharedReader) async {

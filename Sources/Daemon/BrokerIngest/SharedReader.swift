@@ -3,30 +3,27 @@ import Environment
 import GatewayCore
 import GatewayRuntime
 import GatewaySetup
+import LogFormat
 import MQTTLink
 import MQTTSession
 package import Model
 package import SharedFeeds
 import Synchronization
+import TOMLConfiguration
 
-/// A message that another gateway should process, kept here until it has done so.
-package struct StandbyMessage: Sendable {
-    let inbound: InboundMessage
-    let device: DeviceID
-    let route: BrokerRoute
-    /// Replaces that of its route.
-    var decoder: (any Devices.Decoder)?
-}
-
-/// The shell of ``SharedBroker``, for one broker that other gateways of the cluster may read as well.
+/// The shell of ``SharedBroker``. Each broker has one, also if no other gateway may read it.
 package actor SharedReader {
-    package typealias Shared = SharedMessage<StandbyMessage>
+    package typealias Shared = SharedMessage<Claim>
     package typealias Takeover = @Sendable (BatchID, [Shared]) async -> Void
 
     nonisolated let id: BrokerID
+    /// That of the broker in the configuration.
+    nonisolated let name: String
     /// The node id of this gateway when the reader was made.
     nonisolated let node: NodeID
-    private var broker: SharedBroker<StandbyMessage>
+    nonisolated let isShared: Bool
+    nonisolated let gate = AcknowledgementGate()
+    private var broker: SharedBroker<Claim>
     private let gateway: GatewayActor
     private let clock: any Environment.Clock
     private let locate: @Sendable ([String]) -> BrokerLocation
@@ -55,31 +52,37 @@ package actor SharedReader {
         case down
         case refused([RouteID])
         case granted([RouteID])
+        case stamps(StampSupport)
     }
 
-    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses.
+    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses; `nil` if it is not shared.
     init(
-        node: NodeID, routes: [SharedRoute], settings: SharedFeedSettings, gateway: GatewayActor,
-        clock: any Environment.Clock,
-        locate: @escaping @Sendable ([String]) -> BrokerLocation
-    ) {
+        _ configured: BrokerConfiguration, node: NodeID, routes: [SharedRoute], settings: SharedFeedSettings,
+        gateway: GatewayActor,
+        clock: any Environment.Clock, locate: (@Sendable ([String]) -> BrokerLocation)?
+    ) async {
         self.node = node
         self.gateway = gateway
         self.clock = clock
-        self.locate = locate
-        var broker = SharedBroker<StandbyMessage>(
-            location: locate([]), node: node, reporter: Self.randomNumber(), settings: settings)
-        // Returns no directives before there is a connection.
-        _ = broker.step(.routes(routes), now: clock.now)
-        self.broker = broker
+        name = configured.name
+        isShared = locate != nil
+        let nowhere = BrokerLocation(id: BrokerID(host: "", port: 0), text: "", port: 0, usesTLS: false)
+        self.locate = locate ?? { _ in nowhere }
+        var settings = settings
+        settings.sessionExpiry = configured.sessionExpiry
+        broker = SharedBroker(
+            location: self.locate([]), node: node, reporter: Self.randomNumber(), isShared: isShared,
+            saved: await gateway.read { $0.savedStamps(of: configured.name) }, settings: settings)
         id = broker.id
+        step(.routes(routes))
     }
 
     private static func randomNumber() -> UInt64 { .random(in: .min ... .max) }
 
     /// - Parameter takeover: Processes messages that other gateways did not.
-    func begin(_ view: BrokerView, takeover: @escaping Takeover) async {
+    func begin(takeover: @escaping Takeover) async {
         self.takeover = takeover
+        guard isShared, let view = await gateway.read({ $0.cluster?.brokerView }) else { return }
         step(.located(broker.location))
         await receive(.view(view))
     }
@@ -105,19 +108,34 @@ package actor SharedReader {
             case .down: step(.linkDown)
             case .refused(let routes): step(.refused(routes))
             case .granted(let routes): step(.granted(routes))
+            case .stamps(let support): step(.canReadStamps(support != .unverified && support != .oldProtocol))
+            }
+        }
+    }
+
+    /// `true` if stamps decide about the messages that have one. Returns once the other gateways are found.
+    var usesStamps: Bool {
+        get async {
+            applyLinkEvents()
+            while true {
+                if let usesStamps = broker.usesStamps { return usesStamps }
+                guard !isRetired else { return false }
+                broker.noteWait(now: clock.now)
+                await withCheckedContinuation { waiting.append($0) }
             }
         }
     }
 
     /// Returns once the feed has decided which gateway processes each message.
-    func admit(_ messages: [Shared]) async -> (decisions: [SharedDecision], taken: BatchID?) {
+    func admit(_ messages: [Shared], usesStamps: Bool) async -> (decisions: [SharedDecision], taken: BatchID?) {
         // The connection on which the messages arrived must be known first.
         applyLinkEvents()
         while true {
-            if let admission = broker.admit(messages, now: clock.now) {
+            if let admission = broker.admit(messages, usesStamps: usesStamps, now: clock.now) {
+                gate.isOpen = broker.mayAcknowledge
                 scheduleWake()
                 for (message, decision) in zip(messages, admission.decisions) where decision == .standBy {
-                    elsewhere[message.payload.device] = (message.route, message.topic)
+                    if let device = message.payload.device { elsewhere[device] = (message.route, message.topic) }
                 }
                 return admission
             }
@@ -137,6 +155,7 @@ package actor SharedReader {
         applyLinkEvents()
         step(.linkDown)
         await perform(.stopping)
+        while broker.isFinishing, !isRetired { await withCheckedContinuation { waiting.append($0) } }
         await taking?.value
     }
 
@@ -154,7 +173,7 @@ package actor SharedReader {
         waker?.cancel()
         wakeWaiters()
         await taking?.value
-        outgoing += broker.withdrawal.compactMap(\.coreEvent)
+        outgoing += broker.withdrawal.compactMap { $0.coreEvent(broker: name) }
         await flush()
     }
 
@@ -172,6 +191,8 @@ package actor SharedReader {
 
     package var status: SharedFeedStatus { broker.status }
 
+    package var stampStatus: StampStatus { broker.stampStatus }
+
     /// The other gateways that process messages which arrived here too, by device.
     package var owners: [DeviceID: NodeID] {
         elsewhere.compactMapValues { broker.owner($0.route, $0.topic) }
@@ -188,8 +209,9 @@ package actor SharedReader {
         guard !isRetired else { return }
         for directive in broker.step(event, now: clock.now) {
             if case .process(let id, let messages) = directive { toTake.append((id, messages)) }
-            if let event = directive.coreEvent { outgoing.append(event) }
+            if let event = directive.coreEvent(broker: name) { outgoing.append(event) }
         }
+        gate.isOpen = broker.mayAcknowledge
         scheduleWake()
         wakeWaiters()
         takeOver()

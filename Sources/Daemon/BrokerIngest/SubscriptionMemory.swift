@@ -33,20 +33,31 @@ package struct SubscriptionMemory: Sendable {
         }
     }
 
-    /// The earlier client id under which the broker may still keep messages; `nil` if there is none.
-    func formerClient(of broker: BrokerConfiguration) async -> String? {
+    /// An earlier client id, under which the broker may still keep messages.
+    struct FormerClient {
+        let id: String
+        /// `false` also if that is not known.
+        let isOfOtherPlace: Bool
+    }
+
+    /// - Parameter place: See ``CardPlace``.
+    func formerClient(of broker: BrokerConfiguration, at place: String) async -> FormerClient? {
         let known = try? await store.text(for: "client/" + broker.name, in: .identity)
-        let parts = (known ?? nil)?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
-        if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID { return parts[1] }
-        if parts.isEmpty || parts[0] != "\(broker.address)" { await storeClient(of: broker) }
+        let knownPlace = try? await store.text(for: "client-place/" + broker.name, in: .identity)
+        let parts = known?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
+        if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID {
+            return FormerClient(id: parts[1], isOfOtherPlace: knownPlace ?? place != place)
+        }
+        if parts.first != "\(broker.address)" || knownPlace != place { await storeClient(of: broker, at: place) }
         return nil
     }
 
     /// Saves the present client id.
-    func storeClient(of broker: BrokerConfiguration) async {
+    func storeClient(of broker: BrokerConfiguration, at place: String) async {
         do {
             try await store.put(
                 text: "\(broker.address) \(broker.clientID)", for: "client/" + broker.name, in: .identity)
+            try await store.put(text: place, for: "client-place/" + broker.name, in: .identity)
         } catch {
             logger.warning("broker \(broker.name): the client id could not be saved: \(error.message)")
         }

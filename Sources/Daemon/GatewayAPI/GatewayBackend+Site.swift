@@ -27,9 +27,12 @@ extension GatewayBackend {
         return pollers
     }
 
-    func brokerDocument(_ name: String, _ status: LinkStatus, shared: SharedBrokerDocument?) -> BrokerDocument {
+    func brokerDocument(_ name: String, _ status: LinkStatus, shared: SharedBrokerDocument?, stamps: StampsDocument)
+        -> BrokerDocument
+    {
         var document = BrokerDocument(
-            name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared)
+            name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared, stamps: stamps
+        )
         guard let broker = parts.live.current.brokers.first(where: { $0.name == name }), broker.siteAddress != nil
         else {
             return document

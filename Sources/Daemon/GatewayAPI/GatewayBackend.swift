@@ -216,6 +216,11 @@ package struct GatewayBackend: ControlBackend {
         for (name, reader) in parts.ingestLinks.readers {
             shared[name] = SharedBrokerDocument(await reader.status, core: core)
         }
+        var brokers: [BrokerDocument] = []
+        for (name, status) in links {
+            let stamps = StampsDocument(status.stamps, await parts.ingestLinks.stampStatus(name), core: core)
+            brokers.append(brokerDocument(name, status, shared: shared[name], stamps: stamps))
+        }
         var devices = DeviceFaults()
         let entries = parts.directory.all
         // The gateway that polls a device now reports its faults.
@@ -245,7 +250,7 @@ package struct GatewayBackend: ControlBackend {
             uptime: uptime, process: parts.crashes.history, core: core,
             cardBytesPerDay: parts.card.bytesPerDay(uptime: uptime, once: core.ring.zeroBytes), commitAge: age,
             tree: tree,
-            brokers: links.map { name, status in brokerDocument(name, status, shared: shared[name]) },
+            brokers: brokers,
             devices: devices, uploads: parts.context.uploads.documents(of: configuration.current.uploads, now: now),
             cluster: parts.peerLink.map { link in
                 ClusterDocument(

@@ -68,6 +68,7 @@ extension GatewayCore {
             }
         }
         forgetOldMarks()
+        restoreSubscriptions()
         countSince(since, positions, disk: disk)
     }
 

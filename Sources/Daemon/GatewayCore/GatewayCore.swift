@@ -134,6 +134,7 @@ package struct GatewayCore: Sendable {
         case .sinkAdded(let setup, let id): addSink(setup, id: id, now: now)
         case .sinkRemoved(let index): removeSink(at: index, now: now)
         case .sessionLost(let broker): loseSession(of: broker, now: now)
+        case .stamps(let update, let broker): save(update, of: broker, now: now)
         case .readCompleted(let result): readCompleted(result, now: now)
         case .repair: orderRepair(now: now)
         case .stopping: isStopping = true

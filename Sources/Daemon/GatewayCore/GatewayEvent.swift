@@ -67,6 +67,8 @@ package enum GatewayEvent: Sendable {
     case sinkRemoved(Int)
     /// A broker has lost the session of this gateway, so its message ids begin anew.
     case sessionLost(String)
+    /// The reader of a broker has news about its stamps.
+    case stamps(StampUpdate, broker: String)
     /// From a peer, or from anyone who pretends to be one.
     case datagram([UInt8], from: PeerAddress)
     /// The next message on a stream of that peer, complete and in order.

@@ -10,16 +10,21 @@ package struct BrokerDocument: Sendable {
     let possibleDuplicates: Int
     /// `nil` if no other gateway may read the broker.
     package let shared: SharedBrokerDocument?
+    let stamps: StampsDocument
     /// `true` for a broker of the site that has no sensors now, and so is silent.
     package var isStandby = false
     /// `true` for the broker of a board that is away. That has a condition of its own.
     package var isAway = false
 
-    package init(_ name: String, _ link: LinkStatus, possibleDuplicates: Int, shared: SharedBrokerDocument?) {
+    package init(
+        _ name: String, _ link: LinkStatus, possibleDuplicates: Int, shared: SharedBrokerDocument?,
+        stamps: StampsDocument
+    ) {
         self.name = name
         self.link = link
         self.possibleDuplicates = possibleDuplicates
         self.shared = shared
+        self.stamps = stamps
     }
 
     /// How long it has been connected without a message, once that is longer than the configured alarm.
@@ -43,7 +48,7 @@ package struct BrokerDocument: Sendable {
             let text = "broker \(name) is connected, but there was no message for \(filters) in \(silence.text)"
             conditions.append(Condition(.brokerSilent, name, text))
         }
-        return conditions + (shared?.conditions(broker: name) ?? [])
+        return conditions + stamps.conditions(broker: name) + (shared?.conditions(broker: name) ?? [])
     }
 
     func write(to json: inout JSONWriter, now: MonotonicInstant) {
@@ -68,6 +73,8 @@ package struct BrokerDocument: Sendable {
                     }
                 }
             }
+            json.key("stamps")
+            stamps.write(to: &json)
             json.key("shared")
             if let shared { shared.write(to: &json, broker: name) } else { json.null() }
         }

@@ -75,7 +75,8 @@ package final class StatusDocument: Sendable {
         let present = presentConditions + references
         let own = monitor.history.withLock { history in
             let losses = history.losses(
-                of: core, monitoring: monitoring, lastRejections: devices.lastRejections, reported: devices.reported,
+                of: core, brokers: brokers, monitoring: monitoring, lastRejections: devices.lastRejections,
+                reported: devices.reported,
                 now: now)
             let all = history.date(present + losses, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }

@@ -1,5 +1,7 @@
 package import Devices
 package import Environment
+import LogFormat
+package import MQTTSession
 package import Model
 
 /// One message from the broker.
@@ -25,6 +27,21 @@ package struct InboundMessage: Sendable {
     package let arrival: MonotonicInstant
     /// The broker has, or may have, sent it on an earlier connection, even if it was not delivered from there.
     package var wasInFlight = false
+    /// `nil` unless the broker's plugin has stamped it.
+    package var stamp: ReceivedStamp?
+    var claimedStamp: ClaimedStamp?
+}
+
+/// Whether the messages of a link have stamps.
+package enum StampSupport: Hashable, Sendable {
+    /// No message has arrived yet.
+    case unknown
+    case absent
+    case verified
+    /// They have stamps, but the link cannot read the notice of the plugin.
+    case unverified
+    /// The connection uses MQTT 3.1.1, which has no place for them.
+    case oldProtocol
 }
 
 /// Messages that are committed and then acknowledged together, in the order of arrival.
@@ -47,6 +64,8 @@ package enum LinkEvent: Hashable, Sendable {
     case sessionForgotten
     /// The broker keeps the session and its queued messages for a shorter time than requested.
     case sessionShortened(Duration)
+    /// Reported when it changes, before the messages that it concerns are delivered.
+    case stamps(StampSupport)
     case subscribed(filter: String, qos: Int)
     case refused(filter: String, reason: String)
     /// Connected, but without a message for this long. Reported once per silence.
@@ -68,6 +87,7 @@ package struct LinkStatus: Sendable {
     package internal(set) var since: MonotonicInstant?
     package internal(set) var version: MQTTVersion?
     package internal(set) var isSessionPresent = false
+    package internal(set) var stamps = StampSupport.unknown
     /// Successful connections.
     package internal(set) var connects: UInt64 = 0
     /// Failed attempts and lost connections.

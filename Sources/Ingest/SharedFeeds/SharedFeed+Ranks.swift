@@ -13,46 +13,19 @@ extension SharedFeed {
         case wait
     }
 
-    /// Decides about a message that has just arrived.
-    func verdict(_ message: SharedMessage<Payload>) -> Verdict {
-        let verdict = verdict(message.route, message.topic)
-        guard verdict == .standBy, !seen.contains(message) else { return verdict }
-        if isConfirmed { return mayBeUnread(message) ? .process : .standBy }
-        guard hasAllReports, !isAboutToOwn(message) else { return .wait }
-        // The message came here before and was not acknowledged. If this gateway was its owner, others may have
-        // forgotten the message.
-        if message.isRedelivery, !hasCoveringPeer(message.route), !isKeptForBetterRank(message) { return .process }
-        return isBackedByPeers ? .standBy : .wait
+    /// Who processes a stamped message.
+    enum Owner {
+        case thisGateway
+        /// Another gateway, or this one once the others have handed over.
+        case peer
+        /// No gateway reads the route now.
+        case nobody
     }
 
-    /// `true` if this gateway only listens, but is about to own the topic of a message with QoS 1. The present owner may
-    /// decide about the message after that change, and stand by. One of the two must leave it unacknowledged.
-    func isAboutToOwn(_ message: SharedMessage<Payload>) -> Bool {
-        guard case .joining = phase, message.messageID > 0, let steppedAt, isCaughtUp(now: steppedAt) else {
-            return false
-        }
-        let own = rank(of: node, .primary, message.route, message.topic)
-        return ranks(message.route, message.topic).allSatisfy { own > $0 }
-    }
-
-    /// `true` if the message is from this gateway's absence, and perhaps no other gateway has it.
-    private func mayBeUnread(_ message: SharedMessage<Payload>) -> Bool {
-        isFromQueue(message) && !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
-    }
-
-    /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of the
-    /// whole site, each gateway has all messages in its queue.
-    private func isKeptForBetterRank(_ message: SharedMessage<Payload>) -> Bool {
-        // If gateways died one after the other, that peer may have acknowledged the message for one that is dead by now.
-        guard !isRememberedByPeers else { return false }
-        let own = ownRank(message.route, message.topic)
-        return ranks(message.route, message.topic).contains { rank in
-            rank > own && peers.contains { $0.node == rank.node && $0.entry.hasSession }
-        }
-    }
-
-    private func hasCoveringPeer(_ route: SharedRoute) -> Bool {
-        peers.contains { coveringPeers.contains($0.node) && role(of: $0, route) != nil }
+    func owner(of message: SharedMessage<Payload>) -> Owner {
+        guard isDiscoveryComplete else { return .peer }
+        if case .serving = phase, verdict(message.route, message.topic) == .process { return .thisGateway }
+        return hasServer(of: message.route) ? .peer : .nobody
     }
 
     /// - Parameter keptAt: The time since which the message is in memory; `nil` if it has just arrived.
@@ -77,15 +50,6 @@ extension SharedFeed {
         }
     }
 
-    /// `true` if this gateway is the first in rank for a message that no reading gateway has. Other listening ones may
-    /// have it, too.
-    private func isFirst(_ route: SharedRoute, _ topic: UInt64, amongListenersSince keptAt: MonotonicInstant) -> Bool {
-        let own = rank(of: node, .primary, route, topic)
-        return listeners.allSatisfy {
-            $0.since > keptAt || !isPresent($0.node) || rank(of: $0.node, .primary, route, topic) < own
-        }
-    }
-
     /// Number of gateways that rank before this one; 0 for the owner. A peer without the route may have removed it too,
     /// and still remember the message.
     func rank(_ message: SharedMessage<Payload>) -> Int {
@@ -103,7 +67,7 @@ extension SharedFeed {
         return candidates.max()?.node
     }
 
-    private enum Role: Comparable {
+    enum Role: Comparable {
         /// The gateway has removed the route, and still has messages of it.
         case former
         case backup
@@ -111,7 +75,7 @@ extension SharedFeed {
     }
 
     /// The place of a gateway in the order for one topic; the greatest is the owner.
-    private struct Rank: Comparable {
+    struct Rank: Comparable {
         let role: Role
         let weight: UInt64
         /// Breaks ties, so that the order is total.
@@ -122,17 +86,17 @@ extension SharedFeed {
         }
     }
 
-    private func rank(of node: NodeID, _ role: Role, _ route: SharedRoute, _ topic: UInt64) -> Rank {
+    func rank(of node: NodeID, _ role: Role, _ route: SharedRoute, _ topic: UInt64) -> Rank {
         let seed = usesFingerprints ? route.fingerprint : route.id
         return Rank(role: role, weight: rendezvous(seed.rawValue, topic, node: node), node: node)
     }
 
-    private func ownRank(_ route: SharedRoute, _ topic: UInt64) -> Rank {
+    func ownRank(_ route: SharedRoute, _ topic: UInt64) -> Rank {
         rank(of: node, !reads(route) ? .former : routes.backup.holds(route.id) ? .backup : .primary, route, topic)
     }
 
     /// The ranks of present peers that read the route, and had announced themselves at `moment` already.
-    private func ranks(_ route: SharedRoute, _ topic: UInt64, at moment: MonotonicInstant? = nil) -> [Rank] {
+    func ranks(_ route: SharedRoute, _ topic: UInt64, at moment: MonotonicInstant? = nil) -> [Rank] {
         peers.compactMap { peer in
             guard moment.map({ peer.since <= $0 }) ?? true, let role = role(of: peer, route) else { return nil }
             return rank(of: peer.node, role, route, topic)
@@ -140,7 +104,7 @@ extension SharedFeed {
     }
 
     /// `nil` if the peer is not present, or does not read the route.
-    private func role(of peer: Peer, _ route: SharedRoute) -> Role? {
+    func role(of peer: Peer, _ route: SharedRoute) -> Role? {
         guard isPresent(peer.node) else { return nil }
         if usesFingerprints { return peer.entry.fingerprints.holds(route.fingerprint) ? .primary : nil }
         if peer.isPrimary(for: route.id) { return .primary }
@@ -154,11 +118,6 @@ extension SharedFeed {
 
     /// `true` if a present peer reads the route.
     func hasServer(of route: SharedRoute) -> Bool { peers.contains { role(of: $0, route) != nil } }
-
-    /// `true` if a present peer read the route during the whole absence of this gateway.
-    func wasReadByPeer(_ route: SharedRoute) -> Bool {
-        peers.contains { $0.coversLocalAbsence && role(of: $0, route) != nil }
-    }
 
     func isPresent(_ node: NodeID) -> Bool { present.contains(node) }
 

@@ -56,14 +56,12 @@ extension SharedFeed {
 
     private mutating func noteAddition(_ added: [RouteID], now: MonotonicInstant) {
         guard phase != .disconnected else { return }
-        for route in added { addedAt[route] = now }
-        // Peers that are away may have earlier messages of these routes in their queues, which nobody has processed.
         additionRevision = routes.revision
-        endCoverage { $0.map { added.contains(where: $0.contains) } ?? true }
+        noteSubscription(to: added, now: now)
     }
 
     private mutating func noteRemoval(_ removed: [RouteID]) {
-        for route in removed { addedAt[route] = nil }
+        forgetSubscription(to: removed)
         releaseEnd = nextTaken
     }
 
@@ -106,12 +104,7 @@ extension SharedFeed {
         // A backup has nothing to report, so its routes end at once.
         let ended = old.backup.filter { !new.contains($0) }
         if !ended.isEmpty { discardUnread(of: ended) }
-        // The peer did not read its new routes while this gateway was away.
-        if (new.primary + new.backup).contains(where: { !old.contains($0) && routes.contains($0) && addedAt[$0] == nil }
-        ) {
-            peers[index].coversLocalAbsence = false
-            coveringPeers.removeAll { $0 == peers[index].node }
-        }
+        noteAddition(of: (new.primary + new.backup).filter { !old.contains($0) }, byPeerAt: index)
     }
 
     /// The revisions for a frame to the peer; `nil` if it cannot use any.
@@ -166,16 +159,6 @@ extension SharedFeed {
             needsReview = true
             discardUnread(of: release.routes)
         }
-    }
-
-    /// Drops remembered messages of routes that no gateway reads any more. They arrived while the routes were being
-    /// removed, and several gateways may have them.
-    private mutating func discardUnread(of released: [RouteID]) {
-        let unread = claimFromStandby { feed, message in
-            let route = message.route
-            return released.holds(route.id) && !feed.reads(route) && !feed.hasServer(of: route) ? .take : .leave
-        }
-        counts.dropped += UInt64(unread.count)
     }
 }
 

@@ -19,9 +19,7 @@ extension SharedFeed {
         case .disconnected: break
         case .joining(let since):
             want(queuedAt?.advanced(by: settings.handOverOverlap))
-            want(announcementDelayedUntil)
             want(since.advanced(by: settings.discoveryTimeout))
-            if !present.isEmpty { want(askedAt?.advanced(by: settings.askEvery)) }
         case .serving(let since):
             if !isCurrent { want(queuedAt?.advanced(by: settings.handOverOverlap)) }
             if !isConfirmed {
@@ -29,32 +27,22 @@ extension SharedFeed {
                 want(since.advanced(by: settings.handOverTimeout))
             }
         }
-        if peers.contains(where: { getsReports($0) && $0.next < reportsEnd })
-            || listeners.contains(where: { $0.next < reportsEnd })
-        {
-            want(lastReportAt?.advanced(by: settings.reportEvery))
-        }
         if deferredRoutes != nil, undecidedRoutes.isEmpty { want(steppedAt?.advanced(by: .nanoseconds(1))) }
         want(claims.first?.deadline)
         for peer in peers {
             want(peer.pausedUntil)
             want(peer.releases.first?.deadline)
         }
-        if let oldest = memory.oldest {
-            want(nextExpiry)
-            want(oldest.arrival.advanced(by: settings.takeoverAge))
-        }
+        forEachGuessingTime(want)
         return next
     }
 
     package var status: SharedFeedStatus {
-        // Single rescues are normal after a new subscription.
-        let isLasting = rescues.map { $0.lowerBound.duration(to: $0.upperBound) >= .seconds(60) } ?? false
-        return SharedFeedStatus(
+        SharedFeedStatus(
             stage: stage, presentPeers: peers.map(\.node).filter(isPresent), readingPeers: readingPeers,
-            waiting: memory.count, counts: counts,
+            waiting: rememberedCount, counts: counts,
             legacyPeers: peers.filter { $0.entry.routes == nil && readsSameRoutes($0) }.map(\.node),
-            isRescuing: isLasting && steppedAt.map(isRescuing) ?? false)
+            isRescuing: hasRescuedForLong)
     }
 
     var stage: SharedFeedStatus.Stage {

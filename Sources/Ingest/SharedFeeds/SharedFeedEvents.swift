@@ -12,7 +12,7 @@ package struct BatchID: Hashable, Comparable, Sendable {
 package enum SharedDecision: Hashable, Sendable {
     /// Decode it, make it durable, and then acknowledge it.
     case process
-    /// Another gateway processes it. This one remembers the message, and may acknowledge it.
+    /// Another gateway processes it, and this one remembers it. ``SharedBroker/mayAcknowledge`` says when to acknowledge it.
     case standBy
     /// It was processed before, here or elsewhere.
     case duplicate
@@ -70,4 +70,9 @@ package struct SharedFeedCounts: Hashable, Sendable {
     package internal(set) var known: UInt64 = 0
     /// Frames that could not be decoded.
     package internal(set) var malformed: UInt64 = 0
+
+    mutating func add(_ other: SharedFeedCounts) {
+        let all = [\Self.stoodBy, \.confirmed, \.takenOver, \.rescued, \.dropped, \.known, \.malformed]
+        for count in all { self[keyPath: count] += other[keyPath: count] }
+    }
 }

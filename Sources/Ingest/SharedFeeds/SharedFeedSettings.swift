@@ -79,5 +79,8 @@ package struct SharedFeedSettings: Sendable {
     /// Messages that arrived here less than this time before the hand-over may not have reached the earlier owners yet.
     package var handOverOverlap: Duration = .seconds(5)
 
+    /// How long the broker keeps a session. No older message can come again.
+    package var sessionExpiry: Duration = .seconds(7 * 86_400)
+
     package init() {}
 }

@@ -20,8 +20,8 @@ package struct SharedFeedStatus: Hashable, Sendable {
     /// Other gateways that read at least one of the same routes.
     package let readingPeers: [NodeID]
     /// Messages in memory.
-    package let waiting: Int
-    package let counts: SharedFeedCounts
+    package internal(set) var waiting: Int
+    package internal(set) var counts: SharedFeedCounts
     /// Those of ``readingPeers`` that are legacy gateways.
     package let legacyPeers: [NodeID]
     /// `true` if owners have failed to report messages for minutes, although they seem to read.

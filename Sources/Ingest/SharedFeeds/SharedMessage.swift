@@ -1,5 +1,6 @@
 // Pure.
 package import Environment
+package import LogFormat
 
 /// A hash that identifies a route from topics of a broker to devices.
 package struct RouteID: Hashable, Comparable, Sendable {
@@ -69,6 +70,8 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
     let wasInFlight: Bool
     /// The broker had queued the message: others may have received it long before.
     package let isQueued: Bool
+    /// `nil` if it has none.
+    package let stamp: BrokerStamp?
     package let payload: Payload
     let key: MessageKey
     let legacyKey: MessageKey
@@ -80,7 +83,8 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
     /// - Parameter hash: Hash of topic and payload.
     package init(
         route: SharedRoute, topic: UInt64, hash: UInt64, bytes: Int, arrival: MonotonicInstant, messageID: UInt16,
-        isRedelivery: Bool, wasInFlight: Bool = false, isQueued: Bool = false, payload: Payload
+        isRedelivery: Bool, wasInFlight: Bool = false, isQueued: Bool = false, stamp: BrokerStamp? = nil,
+        payload: Payload
     ) {
         self.route = route
         self.topic = topic
@@ -90,11 +94,14 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
         self.isRedelivery = isRedelivery
         self.wasInFlight = wasInFlight || isRedelivery
         self.isQueued = isQueued
+        self.stamp = stamp
         self.payload = payload
         key = MessageKey(hash: hash, route: route.id, isAcknowledged: messageID > 0)
         legacyKey = MessageKey(hash: hash, route: route.fingerprint, isAcknowledged: messageID > 0)
         earliestArrival = arrival
     }
+
+    package var mark: StampMark? { stamp?.mark(onRoute: route.id.rawValue) }
 
     var report: Report { Report(key: key, legacyKey: legacyKey, arrival: arrival) }
 }

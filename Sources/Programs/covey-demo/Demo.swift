@@ -43,7 +43,7 @@ struct Demo {
     }
 
     private init() throws {
-        broker = try MosquittoBroker(options: Site.largeQueues)
+        broker = try MosquittoBroker(options: Site.largeQueues + [Site.stampsOption])
         var template = Array("/tmp/covey-demo-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw ChildFailure(description: "no folder in /tmp can be made") }
         let directory = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)

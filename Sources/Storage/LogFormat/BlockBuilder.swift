@@ -31,6 +31,7 @@ package struct BlockBuilder: Sendable {
     private var records: [UInt8] = []
     private var marks = MarkWriter()
     private var repeatedMarks = MarkWriter()
+    private var stamps = StampWriter()
     private var contexts: [ClockContext] = []
     private var contextColumn = DeltaWriter()
     private var seriesColumn = DeltaWriter()
@@ -69,12 +70,15 @@ package struct BlockBuilder: Sendable {
     private let definitionsToRepeat: [Int]
 
     /// `true` if nothing has been added.
-    package var isEmpty: Bool { readings == 0 && records.isEmpty && marks.isEmpty && repeatedMarks.isEmpty }
+    package var isEmpty: Bool {
+        readings == 0 && records.isEmpty && marks.isEmpty && repeatedMarks.isEmpty && stamps.isEmpty
+    }
 
     /// Maximum size of the block with its present content, in bytes.
     package var size: Int {
         Self.fixedBytes + runs.count * Run.maxBytes + definitions.count + records.count + marks.count
-            + repeatedMarks.count + contexts.count * 40 + contextColumn.bytes.count + seriesColumn.bytes.count
+            + repeatedMarks.count + stamps.count + contexts.count * 40 + contextColumn.bytes.count
+            + seriesColumn.bytes.count
             + times.count
             + values.bytes.count + qualities.bytes.count + deviceTimes.bytes.count
     }
@@ -93,14 +97,16 @@ package struct BlockBuilder: Sendable {
         return true
     }
 
-    /// Adds all of `readings`, with offsets from `first` on, and the mark. Returns `false` and adds nothing if they do
+    /// Adds all of `readings`, with offsets from `first` on, with their mark and stamps. Returns `false` and adds nothing if they do
     /// not fit.
     ///
     /// Takes an array and not any collection: generic code is not specialised across modules, and looking up its types
     /// cost more than the work itself.
-    package mutating func add(_ readings: [Reading], log: LogID, first: Offset, mark: DeliveryMark? = nil) -> Bool {
-        if readings.count == 1 { return add(readings[0], log: log, at: first, mark: mark) }
-        var need = Self.maxBytes(mark)
+    package mutating func add(
+        _ readings: [Reading], log: LogID, first: Offset, mark: DeliveryMark? = nil, stamps: EntryStamps? = nil
+    ) -> Bool {
+        if readings.count == 1 { return add(readings[0], log: log, at: first, mark: mark, stamps: stamps) }
+        var need = Self.maxBytes(mark) + (stamps.map { self.stamps.maxBytes($0) } ?? 0)
         var definitionBytes = 0
         var indexes: [Int] = []
         indexes.reserveCapacity(readings.count)
@@ -123,13 +129,17 @@ package struct BlockBuilder: Sendable {
             append(readings[place], index: index, log: log, offset: first.advanced(by: place))
         }
         if let mark { marks.append(mark) }
+        if let stamps { self.stamps.append(stamps) }
         return true
     }
 
     /// Adds one reading and its mark. Returns `false` and adds nothing if they do not fit.
-    package mutating func add(_ reading: Reading, log: LogID, at offset: Offset, mark: DeliveryMark? = nil) -> Bool {
+    package mutating func add(
+        _ reading: Reading, log: LogID, at offset: Offset, mark: DeliveryMark? = nil, stamps: EntryStamps? = nil
+    ) -> Bool {
         var last: Stamp?
-        let need = Self.maxBytes(mark) + Self.maxBytes(reading, after: &last)
+        let need =
+            Self.maxBytes(mark) + (stamps.map { self.stamps.maxBytes($0) } ?? 0) + Self.maxBytes(reading, after: &last)
         let known = dictionary.index(of: reading.series)
         let definitionBytes = known == nil ? SeriesDefinition.maxBytes(of: reading.series) : 0
         guard hasRoom(need, definitions: definitionBytes, newSeries: known == nil ? 1 : 0, readings: 1) else {
@@ -137,6 +147,7 @@ package struct BlockBuilder: Sendable {
         }
         append(reading, index: known ?? defineNew(reading), log: log, offset: offset)
         if let mark { marks.append(mark) }
+        if let stamps { self.stamps.append(stamps) }
         return true
     }
 
@@ -272,6 +283,7 @@ package struct BlockBuilder: Sendable {
         qualities.flush()
         marks.flush()
         repeatedMarks.flush()
+        for record in stamps.records { record.write(to: &records) }
         var block: [UInt8] = []
         block.reserveCapacity(Geometry.units(covering: size) * Geometry.unit)
         block.append(contentsOf: repeatElement(0, count: BlockHeader.bytes))

@@ -45,11 +45,11 @@ package struct BlockFrame: Sendable {
         columns = content.columns
     }
 
-    /// Removes the state records and returns them, oldest first.
+    /// Removes the state records of which only the latest counts, and returns them, oldest first.
     mutating func removeStates() -> [(key: StateKey, value: [UInt8])] {
         var states: [(key: StateKey, value: [UInt8])] = []
         records.removeAll { record in
-            guard case .state(let key, let value) = record else { return false }
+            guard case .state(let key, let value) = record, key.kind != StateKey.stampsKind else { return false }
             states.append((key, value))
             return true
         }

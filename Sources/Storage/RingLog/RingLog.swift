@@ -89,15 +89,20 @@ extension RingLog {
         guard !isReadOnly else { throw .readOnly }
         let most = BlockBuilder.maxStandaloneBytes(entry.readings, mark: entry.mark)
         guard most <= options.geometry.blockBytes - 1024, entry.readings.count <= Limits.readingsPerMessage,
-            entry.mark.map({ $0.session.utf8.count <= DeliveryMark.sessionBytes }) ?? true
+            entry.mark.map({ $0.session.utf8.count <= DeliveryMark.sessionBytes }) ?? true,
+            entry.stamps.map({
+                $0.broker.utf8.count <= EntryStamps.brokerBytes && $0.marks.count <= EntryStamps.markLimit
+            }) ?? true
         else { throw .entryTooLarge(bytes: most) }
         guard waiting.bytes + most <= options.pendingBytes else { throw .bufferFull }
         guard options.retention.mayDrop || !isFull else { throw .ringFull }
         let first = nextOffset
-        guard !entry.readings.isEmpty || entry.mark != nil else { return first..<first }
+        guard !entry.readings.isEmpty || entry.mark != nil || entry.stamps != nil else { return first..<first }
         nextOffset = first.advanced(by: entry.readings.count)
         waiting.append(
-            WaitingEntries.Item(readings: withFrozenTimes(entry.readings), mark: entry.mark, first: first, bytes: most))
+            WaitingEntries.Item(
+                readings: withFrozenTimes(entry).readings, mark: entry.mark, stamps: entry.stamps, first: first,
+                bytes: most))
         return first..<nextOffset
     }
 
@@ -141,12 +146,11 @@ extension RingLog {
         return try records.put(key, value, maxBytes: options.geometry.segmentBytes / 4)
     }
 
-    /// `readings` as ``append(_:)`` would store them: the wall offset of a clock stays constant while it changes by at
-    /// most 1 ms.
-    package mutating func withFrozenTimes(_ readings: [Reading]) -> [Reading] {
-        var readings = readings
-        wallOffsetFilter.freezeTimes(&readings)
-        return readings
+    /// `entry` as ``append(_:)`` would store it: the wall offset of a clock stays constant while it changes by at most 1 ms.
+    package mutating func withFrozenTimes(_ entry: Entry) -> Entry {
+        var entry = entry
+        wallOffsetFilter.freezeTimes(&entry.readings, areExact: entry.stamps != nil)
+        return entry
     }
 
     /// The latest value that was set or recovered.
@@ -204,6 +208,7 @@ extension RingLog {
         let end = last.first.advanced(by: last.readings.count)
         // A redelivery in this process must still be recognized.
         for mark in taken.compactMap(\.mark) { records.remember(mark) }
+        for stamps in taken.compactMap(\.stamps) { merge(StampSet(stamps.marks), of: stamps.broker) }
         addGap(currentLog, first.first.rawValue, end.rawValue, .uploaded)
         durableEnd = max(durableEnd, end)
     }

@@ -42,10 +42,13 @@ package struct Entry: Hashable, Sendable {
     package var readings: [Reading]
     /// Identifies the message, so that a redelivery is recognized; `nil` if the source never repeats messages.
     package var mark: DeliveryMark?
+    /// They become durable together with the readings.
+    package var stamps: EntryStamps?
 
-    package init(_ readings: [Reading], mark: DeliveryMark? = nil) {
+    package init(_ readings: [Reading], mark: DeliveryMark? = nil, stamps: EntryStamps? = nil) {
         self.readings = readings
         self.mark = mark
+        self.stamps = stamps
     }
 }
 
@@ -178,6 +181,20 @@ extension [Entry] {
     package init(message readings: [Reading]) {
         self = []
         if !readings.isEmpty { append(readings, mark: nil) }
+    }
+
+    /// The same as ``append(_:mark:)`` for a message with a stamp on each of its routes.
+    package mutating func append(_ readings: [Reading], mark: DeliveryMark?, stamps: [StampMark], of broker: String) {
+        let first = count
+        append(readings, mark: mark)
+        guard !stamps.isEmpty else { return }
+        let limit = EntryStamps.markLimit
+        for index in first..<count - 1 { self[index].stamps = EntryStamps([], broker: broker) }
+        self[count - 1].stamps = EntryStamps(
+            stamps.count <= limit ? stamps : [StampMark](stamps[..<limit]), broker: broker)
+        for start in stride(from: limit, to: stamps.count, by: limit) {
+            append(Entry([], stamps: EntryStamps([StampMark](stamps[start...].prefix(limit)), broker: broker)))
+        }
     }
 
     /// Appends the readings of one message: one entry if they fit a block. Otherwise the last entry has the mark, so that a

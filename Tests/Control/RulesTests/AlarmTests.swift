@@ -83,6 +83,18 @@ import Testing
             ])
     }
 
+    @Test func `a reading that a successor stores again does not count twice in a window`() {
+        var rules = LoneRules(alarms: [rule { ($0.above, $0.window) = (5, .seconds(60)) }])
+        rules.run(1, at: 0)
+        rules.run(1, at: 9)
+        rules.run(10)
+        rules.store(rules.reading(9, age: .seconds(10)))
+        rules.run(1)
+        #expect(rules.log.isEmpty)
+        rules.run(1, at: 9)
+        #expect(rules.log.count == 1)
+    }
+
     @Test(arguments: [false, true])
     func `a spike in a late batch is shorter than the hold`(isSite: Bool) {
         var rules = LoneRules(alarms: [rule { ($0.below, $0.hold) = (2, .seconds(60)) }], isSite: isSite)

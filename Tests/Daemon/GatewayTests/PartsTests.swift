@@ -107,16 +107,15 @@ struct PartsTests {
             let new = try folder.configuration(device("°C")).routes(from: "site")
             let feed = BrokerFeed(
                 broker: "site", routes: old, roster: parts.roster, directory: parts.directory, gateway: parts.gateway,
-                clock: parts.clock, ownTopics: "covey/g/", log: parts.log, reader: nil, discovered: { _ in })
+                clock: parts.clock, ownTopics: "covey/g/", log: parts.log, reader: await loneReader(of: gateway),
+                discovered: { _ in })
             let message = Message(topic: "plant/boiler", payload: Array("194".utf8))
             let inbound = InboundMessage(
                 message: message, messageID: 7, qos: 1, isRedelivery: false, isFurtherCopy: false,
                 isQueued: false, hasRestartedID: false, oversize: 0, arrival: parts.clock.now)
-            let shared = SharedReader.Shared(
-                route: old[0].shared, topic: 1, hash: 1,
-                bytes: 15,
-                arrival: parts.clock.now, messageID: 7, isRedelivery: false,
-                payload: StandbyMessage(inbound: inbound, device: DeviceID("boiler"), route: old[0]))
+            let time = MessageTime(stamp: parts.clock.stamp, isQueued: false)
+            let shared = Claim(inbound: inbound, place: 0, time: time, route: old[0], device: DeviceID("boiler"))
+                .shared(isCompared: true, usesStamps: false)
             await feed.setRoutes(new)
             await feed.takeOver(BatchID(rawValue: 1), [shared])
             let core = await parts.gateway.read { $0 }
@@ -125,13 +124,20 @@ struct PartsTests {
         }
     }
 
+    private func loneReader(of gateway: Gateway) async -> SharedReader {
+        await SharedReader(
+            gateway.configuration.brokers[0], node: gateway.parts.node, routes: [], settings: SharedFeedSettings(),
+            gateway: gateway.parts.gateway, clock: gateway.parts.clock, locate: nil)
+    }
+
     @Test("The loss of a session reaches the core although no message follows")
     func sessionLoss() async throws {
-        try await GatewayFolder("").open { gateway in
+        try await GatewayFolder("[[broker]]\nname = \"site\"\nurl = \"mqtt://127.0.0.1:1\"\n").open { gateway in
             let parts = gateway.parts
             let feed = BrokerFeed(
                 broker: "site", routes: [], roster: parts.roster, directory: parts.directory, gateway: parts.gateway,
-                clock: parts.clock, ownTopics: "covey/g/", log: parts.log, reader: nil, discovered: { _ in })
+                clock: parts.clock, ownTopics: "covey/g/", log: parts.log, reader: await loneReader(of: gateway),
+                discovered: { _ in })
             feed.sessionLost()
             try await until("a new session begins") { await parts.gateway.read { $0.session(of: "site") } == "site/1" }
         }

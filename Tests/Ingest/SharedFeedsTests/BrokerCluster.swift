@@ -1,4 +1,5 @@
 import Environment
+import LogFormat
 import Model
 import SharedFeeds
 
@@ -17,6 +18,10 @@ struct BrokerCluster {
     private var events: [(to: Int, event: SharedBrokerEvent)] = []
     private var dead: Set<Int> = []
     private var strangers: Set<Int>
+    /// These gateways get no event, as if their process were suspended. What others send them is lost.
+    var hanging: Set<Int> = [] { didSet { sendViews() } }
+    /// Batches of these gateways do not become durable.
+    var hungDisks: Set<Int> = []
     /// Events between gateways wait while this is set.
     var isHeld = false { didSet { deliver() } }
     /// The others see no new announcements of these gateways.
@@ -100,17 +105,45 @@ struct BrokerCluster {
         if let batch { step(index, .durable(batch)) }
     }
 
+    /// Gives the gateway stamped messages with these numbers, on each of the topics. Their payload is `topic * 1000 + number`.
+    mutating func receiveStamped(
+        _ numbers: some Sequence<Int>, topics: Range<Int> = 0..<12, on route: SharedRoute = plugs, at index: Int,
+        qos: UInt8 = 1,
+        isQueued: Bool = false, birth: UInt64 = 0
+    ) {
+        let messages = numbers.flatMap { number in
+            topics.map { topic in
+                let stamp = BrokerStamp(
+                    run: 1, birth: birth + UInt64(topic), number: UInt64(number), time: Milliseconds(0),
+                    uptime: now.nanoseconds / 1_000_000, boot: 1)
+                return SharedMessage(
+                    route: route, topic: UInt64(topic), hash: 1, bytes: 9, arrival: now, messageID: UInt16(qos),
+                    isRedelivery: false,
+                    isQueued: isQueued, stamp: stamp, payload: topic * 1000 + number)
+            }
+        }
+        guard
+            let (decisions, batch) = brokers[index].admit(
+                messages, usesStamps: brokers[index].usesStamps == true, now: now)
+        else {
+            preconditionFailure("the messages must wait")
+        }
+        processed[index] += zip(messages, decisions).filter { $1 == .process }.map(\.0.payload)
+        if let batch, !hungDisks.contains(index) { step(index, .durable(batch)) }
+    }
+
     private mutating func perform(_ index: Int, _ event: SharedBrokerEvent) {
-        guard !dead.contains(index) else { return }
+        guard !dead.contains(index), !hanging.contains(index) else { return }
         for directive in brokers[index].step(event, now: now) {
             switch directive {
             case .publish(let key, let new):
                 pages[index][key] = new
                 sendViews()
             case .send(let bytes, let node): events.append((Int(node.low), .message(bytes, from: Self.node(index))))
+            case .save: break
             case .process(let batch, let messages):
                 processed[index] += messages.map(\.payload)
-                events.append((index, .durable(batch)))
+                if !hungDisks.contains(index) { events.append((index, .durable(batch))) }
             }
         }
     }
@@ -126,7 +159,7 @@ struct BrokerCluster {
                     list.map { BrokerPage(key: key, node: Self.node(other), bytes: $0) }
                 }
             }
-            let present = others.filter { !dead.contains($0) }.map(Self.node)
+            let present = others.filter { !dead.contains($0) && !hanging.contains($0) }.map(Self.node)
             events.append((index, .cluster(own: Self.node(index), present: present, pages: all)))
         }
     }

@@ -129,7 +129,7 @@ struct ListeningTests {
             listener.wait(.seconds(1))
         }
         #expect(listener.listens)
-        #expect(listener.feed.lastReadAt == nil)
+        #expect(listener.feed.unstamped.lastReadAt == nil)
     }
 
     @Test("Live messages end the backlog, even if they come so fast that the link takes them for queued ones")

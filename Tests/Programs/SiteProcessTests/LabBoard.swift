@@ -102,7 +102,8 @@ final class LabBoard: Sendable {
         guard let files = try BrokerSetup(merged).flatMap({ AddressFiles($0, interface: "eth0", folder: folder) })
         else { throw ChildFailure(description: "\(name) has no address") }
         for (file, text) in [
-            ("mosquitto.conf", "user root\n" + files.mosquitto(folder: folder)), ("covey-site.passwd", files.passwords),
+            ("mosquitto.conf", "user root\n\(Site.stampsOption)\n" + files.mosquitto(folder: folder)),
+            ("covey-site.passwd", files.passwords),
             ("covey-site.acl", files.accessList), ("keepalived.conf", files.keepalived(user: "root")),
             ("site-address.sh", files.check),
         ] {

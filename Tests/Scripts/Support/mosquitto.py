@@ -1,15 +1,17 @@
 """A mosquitto that can be restarted, and a client that sends and reads single packets of MQTT 3.1.1."""
 
 import collections
+import pathlib
 import socket
 import struct
 
 from devices import readings
-from gateways import Gateway, folder, free_port, start, until
+from gateways import Gateway, folder, free_port, program, start, until
 
 # The settings that `covey init` writes for the queues.
 QUEUES = ["persistence true", "max_queued_messages 0", "queue_qos0_messages true"]
 UPGRADE = "upgrade_outgoing_qos true"
+STAMPS = f"plugin {pathlib.Path(program).with_name('stamps.so')}"
 CONNECT, PUBLISH, PUBACK, SUBSCRIBE, PINGREQ, PINGRESP = 0x10, 0x30, 0x40, 0x82, 0xC0, 0xD0
 
 

@@ -24,6 +24,22 @@ import Testing
         try await check(board)
     }
 
+    @Test(arguments: [false, true]) func `copies from a partition count once, also if they come after the summary`(
+        areLate: Bool
+    ) async throws {
+        // Two messages of one log have the same time.
+        let tips = series("rain/tips", [(1, 1), (2, 1), (2, 1), (3, 1), (4, 1), (5, 1)])
+        let board = try SummarizingBoard()
+        try board.store(Array(tips[..<4]))
+        if areLate { try await board.summarize() }
+        try board.store(Array(tips[1...]), copyOf: 7)
+        #expect(try await board.numbers("1h", .count) == [6])
+        try await board.summarize()
+        try await board.save()
+        try board.evictAll()
+        #expect(try await board.numbers("1h", .count) == [6])
+    }
+
     private func series(_ name: String, unit: String? = nil, _ values: [(time: Int64, value: Double)]) -> [Reading] {
         values.map { reading(name, .number($0.value), at: $0.time, unit: unit) }
     }

@@ -30,6 +30,9 @@ struct SeedTests {
         rollback.seconds = 120
         rollback.only = FaultSet([.oldImage, .sharedBroker])
         tally.add(expectPass(1, rollback))
+        var overflow = rollback
+        overflow.only = FaultSet([.sharedBroker, .stamps, .sharedQueueLimit, .longAbsence])
+        tally.add(expectPass(1, overflow))
         #expect(FaultKind.allCases.filter { tally.coverage[$0.rawValue] == 0 } == [])
     }
 

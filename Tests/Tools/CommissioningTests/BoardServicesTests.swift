@@ -36,6 +36,7 @@ import Testing
     private var services: BoardServices {
         BoardServices(
             BoardSystem(root: root) { [self] command in
+                if command.hasSuffix("install-stamps") { return read(command) == "sound" }
                 if command.contains("is-failed") { return hasFailed && command.hasSuffix("mosquitto") }
                 if command.contains("is-active") { return !command.contains("activating") }
                 let action = command.split(separator: " ").suffix(2).joined(separator: " ")
@@ -102,6 +103,17 @@ import Testing
         _ = try services.follow(setup(["address": nil, "topic": "plant/out/#"]))
         try services.install(#require(try setup(["address": nil])))
         #expect(read("/etc/mosquitto/covey-sensors.acl")?.ranges(of: "topic deny plant/out/#\n").count == 1)
+    }
+
+    @Test func `the plugin is named only while mosquitto starts with it`() throws {
+        let (settings, installer) = ("/etc/mosquitto/conf.d/covey-stamps.conf", "/usr/lib/covey/install-stamps")
+        try write("sound", to: installer)
+        try install()
+        #expect(read(settings)?.hasSuffix("\nplugin /var/lib/covey-stamps/stamps.so\n") == true)
+        #expect(MosquittoSettings(read(settings) ?? "").accessLine == nil)
+        try write("refused", to: installer)
+        #expect(try services.follow(setup()).changed == [settings] && read(settings) == nil)
+        #expect(commands == ["restart mosquitto"])
     }
 
     @Test func `a request that is not JSON does not keep the unit busy`() throws {

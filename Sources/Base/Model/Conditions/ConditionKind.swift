@@ -52,6 +52,12 @@ package struct ConditionKind: Hashable, Sendable {
     package static let messagesDoubled = ConditionKind(
         "messages-doubled", .degraded, "Two gateways store each message of one broker.",
         remedy: "give both gateways the same url in [[broker]]")
+    package static let messagesLost = ConditionKind(
+        "messages-lost", .degraded, "The numbers in a broker's stamps show that it has not delivered some messages.",
+        remedy: "raise max_queued_messages at the broker, and set queue_qos0_messages true")
+    package static let stampsUnverified = ConditionKind(
+        "stamps-unverified", .warning, "Messages have stamps, but the broker does not confirm that they are its own.",
+        remedy: "let the gateway's user read $SYS/covey/stamps, or add Covey's plugin to this broker")
     package static let deviceUnreadable = ConditionKind(
         "device-unreadable", .degraded,
         "The last three messages of a device were rejected, or its driver finds nothing.",
@@ -277,7 +283,8 @@ package struct ConditionKind: Hashable, Sendable {
         diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
         subscriptionRefused,
         brokerSilent,
-        messagesDoubled, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted, readingsDamaged,
+        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted,
+        readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
         notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
@@ -291,6 +298,6 @@ package struct ConditionKind: Hashable, Sendable {
         deviceEmpty, sendersMixed, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
-        notificationsLost, rulesOverrun,
+        notificationsLost, rulesOverrun, stampsUnverified,
     ]
 }

@@ -6,3 +6,4 @@
 #include "network_namespace.h"
 #include "process_memory.h"
 #include "spawn_files.h"
+#include "stamp_check.h"

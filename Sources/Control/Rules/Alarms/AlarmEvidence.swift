@@ -39,11 +39,15 @@ struct AlarmEvidence: Sendable {
 
     /// Longer than a takeover.
     private static let missedTime = Duration.seconds(10)
+    /// A reading is live if it gets here within this time. That is longer than a commit, and shorter than a takeover.
+    private static let liveTime = Duration.seconds(3)
 
     private(set) var source: SiteSeries
     /// The last reading, or the beginning of the watch if there was none.
     private(set) var heardAt: Duration
     private(set) var hasReading = false
+    /// That of the last reading, if it was live.
+    private var lastLiveValue: Value?
     /// The last value within the `deadband`. It is no reading, but ends a silence.
     private var repeatedAt: Duration?
     /// The part of the present silence in which this gateway could not listen.
@@ -64,12 +68,20 @@ struct AlarmEvidence: Sendable {
         heardAt = now
     }
 
-    func accepts(_ reading: Observation) -> Bool { !hasReading || heardAt - CurrentValues.tolerance <= reading.time }
+    func accepts(_ reading: Observation, now: Duration) -> Bool {
+        guard hasReading else { return true }
+        // The successor of a dead gateway stores its last messages again, with their times.
+        let isCopy =
+            reading.value == lastLiveValue && now - reading.time > Self.liveTime
+            && reading.time <= heardAt + CurrentValues.tolerance
+        return !isCopy && heardAt - CurrentValues.tolerance <= reading.time
+    }
 
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
         if reading.series.unit != source.series.unit { clearWindow() }
         hear(reading)
+        lastLiveValue = step.now - reading.time <= Self.liveTime ? reading.value : nil
         if rule.aggregate.followsTime {
             if timed == nil { timed = TimedWindow(rule, meaning: step.rules.meaning(of: source), at: heardAt) }
             timed?.add(reading.number, at: heardAt)

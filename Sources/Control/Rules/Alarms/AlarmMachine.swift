@@ -167,7 +167,7 @@ struct AlarmMachine: Sendable {
             if step.isOfRelay(reading.series), !matches(reading.source, index, step) { continue }
             guard isHandedOver || reading.kind == .repeated || step.now - reading.time <= rule.maximumAge,
                 let place = place(of: reading.source, in: index, step),
-                watches[index].alarms[place].evidence.accepts(reading)
+                watches[index].alarms[place].evidence.accepts(reading, now: step.now)
             else { continue }
             let key = watches[index].alarms[place].key
             guard reading.kind != .repeated else {

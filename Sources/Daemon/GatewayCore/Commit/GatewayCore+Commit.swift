@@ -39,6 +39,7 @@ extension GatewayCore {
     mutating func written(_ id: WritePlan.ID, _ result: Result<Void, DiskError>, now: MonotonicInstant) {
         commits.endWrite()
         handle(ring.finished(id, result, now: now), now: now)
+        putStampedLog()
         drainBacklog(now: now)
         downsampleIfNeeded(now: now)
         maintenance.measurePending(in: &ring, now: now)

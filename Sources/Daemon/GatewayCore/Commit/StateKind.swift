@@ -34,4 +34,8 @@ enum StateKind {
     static let savedMember: UInt8 = 16
     /// Name: `NUMBER/SINK`. One of the records of a ``RefusalJournal``.
     static let refusals: UInt8 = 17
+    /// Name: broker. ``StampUpdate/subscription``. The number before it is ``StateKey/stampsKind``.
+    static let subscription: UInt8 = 19
+    /// Name: empty. The last log that a version with stamps has written.
+    static let stampedLog: UInt8 = 20
 }

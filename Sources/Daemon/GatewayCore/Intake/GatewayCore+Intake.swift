@@ -35,6 +35,8 @@ extension GatewayCore {
             forEachRun(of: entry.readings.lazy.map { $0.series.device }) {
                 ledger.withdraw($1, from: $0, dropped: reason.rawValue)
             }
+            // It is counted as dropped, and must not be counted again.
+            if let stamps = entry.stamps { ring.merge(StampSet(stamps.marks), of: stamps.broker) }
         }
         for offset in appended.undated { holds.hold(from: offset, now: now) }
         if let window = appended.window {

@@ -9,6 +9,8 @@ struct Intake: Sendable {
     private(set) var pending = PendingReadings()
     var tickets = OpenTickets()
     var sessions = BrokerSessions()
+    /// `true` once the ring has a ``StampUpdate/subscription``.
+    var hasSubscriptions = false
 
     var isEmpty: Bool { backlog.isEmpty && pending.isEmpty && tickets.isEmpty }
 
@@ -51,8 +53,8 @@ struct Intake: Sendable {
         var appended = Appended()
         for (index, entry) in submission.entries.enumerated() {
             do throws(RingError) {
-                let readings = ring.withFrozenTimes(entry.readings)
-                let first = try ring.append(Entry(readings, mark: entry.mark)).lowerBound
+                let frozen = ring.withFrozenTimes(entry)
+                let (readings, first) = (frozen.readings, try ring.append(frozen).lowerBound)
                 pending.append(readings, from: first)
                 if let place = readings.firstIndex(where: { !ring.time(of: $0.stamp).isTrusted }) {
                     appended.undated.append(first.advanced(by: place))

@@ -36,8 +36,10 @@ package struct ConditionHistory: Sendable {
     package init() {}
 
     /// Records a counter. Returns `nil` if it has not grown within `limit`.
-    mutating func growth(of name: String, value: UInt64, within limit: Duration, now: MonotonicInstant) -> Growth? {
-        let initial = isFirstLook ? value : 0
+    mutating func growth(
+        of name: String, value: UInt64, within limit: Duration, savedWithRing: Bool = true, now: MonotonicInstant
+    ) -> Growth? {
+        let initial = isFirstLook && savedWithRing ? value : 0
         var counter = counters[name] ?? Counter(base: initial, value: initial)
         let isOver = counter.grownAt.map { $0.duration(to: now) >= limit } ?? true
         if isOver { counter.base = counter.value }

@@ -9,11 +9,17 @@ import Uploads
 extension ConditionHistory {
     /// - Parameter lastRejections: The last fault of each device that has one.
     mutating func losses(
-        of core: GatewayCore, monitoring: MonitoringDocument, lastRejections: [DeviceID: Rejection],
+        of core: GatewayCore, brokers: [BrokerDocument] = [], monitoring: MonitoringDocument,
+        lastRejections: [DeviceID: Rejection],
         reported: Set<DeviceID>, now: MonotonicInstant
     ) -> [Condition] {
         var conditions: [Condition] = []
         for sink in core.sinks { conditions += losses(of: sink, now: now) }
+        for broker in brokers {
+            conditions += lasting(.messagesLost, broker.name, broker.stamps.missing, savedWithRing: false, now: now) {
+                "broker \(broker.name): \(counted($0, "message")) lost before a gateway had them"
+            }
+        }
         let dropped = core.ledger.total.dropped
         let causes =
             [DropReason.lowPriority, .mailboxFull].map(\.rawValue) + GatewayCore.Refusal.allCases.map(\.rawValue)
@@ -93,9 +99,14 @@ extension ConditionHistory {
 
     /// A loss of readings: of its kind's severity while it is current, and then a warning.
     private mutating func lasting(
-        _ kind: ConditionKind, _ subject: String, _ value: UInt64, now: MonotonicInstant, text: (UInt64) -> String
+        _ kind: ConditionKind, _ subject: String, _ value: UInt64, savedWithRing: Bool = true, now: MonotonicInstant,
+        text: (UInt64) -> String
     ) -> [Condition] {
-        guard let growth = growth(of: "\(kind.code) \(subject)", value: value, within: Self.pastLoss, now: now) else {
+        guard
+            let growth = growth(
+                of: "\(kind.code) \(subject)", value: value, within: Self.pastLoss, savedWithRing: savedWithRing,
+                now: now)
+        else {
             return []
         }
         var condition = Condition(kind, subject, text(growth.amount))

@@ -314,6 +314,11 @@ package struct MetricsPage: Sendable {
             text.gauge("covey_broker_silent", "Whether the broker has sent nothing for long.", link.isSilent, labels)
             text.gauge("covey_broker_messages_waiting", "Messages that wait for their commit.", link.waiting, labels)
             broker.shared?.write(labels, to: &text)
+            text.gauge(
+                "covey_broker_stamps_used", "Whether messages are known by their stamps.", broker.stamps.state == .used,
+                labels)
+            counter(
+                "missing_messages", "Messages that the broker has numbered and not delivered.", broker.stamps.missing)
             counter("connections", "Connections that came about.", link.connects)
             counter("messages", "Messages acknowledged, or handed on at QoS 0.", link.messages)
             counter("received_bytes", "Bytes of payloads.", link.bytes)

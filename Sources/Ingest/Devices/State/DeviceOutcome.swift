@@ -9,17 +9,25 @@ package struct RoutedMessage: Sendable {
     /// `true` if the broker had queued the message while the gateway was offline: its values are older than its
     /// arrival.
     package let isQueued: Bool
+    /// The time from ``stamp`` to its arrival here, if the broker has said when it got the message. Otherwise ``stamp`` is that arrival.
+    package let delay: Duration?
     /// Those of the message's `[[device]]` element.
     package let rules: [ValueRule]
 
-    package init(message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false, rules: [ValueRule] = [])
-    {
+    package init(
+        message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false, delay: Duration? = nil,
+        rules: [ValueRule] = []
+    ) {
+        self.delay = delay
         self.rules = rules
         self.message = message
         self.decoder = decoder
         self.stamp = stamp
         self.isQueued = isQueued
     }
+
+    /// `true` if it is older than ``stamp``, by an unknown time.
+    var isUndated: Bool { isQueued && delay == nil }
 }
 
 /// An event that users should see, reported once when it begins.

@@ -397,7 +397,7 @@ package struct DeviceState: Sendable {
     }
 
     private mutating func setLatest(_ reading: Reading, in slot: Int) {
-        if reading.deviceTime != nil, let latest = series[slot].latest, reading.predates(latest) { return }
+        if let latest = series[slot].latest, reading.predates(latest) { return }
         series[slot].latest = reading
         series[slot].hasEnded = false
         if !retained.isEmpty { retained[slot] = nil }

@@ -13,6 +13,7 @@ struct MessageTimes: Sendable {
     /// | message | time | quality |
     /// |---|---|---|
     /// | delivered without a delay | arrival | `good` |
+    /// | stamped by the broker, queued or not | its arrival at the broker | `good` |
     /// | queued by the broker, with the device's time | the device's time | `good` |
     /// | queued by the broker, without a time | arrival, each at least 1 ms after the previous | `stale` |
     /// | repeats a state that is known to be old | arrival | `stale` |
@@ -20,15 +21,16 @@ struct MessageTimes: Sendable {
         of decoded: Decoded, _ input: RoutedMessage
     ) -> (stamp: Stamp, quality: Quality, age: Duration) {
         let stamp = input.stamp
-        guard input.isQueued || decoded.isTimeOfValues else { return (stamp, .good, .zero) }
+        let delay = input.delay ?? .zero
+        guard input.isUndated || decoded.isTimeOfValues else { return (stamp, .good, delay) }
         var age: Int64?
         if stamp.isTrusted, let time = decoded.measurements.first?.deviceTime {
             // Programs write the year 1 or 1601 for a time that was never set.
             age = stamp.wall.rawValue &- max(time.rawValue, 0)
         }
-        guard input.isQueued else {
-            guard let age, age > Self.repeatedAfter else { return (stamp, .good, .zero) }
-            return (stamp, .stale, .milliseconds(age))
+        guard input.isUndated else {
+            guard let age, age > Self.repeatedAfter else { return (stamp, .good, delay) }
+            return (stamp, .stale, .milliseconds(age) + delay)
         }
         if let age, (0...Limits.queuedMilliseconds).contains(age) {
             return (stamp.earlier(by: Microseconds(age * 1000)), .good, .milliseconds(age))
@@ -43,7 +45,7 @@ struct MessageTimes: Sendable {
         var quality = Quality.good
         if case .earlier(let milliseconds) = value.timing {
             age = milliseconds
-            if input.isQueued { quality = .stale }
+            if input.isUndated { quality = .stale }
         } else {
             guard input.stamp.isTrusted, let time = value.deviceTime else { return nil }
             age = input.stamp.wall.rawValue &- time.rawValue

@@ -19,6 +19,8 @@ package struct TopicRouter: Sendable {
         /// `bad-name`, `too-many-devices`, or `unknown-topic` if no filter matches. Each counts as one received
         /// message.
         package var rejections: [Rejection] = []
+        /// The routes whose filters match, but which lead to no device of their own with this message.
+        package var idleRoutes: [Int] = []
     }
 
     private let routes: [TopicRoute]
@@ -57,14 +59,23 @@ package struct TopicRouter: Sendable {
             if found.routing.rejections.isEmpty { cache[topic] = found }
         }
         for route in found.undecided { resolve(route, message, &found.routing) }
+        if found.matching.count > found.routing.targets.count {
+            found.routing.idleRoutes = found.matching.filter { route in
+                !found.routing.targets.contains { $0.route == route }
+            }
+        }
         return found.routing
     }
+
+    /// The indexes of the routes whose filters match, ascending. Not each of them takes each message of the topic.
+    package mutating func routes(matching topic: String) -> [Int] { (cache[topic] ?? find(topic)).matching }
 
     /// The result of matching a topic, without the payload.
     fileprivate struct Found {
         var routing = Routing()
         /// Routes that need the payload to name the device.
         var undecided: [Int] = []
+        var matching: [Int] = []
     }
 
     private func resolve(_ route: Int, _ message: Message, _ routing: inout Routing) {
@@ -82,6 +93,7 @@ package struct TopicRouter: Sendable {
         entries += open.entries(for: levels)
         var found = Found()
         for entry in entries.sorted(by: { $0.route < $1.route }) {
+            found.matching.append(entry.route)
             if routes[entry.route].needsPayload {
                 found.undecided.append(entry.route)
             } else {

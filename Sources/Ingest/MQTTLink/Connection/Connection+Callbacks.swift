@@ -25,7 +25,7 @@ extension Connection {
         }
         mosquitto_message_v5_callback_set(client) { _, pointer, message, properties in
             guard let message else { return }
-            connection(pointer)?.owner?.received(message.pointee, identifiers: Connection.identifiers(properties))
+            connection(pointer)?.owner?.received(message.pointee, properties: MessageProperties(list: properties))
         }
         mosquitto_subscribe_callback_set(client) { _, pointer, messageID, count, granted in
             let codes = Array(UnsafeBufferPointer(start: granted, count: Int(count)))
@@ -37,19 +37,6 @@ extension Connection {
         mosquitto_publish_v5_callback_set(client) { _, pointer, messageID, code, _ in
             connection(pointer)?.owner?.published(messageID: messageID, code: code)
         }
-    }
-
-    private static func identifiers(_ properties: OpaquePointer?) -> [UInt32] {
-        guard properties != nil else { return [] }
-        var identifiers: [UInt32] = []
-        var value: UInt32 = 0
-        var next = mosquitto_property_read_varint(
-            properties, Int32(MQTT_PROP_SUBSCRIPTION_IDENTIFIER.rawValue), &value, false)
-        while next != nil {
-            identifiers.append(value)
-            next = mosquitto_property_read_varint(next, Int32(MQTT_PROP_SUBSCRIPTION_IDENTIFIER.rawValue), &value, true)
-        }
-        return identifiers
     }
 
     /// Turns the library's log on or off. With a callback the library formats every line, which costs more than

@@ -50,7 +50,7 @@ extension Connection {
         }
     }
 
-    private func wait(
+    func wait(
         on thread: LinkThread, write: Bool, deadline: MonotonicInstant
     ) throws(LinkEnd) -> LinkThread.Readiness {
         thread.recordHeartbeat()

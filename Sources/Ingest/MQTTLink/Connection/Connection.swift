@@ -1,4 +1,5 @@
 import CMosquitto
+import COpenSSL
 import Environment
 import Glibc
 import Model
@@ -6,8 +7,7 @@ import TLS
 
 /// Events of a connection. They are called on the link's thread, from ``Connection/read()`` or ``Connection/write()``.
 protocol ConnectionOwner: AnyObject {
-    /// `identifiers`: identifiers of the subscriptions that the message matches, if they have any.
-    func received(_ message: mosquitto_message, identifiers: [UInt32])
+    func received(_ message: mosquitto_message, properties: MessageProperties)
     /// A line of the library's debug log, while ``Connection/listenToLog(_:)`` is on.
     func logged(_ line: UnsafePointer<CChar>)
     func subscribed(messageID: Int32, codes: [Int32])
@@ -105,6 +105,18 @@ final class Connection {
     func write() throws(LinkEnd) {
         watchHandshake()
         try check(mosquitto_loop_write(client, 1))
+    }
+
+    /// Sends PINGREQ past the library, whose own one waits behind the queued acknowledgements.
+    func pingWithoutWriting() throws(LinkEnd) {
+        let packet: [UInt8] = [UInt8(CMD_PINGREQ), 0]
+        let sent =
+            if let session = mosquitto_ssl_get(client) {
+                Int(SSL_write(OpaquePointer(session), packet, Int32(packet.count)))
+            } else {
+                send(socket, packet, packet.count, Int32(MSG_NOSIGNAL))
+            }
+        guard sent == packet.count else { throw .failure(LinkFailure(.lost, "the broker closed the connection")) }
     }
 
     /// Handles the keep-alive. Call this about every second.

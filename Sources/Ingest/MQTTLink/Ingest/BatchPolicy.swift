@@ -107,6 +107,9 @@ package struct BatchPolicy: Sendable {
         inFlightEstimator.arrived(added, now: now)
     }
 
+    /// The open batch has waited in the socket since `moment`, which counts against its window.
+    package mutating func backdate(to moment: MonotonicInstant) { first = min(first, moment) }
+
     /// The next step for the open batch.
     package func decision(now: MonotonicInstant) -> Decision {
         guard count > 0 else { return .idle }

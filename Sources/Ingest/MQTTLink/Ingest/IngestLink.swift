@@ -9,6 +9,8 @@ import Threads
 /// none is sent: the link closes the connection, and the broker sends all messages again on the next one. So at most
 /// one batch is between the broker and the disk, and back-pressure is a socket that is not read.
 ///
+/// A closed ``AcknowledgementGate`` delays the acknowledgements beyond that, while the link reads further batches.
+///
 /// A commit that takes longer than one and a half keep-alives loses the connection, but no message: the broker
 /// redelivers them.
 package final class IngestLink: Sendable {
@@ -29,6 +31,8 @@ package final class IngestLink: Sendable {
     let previousFilters: [String]
     let offlineDuration: Duration?
     let repeatsRetained: Bool
+    /// `nil` for a link that ignores stamps.
+    let gate: AcknowledgementGate?
     let events: @Sendable (LinkEvent) -> Void
     let deliver: Delivery
     let shared: Mutex<Shared>
@@ -40,7 +44,7 @@ package final class IngestLink: Sendable {
     /// `repeatsRetained`: asks for retained messages also if the session has the subscriptions already.
     package init(
         settings: BrokerSettings, filters: [String], held: [String] = [], seed: UInt64, away: Duration? = nil,
-        repeatsRetained: Bool = false,
+        repeatsRetained: Bool = false, gate: AcknowledgementGate? = nil,
         events: @escaping @Sendable (LinkEvent) -> Void, deliver: @escaping Delivery
     ) {
         self.settings = settings
@@ -48,6 +52,7 @@ package final class IngestLink: Sendable {
         self.previousFilters = held
         self.offlineDuration = away
         self.repeatsRetained = repeatsRetained
+        self.gate = gate
         self.events = events
         self.deliver = deliver
         shared = Mutex(Shared(filters: filters))
@@ -85,7 +90,9 @@ package final class IngestLink: Sendable {
         try settings.validate()
         try await LinkThread.run(name: "mqtt-\(settings.name)", heartbeat: heartbeat) { thread in
             self.shared.withLock { $0.wakeup = thread.wakeup }
-            try IngestSession(link: self, thread: thread).run()
+            let session = IngestSession(link: self, thread: thread)
+            guard let gate = self.gate else { return try session.run() }
+            try gate.waking(thread.wakeup, session.run)
         }
     }
 

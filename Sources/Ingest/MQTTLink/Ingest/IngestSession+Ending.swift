@@ -42,9 +42,10 @@ extension IngestSession {
     /// Stops the link: commits and acknowledges the messages that were read, and disconnects, if both are quick.
     func finish(_ connection: Connection) throws(LinkEnd) {
         if !batch.messages.isEmpty { try commit(connection, reason: .stop) }
+        if owed.count > 0, mayAcknowledge { try acknowledge(connection, sawOthers: true) }
         // The library reports the end of a connection as an error even if it was asked for.
-        if renewal.hasSeenQoS0 {
-            // With DISCONNECT the library would close the socket, with all that has arrived during the commit.
+        if renewal.hasSeenQoS0 || owed.count > 0 {
+            // With DISCONNECT the library would send what is owed, and close the socket with all that has arrived during the commit.
             connection.shutDownWriting()
             try? readToEnd(of: connection, within: Self.disconnectPatience)
             batch.removeAcknowledgeable()

@@ -25,15 +25,28 @@ extension IngestSession {
                 connection = try begin(isRenewal: true)
                 continue
             }
+            if owed.count > 0, batch.acknowledgeable == 0, mayAcknowledge {
+                try acknowledge(connection, sawOthers: renewal.hasSeenQoS0)
+            }
             // Writing sends everything that is queued, including acknowledgements that must wait for the commit.
-            if batch.acknowledgeable == 0 {
+            let mayWrite = batch.acknowledgeable == 0 && owed.count == 0
+            if mayWrite {
                 try subscribeChanges(connection)
                 if let request = subscriptions.nextSuspect() { send(request, connection) }
                 if renewal.action(now: now) == .sendBarrier { try sendBarrier(connection) }
                 if connection.wantsWrite { try connection.write() }
-            } else if hasNewFilters {
-                try commit(connection, reason: .subscription)
+            } else if batch.acknowledgeable > 0, hasNewFilters || isBrokerWaiting {
+                try commit(connection, reason: hasNewFilters ? .subscription : .count)
                 continue
+            }
+            if owed.mustPing(now: now) { try connection.pingWithoutWriting() }
+            if let end = owed.pauseEnd(now: now) {
+                _ = thread.wait(socket: -1, read: false, write: false, until: min(end, now.advanced(by: .seconds(1))))
+                continue
+            }
+            if let pausedAt = owed.resume(), !mayWrite || !connection.wantsWrite {
+                try drain(connection)
+                if policy.count > 0 { policy.backdate(to: pausedAt) }
             }
             let deadline: MonotonicInstant
             switch policy.decision(now: now) {
@@ -43,9 +56,11 @@ extension IngestSession {
                 try commit(connection, reason: reason)
                 continue
             }
-            let mustWrite = batch.acknowledgeable == 0 && connection.wantsWrite
+            let mustWrite = mayWrite && batch.acknowledgeable == 0 && connection.wantsWrite
             let ready = thread.wait(socket: connection.socket, read: !mustWrite, write: mustWrite, until: deadline)
             if ready.isReadable || ready.isBroken { try drain(connection) }
+            // At once, as the broker may be gone at the end of the window.
+            if batch.hasStamps { verifier.prepare(settings, on: thread) }
             try tick(connection)
         }
     }
@@ -71,6 +86,7 @@ extension IngestSession {
             link.events(.renewed)
         } else {
             reportConnection(connection, answer, now: now)
+            beginStamps(on: connection)
         }
         recordArrivals(now)
         return connection
@@ -217,15 +233,28 @@ extension IngestSession {
             try readToEnd(of: connection, within: settings.keepAlive)
             throw .failure(LinkFailure(.lost, "the broker closed the connection"))
         }
-        let moreWaited = connection.hasMoreToAcknowledge(sawOthers: acknowledgeable < count)
+        if mayAcknowledge {
+            owed.add(acknowledgeable, mayPause: false, now: durable)
+            try acknowledge(connection, sawOthers: acknowledgeable < count)
+        } else {
+            owed.add(acknowledgeable, mayPause: reason == .window || reason == .subscription, now: durable)
+        }
+        link.events(
+            .batch(
+                count: count, reason: reason, window: first.duration(to: monotonicNow()),
+                commit: closed.duration(to: durable)))
+    }
+
+    /// Sends the acknowledgements of all messages that were read.
+    func acknowledge(_ connection: Connection, sawOthers: Bool) throws(LinkEnd) {
+        let moreWaited = connection.hasMoreToAcknowledge(sawOthers: sawOthers)
         try flush(connection, within: settings.keepAlive)
         let now = monotonicNow()
         policy.acknowledged(moreWaited: moreWaited, roundTrip: connection.roundTrip, now: now)
         classifier.acknowledged(now: now)
-        if acknowledgeable > 0 { renewal.acknowledged() }
+        if owed.count > 0 { renewal.acknowledged() }
+        owed.paid()
         link.update { $0.inFlightLimit = policy.inFlightLimit }
-        link.events(
-            .batch(count: count, reason: reason, window: first.duration(to: now), commit: closed.duration(to: durable)))
     }
 
     /// Delivers the batch and begins a new one. Returns when the messages are durable.
@@ -235,7 +264,7 @@ extension IngestSession {
         link.update { $0.waiting = count }
         defer { link.update { $0.waiting = 0 } }
         for message in closed.messages where message.qos > 0 { classifier.handedOver(messageID: message.messageID) }
-        guard try deliver(LinkBatch(messages: closed.messages, reason: reason)) else {
+        guard try deliver(LinkBatch(messages: verified(closed), reason: reason)) else {
             link.update { $0.abandonedBatches += 1 }
             throw .failure(
                 LinkFailure(

@@ -22,6 +22,10 @@ final class IngestSession: ConnectionOwner {
 
     var renewal: ConnectionRenewal
     var batch = OpenBatch()
+    var owed: OwedAcknowledgements
+    var verifier = StampVerifier()
+    /// `true` once a message of this connection has had a genuine stamp. Wills have none.
+    var hasSeenStamp = false
     /// Set once the thread has noticed a stop.
     var stopDeadline: MonotonicInstant?
 
@@ -40,6 +44,7 @@ final class IngestSession: ConnectionOwner {
         classifier = MessageClassifier(clientID: settings.clientID, receiveMaximum: settings.receiveMaximum)
         subscriptions = SubscriptionState(wanted: [], held: link.previousFilters)
         renewal = ConnectionRenewal(receiveMaximum: settings.receiveMaximum)
+        owed = OwedAcknowledgements(window: settings.effectiveCommitWindow, keepAlive: settings.keepAlive)
         attempts = Attempts(settings, seed: link.seed)
     }
 
@@ -89,6 +94,7 @@ final class IngestSession: ConnectionOwner {
         opened.owner = self
         connection = opened
         policy.reset()
+        owed.reset()
         let now = monotonicNow()
         classifier.connecting(away: connectionEnded?.duration(to: now) ?? link.offlineDuration, now: now)
         return opened
@@ -111,7 +117,7 @@ final class IngestSession: ConnectionOwner {
 
     // MARK: Events of the connection
 
-    func received(_ message: mosquitto_message, identifiers: [UInt32]) {
+    func received(_ message: mosquitto_message, properties: MessageProperties) {
         let length = Int(message.payloadlen)
         let isOversize = length > Limits.payloadBytes
         let payload: [UInt8] =
@@ -121,13 +127,14 @@ final class IngestSession: ConnectionOwner {
         let arrival = monotonicNow()
         let packet = MessageClassifier.Packet(
             topic: topic, messageID: messageID, qos: UInt8(message.qos), isRetained: message.retain,
-            identifiers: identifiers)
+            identifiers: properties.subscriptionIdentifiers)
         let kind = classifier.classify(packet, now: arrival) { connection?.roundTrip ?? .zero }
         let inbound = InboundMessage(
             message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
             qos: packet.qos, isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
             isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
-            oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight)
+            oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight,
+            claimedStamp: link.gate == nil || message.retain ? nil : properties.stamp(of: message))
         batch.append(inbound, isResent: kind.isResent)
         if !message.retain { renewal.received(qos: packet.qos, isQueued: kind.isQueued, wasInFlight: kind.wasInFlight) }
     }

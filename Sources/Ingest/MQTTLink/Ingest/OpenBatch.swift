@@ -9,6 +9,7 @@ struct OpenBatch {
     private(set) var acknowledgeable = 0
     private(set) var redeliveries: UInt64 = 0
     private(set) var oversize: UInt64 = 0
+    private(set) var hasStamps = false
 
     mutating func append(_ inbound: InboundMessage, isResent: Bool = false) {
         messages.append(inbound)
@@ -16,6 +17,7 @@ struct OpenBatch {
         if inbound.qos > 0 { acknowledgeable += 1 }
         if isResent { redeliveries += 1 }
         if inbound.oversize > 0 { oversize += 1 }
+        if inbound.claimedStamp != nil { hasStamps = true }
     }
 
     mutating func append(contentsOf later: OpenBatch) {

@@ -212,7 +212,7 @@ final class PublishSession: ConnectionOwner {
 
     // MARK: Events of the connection
 
-    func received(_ message: mosquitto_message, identifiers: [UInt32]) {
+    func received(_ message: mosquitto_message, properties: MessageProperties) {
         // One byte beyond the limit shows that the payload is too long.
         let payload = UnsafeRawBufferPointer(start: message.payload, count: Int(message.payloadlen)).prefix(
             (listener?.payloadBytes ?? 0) + 1)

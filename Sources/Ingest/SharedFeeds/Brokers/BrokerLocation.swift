@@ -17,6 +17,8 @@ package struct BrokerID: Hashable, Comparable, Sendable {
     /// The keys of further state in the cluster. Legacy gateways take them for other brokers, and ignore them.
     package var routesKey: UInt64 { rawValue ^ 0x726F_7574_6573_0001 }
     package var locationKey: UInt64 { rawValue ^ 0x706C_6163_6573_0002 }
+    /// Only for messages.
+    package var stampsKey: UInt64 { rawValue ^ 0x7374_616D_7073_0003 }
 
     package static func < (left: BrokerID, right: BrokerID) -> Bool { left.rawValue < right.rawValue }
 }
@@ -34,6 +36,13 @@ package struct BrokerLocation: Hashable, Sendable {
     private(set) var addresses: [BrokerID] = []
     /// For a broker on the gateway's own machine, the addresses of that machine. The first is the one that it advertises.
     private(set) var machineAddresses: [BrokerID] = []
+
+    var stamps = StampAbility.olderVersion
+
+    /// What the gateway does with stamps. Raw values are part of the page.
+    enum StampAbility: UInt64, Sendable {
+        case olderVersion, able, unable
+    }
 
     /// Each list takes at most 256 bytes of a page.
     private static let addressLimit = 32
@@ -121,7 +130,7 @@ package struct BrokerLocation: Hashable, Sendable {
     /// | field | form |
     /// |---|---|
     /// | id | 8 bytes |
-    /// | port, flags | varint each; bit 0: TLS |
+    /// | port, flags | varint each; bit 0: TLS; bits 1 and 2: ``StampAbility`` |
     /// | addresses, machine addresses | each: varint count; 8 bytes of hash of address and port |
     /// | text | varint count; UTF-8 |
     /// | more | ignored: fields of later versions |
@@ -129,7 +138,7 @@ package struct BrokerLocation: Hashable, Sendable {
         var bytes: [UInt8] = []
         bytes.append(fixed: id.rawValue)
         bytes.append(varint: UInt64(port))
-        bytes.append(varint: usesTLS ? 1 : 0)
+        bytes.append(varint: (usesTLS ? 1 : 0) | stamps.rawValue << 1)
         for list in [addresses, machineAddresses] {
             bytes.append(varint: UInt64(list.count))
             for address in list { bytes.append(fixed: address.rawValue) }
@@ -161,6 +170,7 @@ package struct BrokerLocation: Hashable, Sendable {
         for _ in 0..<(try reader.count(limit: textBytes, "text")) { text.append(try reader.byte()) }
         var location = BrokerLocation(
             id: id, text: String(decoding: text, as: UTF8.self), port: Int(clamping: port), usesTLS: flags & 1 != 0)
+        location.stamps = StampAbility(rawValue: flags >> 1 & 3) ?? .unable
         location.addresses = lists[0]
         location.machineAddresses = lists[1]
         return location

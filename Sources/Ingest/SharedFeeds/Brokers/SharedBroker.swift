@@ -1,5 +1,6 @@
 // Pure: no async, no clock, no randomness, no I/O, no iteration over sets or dictionaries.
 package import Environment
+package import LogFormat
 package import Model
 
 /// One page of state that another gateway has published about a broker.
@@ -33,6 +34,8 @@ package enum SharedBrokerEvent: Sendable {
     /// The broker refuses the subscription of these routes, until it grants it or the connection ends.
     case refused([RouteID])
     case granted([RouteID])
+    /// `false` if the link cannot read or verify the stamps that its peers may get.
+    case canReadStamps(Bool)
     /// These are passed on, see ``SharedFeedEvent``.
     case durable(BatchID)
     case commitWindow(Duration)
@@ -47,44 +50,63 @@ package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
     case send([UInt8], to: NodeID)
     /// See ``SharedFeedDirective/process(_:_:)``.
     case process(BatchID, [SharedMessage<Payload>])
+    /// Pass it to the ring.
+    case save(StampUpdate)
 }
 
 /// A broker that other gateways of the cluster may read too. It finds those that do, under whichever name, and connects
-/// its ``SharedFeed`` with theirs. Each message between them begins with the 8 bytes of the recipient's key for the broker.
+/// its ``SharedFeed`` and its ``StampedFeed`` with theirs. Each message between them begins with the 8 bytes of the recipient's key for the broker.
 package struct SharedBroker<Payload: Sendable>: Sendable {
     package private(set) var location: BrokerLocation
-    private var feed: SharedFeed<Payload>
+    /// `false` for a gateway that processes all messages, whatever others do. It tells them nothing.
+    package let isShared: Bool
+    var feed: SharedFeed<Payload>
+    var stamped: StampedFeed<Payload>
+    /// That of the feed when the owners of held messages were last checked.
+    var ownersRevision: UInt64 = 0
+    /// The gateways because of which stamps do not decide, ascending.
+    var withoutStamps: [NodeID] = []
+    private(set) var canReadStamps = true
     private var wanted: [SharedRoute] = []
     private var refused: Set<RouteID> = []
     /// The last state of the cluster.
     private var present: [NodeID] = []
     private var pages: [BrokerPage] = []
+    private var twins: [[NodeID]] = []
     /// The id under which each other gateway reads this broker, unless it has published no location.
     private var peerIDs: [NodeID: BrokerID] = [:]
     /// Gateways that have another broker under the same id.
     private var namesakes: Set<NodeID> = []
     private var entries: [NodeID: SharedFeedEntry] = [:]
-    private var comparison = MessageComparison()
+    var comparison = MessageComparison()
     /// Legacy gateways that read this broker under another name.
     private var legacyNames: [NodeID] = []
 
-    /// - Parameter reporter: A random number that was never used before.
+    /// - Parameters:
+    ///   - reporter: A random number that was never used before.
+    ///   - saved: What the ring has of the broker's stamps.
     package init(
-        location: BrokerLocation, node: NodeID, reporter: UInt64, settings: SharedFeedSettings = SharedFeedSettings()
+        location: BrokerLocation, node: NodeID, reporter: UInt64, isShared: Bool = true,
+        saved: StampUpdate = StampUpdate(),
+        settings: SharedFeedSettings = SharedFeedSettings()
     ) {
         self.location = location
+        self.isShared = isShared
         feed = SharedFeed(node: node, reporter: reporter, settings: settings)
+        stamped = StampedFeed(node: node, sender: reporter, saved: saved, sessionExpiry: settings.sessionExpiry)
     }
 
     package var id: BrokerID { location.id }
 
     /// The time of the next tick; `nil` if only an event can change anything.
-    package var wake: MonotonicInstant? { feed.wake.orEarlier(comparison.wake) }
+    package var wake: MonotonicInstant? { feed.wake.orEarlier(comparison.wake).orEarlier(stamped.wake) }
 
     package var stage: SharedFeedStatus.Stage { feed.stage }
 
     package var status: SharedFeedStatus {
         var status = feed.status
+        status.waiting += stamped.held.count
+        status.counts.add(stamped.counts)
         status.doubts =
             comparison.doubts(isOnOwnMachine: location.isOnOwnMachine)
             + legacyNames.map { BrokerDoubt(node: $0, address: nil, finding: .legacyName) }
@@ -96,33 +118,38 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
 
     /// The directives that withdraw everything that this gateway has published about the broker.
     package var withdrawal: [SharedBrokerDirective<Payload>] {
-        [id.rawValue, id.routesKey, id.locationKey].map { .publish(key: $0, pages: []) }
-    }
-
-    /// See ``SharedFeed/admit(_:now:)``.
-    package mutating func admit(
-        _ messages: [SharedMessage<Payload>], now: MonotonicInstant
-    ) -> (decisions: [SharedDecision], taken: BatchID?)? {
-        guard let admission = feed.admit(messages, now: now) else { return nil }
-        comparison.record(messages)
-        return admission
+        isShared ? [id.rawValue, id.routesKey, id.locationKey].map { .publish(key: $0, pages: []) } : []
     }
 
     /// Processes one event. The directives must be performed in order.
     package mutating func step(_ event: SharedBrokerEvent, now: MonotonicInstant) -> [SharedBrokerDirective<Payload>] {
         var out: [SharedBrokerDirective<Payload>] = []
+        stamped.notice(now: now)
+        var feedOut: [SharedBrokerDirective<Payload>] = []
         for event in translate(event, now: now, &out) {
+            tellStamped(event, now: now)
+            guard isShared else {
+                if case .durable(let batch) = event { feed.finish(batch, now: now) }
+                continue
+            }
             for directive in feed.step(event, now: now) {
                 switch directive {
                 case .announce(let entry):
-                    out.append(.publish(key: id.routesKey, pages: entry?.routePages ?? []))
-                    out.append(.publish(key: id.rawValue, pages: entry?.pages ?? []))
+                    feedOut.append(.publish(key: id.routesKey, pages: entry?.routePages ?? []))
+                    feedOut.append(.publish(key: id.rawValue, pages: entry?.pages ?? []))
                 case .frame(let bytes, let node):
-                    out.append(.send(Self.seal(bytes, key: (peerIDs[node] ?? id).rawValue), to: node))
-                case .process(let batch, let messages): out.append(.process(batch, messages))
+                    feedOut.append(.send(Self.seal(bytes, key: (peerIDs[node] ?? id).rawValue), to: node))
+                case .process(let batch, let messages):
+                    feedOut.append(.process(batch, unprocessed(messages, of: batch, now: now)))
                 }
             }
         }
+        out += proceedWithStamps(now: now)
+        // A peer must have the stamps of a batch before it learns that this gateway has handed over.
+        for (bytes, node) in stamped.frames(now: now) {
+            out.append(.send(Self.seal(bytes, key: (peerIDs[node] ?? id).stampsKey), to: node))
+        }
+        out += feedOut
         for (bytes, candidate) in comparison.dueSamples(now: now) {
             out.append(.send(Self.seal(bytes, key: candidate.location.id.locationKey), to: candidate.node))
         }
@@ -136,6 +163,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         case .cluster(let own, let present, let pages, let twins):
             self.present = present
             self.pages = pages
+            self.twins = twins
             return findPeers(now: now) + [.members(own: own, present: present)] + (twins.isEmpty ? [] : [.twins(twins)])
         case .message(let bytes, let node): return open(bytes, from: node, now: now)
         case .lost(let node): return [.lost(node)]
@@ -144,8 +172,12 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             return [readableRoutes] + findPeers(now: now)
         case .located(let new):
             location = new
-            out.append(.publish(key: id.locationKey, pages: [new.page]))
+            publishLocation(&out)
             return findPeers(now: now)
+        case .canReadStamps(let can):
+            if exchange(&canReadStamps, with: can) != can { publishLocation(&out) }
+            if !can { stamped.missing.reset(now: now) }
+            return []
         case .linkUp(let epoch, let hasSession):
             refused = []
             return [readableRoutes, .linkUp(epoch: epoch, hasSession: hasSession)]
@@ -154,6 +186,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             refused.formUnion(routes)
             return [readableRoutes]
         case .granted(let routes):
+            stamped.missing.granted(routes)
             guard !refused.isDisjoint(with: routes) else { return [] }
             refused.subtract(routes)
             return [readableRoutes]
@@ -162,6 +195,12 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         case .stopping: return [.stopping]
         case .tick: return [.tick]
         }
+    }
+
+    private func publishLocation(_ out: inout [SharedBrokerDirective<Payload>]) {
+        var published = location
+        published.stamps = canReadStamps ? .able : .unable
+        if isShared { out.append(.publish(key: id.locationKey, pages: [published.page])) }
     }
 
     private var readableRoutes: SharedFeedEvent { .routes(wanted.filter { !refused.contains($0.id) }) }
@@ -179,6 +218,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         var reader = ByteReader(bytes, 0..<bytes.count)
         guard let key = try? reader.fixed(UInt64.self) else { return [] }
         if key == id.locationKey { comparison.receive(Array(bytes[reader.position...]), from: node, now: now) }
+        if key == id.stampsKey { stamped.receive(Array(bytes[reader.position...]), from: node, now: now) }
         return key == id.rawValue && !namesakes.contains(node)
             ? [.frame(Array(bytes[reader.position...]), from: node)] : []
     }
@@ -207,8 +247,24 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             if entry != entries[node] { events.append(.entry(entry, of: node)) }
             entries[node] = entry
         }
+        findStampedPeers(among: matches.map { located[$0] })
         findDoubts(among: located.filter { peerIDs[$0.node] == nil && present.contains($0.node) }, now: now)
         return events
+    }
+
+    /// An older gateway counts while it is away too, as it would store its whole backlog again without reports.
+    private mutating func findStampedPeers(among readers: [(node: NodeID, location: BrokerLocation)]) {
+        let abilities = Dictionary(readers.map { ($0.node, $0.location.stamps) }) { first, _ in first }
+        let nodes = Set(abilities.keys).union(entries.keys).sorted()
+        stamped.setPeers(nodes.filter { present.contains($0) && abilities[$0] ?? .olderVersion != .olderVersion })
+        withoutStamps = nodes.filter { node in
+            switch abilities[node] ?? .olderVersion {
+            case .able: false
+            case .unable: present.contains(node)
+            case .olderVersion:
+                present.contains(node) || !twins.contains { $0.contains(node) && $0.contains(where: present.contains) }
+            }
+        }
     }
 
     private mutating func findDoubts(among others: [(node: NodeID, location: BrokerLocation)], now: MonotonicInstant) {

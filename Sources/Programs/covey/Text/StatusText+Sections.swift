@@ -60,7 +60,7 @@ extension StatusText {
             section("Brokers")
             var table = Table(
                 [
-                    .left("BROKER", least: 12), .left("STATE"), .right("RECEIVED"),
+                    .left("BROKER", least: 12), .left("STATE"), .right("RECEIVED"), .left("STAMPS", isOptional: true),
                 ] + (isShared ? [.left("SHARED", isOptional: true)] : []) + [
                     .left("ERROR", least: 12, isOptional: true)
                 ],
@@ -68,7 +68,7 @@ extension StatusText {
             for broker in brokers {
                 var row = [
                     Cell(plain(broker["name"])), Cell(state: plain(broker["state"])),
-                    Cell(count: total(broker["received"])),
+                    Cell(count: total(broker["received"])), Cell(Self.stamps(broker["stamps"])),
                 ]
                 if isShared { row.append(Cell(Self.sharing(broker["shared"]))) }
                 table.rows.append(row + [Cell(broker["error"]?.string ?? "")])
@@ -82,6 +82,12 @@ extension StatusText {
             }
         }
         cluster()
+    }
+
+    private static func stamps(_ stamps: JSONValue?) -> String {
+        let state = stamps?["state"]?.string ?? ""
+        let others = (stamps?["waiting_for"]?.elements ?? []).map(\.plain)
+        return others.isEmpty ? state : "\(state) for \(others.joined(separator: ", "))"
     }
 
     /// The state of a broker that several gateways share, with the names of the others.

@@ -20,6 +20,7 @@ struct RecordTable: Sendable {
     /// `true` if the block that is being filled completes the snapshot.
     var snapshotIsComplete: Bool { snapshotIsOpen && snapshot.isEmpty && dirty.isEmpty }
 
+    var stamps = StampTable()
     private(set) var marks = MarkTable()
     var maxMarks = 4096
     /// Number of marks that a new segment repeats. This many are sure to survive a crash.
@@ -54,6 +55,7 @@ struct RecordTable: Sendable {
     mutating func forgetValues() {
         values = [:]
         valueBytes = 0
+        stamps = StampTable()
     }
 
     mutating func recover(_ key: StateKey, _ value: [UInt8]) {
@@ -95,7 +97,7 @@ struct RecordTable: Sendable {
         }
     }
 
-    var hasDirty: Bool { !dirty.isEmpty || !dirtyStates.isEmpty }
+    var hasDirty: Bool { !dirty.isEmpty || !dirtyStates.isEmpty || !stamps.unwritten.isEmpty }
     /// All changes up to this version have been in a block that was cut.
     var plannedVersion: UInt64 { dirtyStates.first.map { $0.version - 1 } ?? version }
 
@@ -103,6 +105,7 @@ struct RecordTable: Sendable {
     struct BlockRecords: Sendable {
         var records: [Record] = []
         var states: [(key: StateKey, version: UInt64)] = []
+        var stamps: [Record] = []
         var snapshot: [SnapshotItem] = []
     }
 
@@ -131,6 +134,7 @@ struct RecordTable: Sendable {
             guard builder.add(record, share: share) else { break }
             taken.snapshot.append(snapshot.removeLast())
         }
+        if !stamps.unwritten.isEmpty { taken.stamps = stamps.fill(&builder, share: share) }
         return taken
     }
 
@@ -140,10 +144,11 @@ struct RecordTable: Sendable {
         let again = Set(taken.states.map { $0.key })
         dirtyStates = taken.states + dirtyStates.filter { !again.contains($0.key) }
         dirtyKeys.formUnion(again)
+        stamps.putBack(taken.stamps)
         if snapshotToo { snapshot.append(contentsOf: taken.snapshot.reversed()) }
     }
 
-    mutating func startSnapshot(logs: [LogRecord], gaps: [Gap], anchors: [ClockAnchor]) {
+    mutating func startSnapshot(logs: [LogRecord], gaps: [Gap], anchors: [ClockAnchor], stampBytes: Int) {
         // All logs come first, so that a start that replays only this segment gets them in the order of their age.
         dirty.removeAll { if case .log = $0 { true } else { false } }
         dirty.insert(contentsOf: logs.map { .log($0) }, at: 0)
@@ -151,6 +156,7 @@ struct RecordTable: Sendable {
         items += gaps.map { .record(.gap($0)) }
         items += anchors.map { .record(.anchor($0)) }
         items += values.keys.sorted().map { .state($0) }
+        items += stamps.snapshot(maxBytes: stampBytes).map { .record($0) }
         items += marks.newest(marksRepeated).map { .record(.repeatedMark($0)) }
         snapshot = items.reversed()
         snapshotIsOpen = true

@@ -48,6 +48,7 @@ extension RingLog {
         waiting.forget(plan.items)
         for item in plan.items {
             if let mark = item.mark { records.remember(mark) }
+            if let stamps = item.stamps { records.stamps.remember(stamps) }
         }
         for segment in plan.freedSegments where segments[segment].state == .leaving { segments[segment].state = .free }
         for write in plan.background { completeBackgroundWrite(write) }

@@ -196,7 +196,7 @@ extension RingLog {
     ) {
         guard !recordsOnly, let currentLog else { return }
         while let item = waiting.first,
-            builder.add(item.readings, log: currentLog, first: item.first, mark: item.mark)
+            builder.add(item.readings, log: currentLog, first: item.first, mark: item.mark, stamps: item.stamps)
         {
             items.append(waiting.removeFirst())
         }
@@ -250,7 +250,7 @@ extension RingLog {
             logRecords.append(
                 LogRecord(log: log, end: Offset(end), isClosed: isClosed, node: index.origin.node))
         }
-        records.startSnapshot(logs: logRecords, gaps: gaps, anchors: clocks.anchors)
+        records.startSnapshot(logs: logRecords, gaps: gaps, anchors: clocks.anchors, stampBytes: segmentBytes / 8)
     }
 
     /// Forgets logs that hold nothing, except the newest of them.

@@ -6,13 +6,15 @@ struct WaitingEntries: Sendable {
     struct Item: Sendable {
         fileprivate(set) var readings: [Reading]
         let mark: DeliveryMark?
+        let stamps: EntryStamps?
         let first: Offset
         /// Size that counts towards ``RingOptions/pendingBytes``.
         let bytes: Int
 
-        init(readings: [Reading], mark: DeliveryMark?, first: Offset, bytes: Int) {
+        init(readings: [Reading], mark: DeliveryMark?, stamps: EntryStamps?, first: Offset, bytes: Int) {
             self.readings = readings
             self.mark = mark
+            self.stamps = stamps
             self.first = first
             self.bytes = bytes
         }
@@ -91,13 +93,15 @@ struct WallOffsetFilter: Sendable {
     private static let slack: Int64 = 1000
 
     /// In place: usually nothing changes, and then nothing is copied.
-    mutating func freezeTimes(_ readings: inout [Reading]) {
+    ///
+    /// - Parameter areExact: `true` if a broker has given their times.
+    mutating func freezeTimes(_ readings: inout [Reading], areExact: Bool) {
         for index in readings.indices {
             var stamp = withFrozenOffset(readings[index].stamp)
             guard stamp != readings[index].stamp else { continue }
             let reading = readings[index]
-            // A time that the device gave is exact, so the uptime makes up for the offset.
-            if reading.deviceTime == reading.stamp.wall, stamp.wall != reading.stamp.wall {
+            // A time that the device or the broker gave is exact, so the uptime makes up for the offset.
+            if areExact || reading.deviceTime == reading.stamp.wall, stamp.wall != reading.stamp.wall {
                 let shift = stamp.wallOffset.rawValue - reading.stamp.wallOffset.rawValue
                 stamp = stamp.earlier(by: Microseconds(shift))
             }

@@ -43,13 +43,27 @@ struct PointMerge {
 
     mutating func add(_ point: Point, log: LogID, offset: Offset) { all.append((point, log, offset)) }
 
-    /// In the order of time, log and offset.
+    /// The times of all points, those of copies included.
+    var times: [Int64] { all.map(\.point.time) }
+
+    /// In the order of time, log and offset. A message that several gateways have stored gives one point.
     var sorted: [Point] {
         let isSorted = zip(all, all.dropFirst()).allSatisfy { $0.point.time < $1.point.time }
         guard !isSorted else { return all.map(\.point) }
-        return all.sorted {
+        var points: [Point] = []
+        points.reserveCapacity(all.count)
+        var copies = CopyFilter<Value>()
+        let ordered = all.sorted {
             ($0.point.time, $0.log.rawValue, $0.offset.rawValue) < ($1.point.time, $1.log.rawValue, $1.offset.rawValue)
-        }.map(\.point)
+        }
+        for (point, log, _) in ordered {
+            guard let original = copies.original(of: point.value, at: point.time, in: log, place: points.count) else {
+                points.append(point)
+                continue
+            }
+            if !point.isNew { points[original].isNew = false }
+        }
+        return points
     }
 }
 

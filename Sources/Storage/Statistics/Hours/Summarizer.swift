@@ -83,7 +83,9 @@ package struct Summarizer: Sendable {
         for (series, parts) in mixed.sorted(by: { $0.key < $1.key }) {
             for (hour, (row, points)) in parts {
                 let needed = row.isForeign ? row.count : row.count + points.count
-                let whole = fresh[series]?[hour].flatMap { $0.isComplete(row, count: needed) ? $0 : nil }
+                // New readings that are copies of summarized ones add nothing.
+                let copies = min(fresh.copies[series]?[hour] ?? 0, needed - row.count)
+                let whole = fresh.rows[series]?[hour].flatMap { $0.isComplete(row, count: needed - copies) ? $0 : nil }
                 changed[series, default: [:]][hour] = whole ?? row.adding(points, meanings.recipe(series))
             }
         }
@@ -158,7 +160,7 @@ package struct Summarizer: Sendable {
                 lacksRows ? [Self.allTimes] : rows.filter { !$0.recipe.satisfies(recipe) }.map { Hour.times($0.hour) }
             room -= rows.count + 1
         }
-        let fresh = try await recompute(wanted, from: hours.summarized, meanings)
+        let fresh = try await recompute(wanted, from: hours.summarized, meanings).rows
         for series in wanted.keys.sorted() {
             let better = (fresh[series] ?? [:]).values.filter { new in
                 stale[series]?[new.hour].map { new.isComplete($0, count: $0.count) } ?? true
@@ -169,15 +171,17 @@ package struct Summarizer: Sendable {
         return !wanted.isEmpty
     }
 
+    /// Also returns the number of readings in each hour that were left out as copies.
     private func recompute(
         _ wanted: [StoredSeries: [Range<Milliseconds>]], from offsets: [LogID: OffsetRanges], _ meanings: Meanings
-    ) async throws -> Rows {
+    ) async throws -> (rows: Rows, copies: [StoredSeries: [Int64: Int]]) {
         let all = Array(wanted.values.joined())
-        guard let start = all.map(\.lowerBound).min(), let end = all.map(\.upperBound).max() else { return [:] }
+        guard let start = all.map(\.lowerBound).min(), let end = all.map(\.upperBound).max() else { return ([:], [:]) }
         let times = Dictionary(wanted.map { ($0.key.series, $0.value) }, uniquingKeysWith: +).mapValues(TimeRanges.init)
         let demand = PointTable.Demand(known: offsets, times: TimeRanges(all)) { times[$0] ?? TimeRanges() }
         let selection = SeriesSelection([], names: times.keys.map { Series(device: $0.device, metric: $0.metric) })
         var rows: Rows = [:]
+        var copies: [StoredSeries: [Int64: Int]] = [:]
         var rest = start..<end
         while !rest.isEmpty {
             let table = try await archive.fill(
@@ -192,7 +196,9 @@ package struct Summarizer: Sendable {
                 }
             }
             for (series, merge) in merges.sorted(by: { $0.key < $1.key }) {
+                for time in merge.times { copies[series, default: [:]][Hour.of(time), default: 0] += 1 }
                 for (hour, points) in merge.sorted.byHour {
+                    copies[series]?[hour]? -= points.count
                     let new = Summary(points, meanings.recipe(series))
                     let row = rows[series]?[hour]?.joined(with: new) ?? new
                     rows[series, default: [:]][hour] = row
@@ -200,7 +206,7 @@ package struct Summarizer: Sendable {
             }
             rest = table.times.upperBound..<end
         }
-        return rows
+        return (rows, copies)
     }
 }
 

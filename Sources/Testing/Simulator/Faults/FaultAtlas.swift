@@ -15,7 +15,8 @@ enum FaultAtlas {
         for kind in FaultKind.allCases {
             let isDrawn = random.isOne(in: oneIn(kind))
             switch health {
-            case _ where [.sharedBroker, .routeChange, .announcement].contains(kind): if isDrawn { set.insert(kind) }
+            case _ where [.sharedBroker, .routeChange, .announcement, .stamps].contains(kind):
+                if isDrawn { set.insert(kind) }
             case 0: break
             case 1: if isOfProcessesOrDisks(kind), isDrawn { set.insert(kind) }
             default: if isDrawn { set.insert(kind) }
@@ -30,7 +31,7 @@ enum FaultAtlas {
     private static func oneIn(_ kind: FaultKind) -> Int {
         switch kind {
         case .crash, .powerCut, .failedWrite, .failedSync, .sinkUnavailable, .datagramLoss, .partition: 2
-        case .sharedBroker, .routeChange, .announcement: 2
+        case .sharedBroker, .routeChange, .announcement, .stamps: 2
         case .poison, .readOnlyDisk, .fullDisk, .lyingSync, .bitRot, .misdirectedWrite, .unreadableSectors, .wipedDisk,
             .oldImage, .clonedCard, .massRestart, .smallMTU:
             4
@@ -82,11 +83,12 @@ enum FaultAtlas {
         case .datagramReplay: 1...10
         case .brokenConnection: 2...30
         case .routeChange, .announcement: 1...12
-        case .lostSharedBroker: 5...60
+        case .lostSharedBroker, .sharedBrokerRestart, .longAbsence: 5...60
         case .brokerCrash, .brokerSetBack: 5...60
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
-            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits:
+            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
+            .stamps, .sharedQueueLimit:
             nil
         }
     }

@@ -23,6 +23,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case sharedBroker, routeChange, announcement, lostSharedBroker
     // What the first sink refuses: old readings, late ones, and large requests or some series.
     case sinkRetention, sinkOrder, sinkLimits
+    // That broker has Covey's plugin, which is no fault. Only then does it restart, return to a snapshot or drop messages, and do gateways stay away for long.
+    case stamps, sharedBrokerRestart, sharedQueueLimit, longAbsence
 
     /// The name on the command line and in the coverage table.
     package var name: String { "\(self)" }
@@ -30,7 +32,7 @@ package enum FaultKind: Int, CaseIterable, Sendable {
 
 /// A set of fault kinds with a fixed order of iteration.
 package struct FaultSet: Hashable, Sendable {
-    private var bits: UInt64 = 0
+    private var bits: UInt128 = 0
 
     package init() {}
 
@@ -38,11 +40,14 @@ package struct FaultSet: Hashable, Sendable {
         for kind in kinds { insert(kind) }
     }
 
-    package func contains(_ kind: FaultKind) -> Bool { bits & 1 << UInt64(kind.rawValue) != 0 }
-    package mutating func insert(_ kind: FaultKind) { bits |= 1 << UInt64(kind.rawValue) }
-    package mutating func remove(_ kind: FaultKind) { bits &= ~(1 << UInt64(kind.rawValue)) }
+    package func contains(_ kind: FaultKind) -> Bool { bits & 1 << UInt128(kind.rawValue) != 0 }
+    package mutating func insert(_ kind: FaultKind) { bits |= 1 << UInt128(kind.rawValue) }
+    package mutating func remove(_ kind: FaultKind) { bits &= ~(1 << UInt128(kind.rawValue)) }
     /// All kinds that concern the shared broker.
-    package static let sharing = FaultSet([.sharedBroker, .routeChange, .announcement, .lostSharedBroker])
+    package static let sharing = FaultSet([
+        .sharedBroker, .routeChange, .announcement, .lostSharedBroker, .stamps, .sharedBrokerRestart, .sharedQueueLimit,
+        .longAbsence,
+    ])
     /// In the order of their declaration.
     package var kinds: [FaultKind] { FaultKind.allCases.filter { contains($0) } }
 }

@@ -96,6 +96,10 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case brokerByName
     /// The messages that a gateway remembers for a dead one are not processed.
     case forgottenStandby
+    /// A gateway acknowledges stamped messages that no gateway has stored yet.
+    case hastyStandby
+    /// A gateway starts without the stamps of its ring.
+    case forgottenStamps
     /// A refusal with status 500 counts as an outage.
     case refusalAsOutage
     /// Fresh readings are sent first to a receiver that needs order.
@@ -144,8 +148,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .missingSubscription: .allHeard
         case .unknownReplay, .countedCopies: .noDuplicates
         case .missingAcknowledgement: .answersOnce
-        case .overtakingReport, .ownerByDecoder, .brokerByName: .sharedOnce
-        case .forgottenStandby: .sharedComplete
+        case .overtakingReport, .ownerByDecoder, .brokerByName, .forgottenStamps: .sharedOnce
+        case .forgottenStandby, .hastyStandby: .sharedComplete
         case .refusalAsOutage, .freshFirst: .arrivesInTime
         }
     }
@@ -200,6 +204,11 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .forgottenStandby:
             scenario.faults = FaultSet([.sharedBroker, .crash])
             scenario.ending = .plain
+        case .hastyStandby, .forgottenStamps:
+            scenario.faults = FaultSet([
+                .sharedBroker, .stamps, .massRestart, .crash, .sharedBrokerRestart, .sharedQueueLimit,
+            ])
+            scenario.ending = .plain
         case .staleMarks, .unknownReplay:
             // They need a connection that ends at one particular moment.
             scenario.faults = brokerFaults ?? FaultSet()
@@ -216,7 +225,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         switch self {
         case .sameDice, .raisedIncarnation, .forgedMember, .divergingReplica, .deafMember, .lostCopies, .secretUploads,
             .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey, .strictReader, .overtakingReport,
-            .ownerByDecoder, .brokerByName, .forgottenStandby:
+            .ownerByDecoder, .brokerByName, .forgottenStandby, .hastyStandby:
             3
         default: 1
         }

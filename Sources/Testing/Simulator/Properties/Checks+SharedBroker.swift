@@ -1,6 +1,6 @@
 import Devices
 
-/// The guarantees of SharedBrokers.md. Messages with the same content cannot be told apart, so they are counted.
+/// The guarantees for messages without stamps. Those with the same content cannot be told apart, so they are counted.
 extension World {
     func checkSharedBroker() {
         guard let site else { return }
@@ -13,14 +13,16 @@ extension World {
         }
         var contents = [[Int]](repeating: [], count: site.contents)
         for (number, message) in site.messages.enumerated() { contents[message.content].append(number) }
+        checkStampedMessages(copies, site)
         for numbers in contents where failures.isEmpty {
+            if site.plugin?.decides == true, site.messages[numbers[0]].stamp != nil { continue }
             let stored = numbers.reduce(0) { $0 + copies[$1].count }
             if stored > numbers.count { checkDuplicates(numbers, stored: stored, copies, site) }
             if stored < numbers.count { checkLosses(numbers, stored: stored, copies, site) }
         }
     }
 
-    private func describe(_ number: Int, of count: Int, _ copies: [SharedSite.Copy], _ site: SharedSite) -> String {
+    func describe(_ number: Int, of count: Int, _ copies: [SharedSite.Copy], _ site: SharedSite) -> String {
         let message = site.messages[number]
         let places = copies.map { "gateway \($0.gateway) at \(SimulatedTime.text($0.admittedAt))" }
         return
@@ -51,7 +53,7 @@ extension World {
 
     /// `true` if nothing fails in this history, so that no duplicate has an excuse. Reloads and new devices are no faults.
     private var isFaultless: Bool {
-        scenario.faults.kinds.allSatisfy { [.sharedBroker, .routeChange, .announcement].contains($0) }
+        scenario.faults.kinds.allSatisfy { [.sharedBroker, .routeChange, .announcement, .stamps].contains($0) }
     }
 
     /// Equal messages differ only by their order. So a copy that was not reported may come back as a later message, and a
@@ -74,7 +76,7 @@ extension World {
         return site.record.losses(of: copy.gateway, in: published...reported) > 0
     }
 
-    /// The rows of the table of duplicates in SharedBrokers.md.
+    /// The rows of the table of duplicates in Unstamped.md.
     private func mayBeStoredAgain(_ first: SharedSite.Copy, _ second: SharedSite.Copy, _ site: SharedSite) -> Bool {
         let record = site.record
         let published = site.messages[first.message].publishedAt

@@ -56,6 +56,8 @@ final class SharedSite {
     var contents = 0
     var copies: [Copy] = []
     var record = SiteRecord()
+    /// `nil` if the broker has none.
+    var plugin: SitePlugin?
 
     init(gateways: Int, hasDifferentRoutes: Bool, hasLegacyGateways: Bool, random: SeededRandom) {
         var random = random
@@ -89,6 +91,8 @@ final class SharedSite {
         }
         if content == contents { contents += 1 }
         sensors[index].contents = sensor.contents.suffix(1) + [content]
-        return SiteMessage(topic: sensor.topic, content: content, qos: sensor.qos, publishedAt: time)
+        return SiteMessage(
+            topic: sensor.topic, content: content, qos: sensor.qos, publishedAt: time,
+            stamp: plugin?.stamp(sensor.topic, at: time))
     }
 }

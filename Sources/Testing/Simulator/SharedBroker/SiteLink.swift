@@ -2,6 +2,7 @@ import Devices
 import Environment
 import GatewayCore
 import GatewaySetup
+import LogFormat
 import MQTTSession
 import Model
 import SharedFeeds
@@ -20,6 +21,8 @@ final class SiteLink {
         let device: DeviceID
         /// Its index in its batch.
         let place: Int
+        /// `nil` without a stamp.
+        let mark: StampMark?
     }
 
     /// Messages that are being made durable.
@@ -42,6 +45,17 @@ final class SiteLink {
     var socket: ArraySlice<(delivery: SiteSession.Delivery, at: Int64)> = []
     /// Messages that are read and not acknowledged.
     var batch: [Inbound] = []
+    /// Messages of earlier batches with QoS 1 that are not acknowledged either.
+    var owed: [SiteSession.Delivery] = []
+    /// The stamped messages that the feed has decided about.
+    var admitted: Set<Int> = []
+    /// `true` if stamps decide about the present batch.
+    var usesStamps = false
+    /// The batch is closed, and waits until that is known.
+    var awaitsPeers = false
+    var stoppedAt: Int64?
+    var hasToldStop = false
+    let startedAt: Int64
     /// Number of the batch. Events of earlier ones are void.
     var batchNumber = 0
     /// The claims of a closed batch while their owners are unknown.
@@ -56,12 +70,13 @@ final class SiteLink {
     /// The members that it last heard to be present.
     var present: [NodeID] = []
 
-    init(_ broker: SharedBroker<Claim>) {
+    init(_ broker: SharedBroker<Claim>, startedAt: Int64) {
+        self.startedAt = startedAt
         self.broker = broker
     }
 
     var isIdle: Bool {
-        isConnected && socket.isEmpty && batch.isEmpty && toTake.isEmpty && takeover == nil
+        isConnected && socket.isEmpty && batch.isEmpty && owed.isEmpty && toTake.isEmpty && takeover == nil
             && broker.status.waiting == 0
     }
 }
@@ -78,4 +93,6 @@ enum SiteEvent {
     case announced
     indirect case news(BrokerNews)
     case durable(Ticket)
+    /// The gateway looks again whether its link has stopped.
+    case stop
 }

@@ -1,4 +1,5 @@
 import Devices
+import LogFormat
 
 /// A message of a sensor to the broker that all gateways read.
 struct SiteMessage {
@@ -7,6 +8,7 @@ struct SiteMessage {
     let content: Int
     let qos: UInt8
     let publishedAt: Int64
+    var stamp: BrokerStamp?
 }
 
 /// The session of one gateway at the broker that all gateways read. It behaves as mosquitto does: QoS 1 has a window of
@@ -30,6 +32,8 @@ struct SiteSession {
     private var lastID: UInt16 = 0
 
     var isEmpty: Bool { inFlight.isEmpty && queue.isEmpty }
+
+    var queued: Int { queue.count }
 
     /// Returns `false` if the session does not get the message.
     mutating func publish(_ message: SiteMessage, number: Int, queuesQoS0: Bool) -> Bool {

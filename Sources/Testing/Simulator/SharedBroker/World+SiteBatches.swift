@@ -17,7 +17,15 @@ extension World {
             return schedule(SimulatedTime.second, gateway, .site(.connect))
         }
         link.isBusy = true
-        let stored = findStored(link.batch, of: gateway, site)
+        offerBatch(of: gateway, link, site)
+    }
+
+    func offerBatch(of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
+        let hasStamps = link.batch.contains { stamp(of: $0.delivery.message, at: gateway, site) != nil }
+        link.awaitsPeers = hasStamps && link.broker.usesStamps == nil
+        guard !link.awaitsPeers else { return link.broker.noteWait(now: now(gateway)) }
+        link.usesStamps = hasStamps && link.broker.usesStamps == true
+        let stored = findStored(link, of: gateway, site)
         var claims: [SharedMessage<SiteLink.Claim>] = []
         for (place, inbound) in link.batch.enumerated() {
             let (number, packetID) = (inbound.delivery.message, inbound.delivery.packetID)
@@ -26,13 +34,18 @@ extension World {
             guard !stored.contains(place) else { continue }
             for target in link.router.route(Message(topic: message.topic, payload: [])).targets {
                 site.record.received(number, by: gateway.index, at: time)
+                let (route, stamp) = (sharedRoute(link.routes[target.route]), stamp(of: number, at: gateway, site))
+                let isLate = time - message.publishedAt > (inbound.kind.isQueued ? 1 : 10) * SimulatedTime.second
                 claims.append(
                     SharedMessage(
-                        route: sharedRoute(link.routes[target.route]), topic: message.topic.stableHash,
-                        hash: message.hash, bytes: 100, arrival: inbound.arrival, messageID: packetID,
-                        isRedelivery: inbound.kind.isRedelivery, wasInFlight: inbound.kind.wasInFlight,
-                        isQueued: inbound.kind.isQueued,
-                        payload: SiteLink.Claim(message: number, device: target.device, place: place)))
+                        route: route, topic: message.topic.stableHash, hash: message.hash, bytes: 100,
+                        arrival: inbound.arrival,
+                        messageID: packetID, isRedelivery: inbound.kind.isRedelivery,
+                        wasInFlight: inbound.kind.wasInFlight,
+                        isQueued: link.usesStamps && stamp != nil ? isLate : inbound.kind.isQueued, stamp: stamp,
+                        payload: SiteLink.Claim(
+                            message: number, device: target.device, place: place,
+                            mark: stamp?.mark(onRoute: route.id.rawValue))))
             }
         }
         guard !claims.isEmpty else { return endBatch(of: gateway, link, site) }
@@ -41,9 +54,14 @@ extension World {
         planWake(link, of: gateway)
     }
 
-    private func findStored(_ batch: [SiteLink.Inbound], of gateway: SimulatedGateway, _ site: SharedSite) -> [Int] {
+    private func stamp(of message: Int, at gateway: SimulatedGateway, _ site: SharedSite) -> BrokerStamp? {
+        isLegacy(gateway) ? nil : site.messages[message].stamp
+    }
+
+    private func findStored(_ link: SiteLink, of gateway: SimulatedGateway, _ site: SharedSite) -> [Int] {
         var suspects = StoredMessages()
-        for (place, inbound) in batch.enumerated() {
+        for (place, inbound) in link.batch.enumerated()
+        where !link.usesStamps || site.messages[inbound.delivery.message].stamp == nil {
             suspects.add(
                 at: place, messageID: inbound.delivery.packetID, qos: inbound.delivery.qos,
                 isRedelivery: inbound.kind.isRedelivery, isQueued: inbound.kind.isQueued,
@@ -61,17 +79,21 @@ extension World {
     /// Offers a closed batch to the feed, and commits this gateway's share.
     func decide(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
         guard gateway.process?.site === link, let claims = link.undecided,
-            let (decisions, batch) = link.broker.admit(claims, now: now(gateway))
+            let (decisions, batch) = link.broker.admit(claims, usesStamps: link.usesStamps, now: now(gateway))
         else { return }
         link.undecided = nil
         traceLine(
             "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.payload.message) \($1)\($0.isQueued ? " queued" : "")" })"
         )
         let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
-        guard !own.isEmpty else { return endBatch(of: gateway, link, site) }
+        if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.payload.message)) }
+        guard !own.isEmpty else {
+            if let batch { step(.durable(batch), link, of: gateway) }
+            return endBatch(of: gateway, link, site)
+        }
         let marks = own.map { claim -> DeliveryMark? in
             let (packetID, hash) = (link.batch[claim.place].delivery.packetID, site.messages[claim.message].hash)
-            guard packetID > 0 else { return nil }
+            guard packetID > 0, !link.usesStamps || claim.mark == nil else { return nil }
             return gateway.withCore { $0.mark(broker: SharedSite.name, message: packetID, hash: hash) }
         }
         submit(own, marks: marks, batch: batch, of: gateway, site) { link.commit = $0 }
@@ -94,11 +116,14 @@ extension World {
         let first = site.copies.count
         let entries = zip(claims, marks).map { claim, mark in
             let value = reference.newValue(at: time)
+            checkCopy(claim, at: gateway, site)
             site.copies.append(
                 SharedSite.Copy(message: claim.message, gateway: gateway.index, value: value, admittedAt: time))
             // The checks of sinks count by device, and expect each device at one gateway.
             let series = Series(device: DeviceID("g\(gateway.index)-\(claim.device)"), metric: "value")
-            return Entry([Reading(series: series, stamp: stamp(gateway), value: .number(Double(value)))], mark: mark)
+            return Entry(
+                [Reading(series: series, stamp: stamp(gateway), value: .number(Double(value)))], mark: mark,
+                stamps: claim.mark.map { EntryStamps([$0], broker: SharedSite.name) })
         }
         let ticket = Ticket(nextTicket)
         nextTicket += 1
@@ -131,14 +156,14 @@ extension World {
 
     /// Acknowledges the batch if its connection still exists, and goes on reading.
     func endBatch(of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        let packetIDs = link.batch.map(\.delivery.packetID)
+        let deliveries = link.batch.map(\.delivery)
         link.batch = []
         link.batchNumber += 1
         link.isBusy = false
         guard link.isConnected else { return step(.linkDown, link, of: gateway) }
-        site.sessions[gateway.index].acknowledge(packetIDs)
-        link.classifier.acknowledged(now: now(gateway))
-        sendToLink(of: gateway, site)
+        link.owed += deliveries.filter { $0.qos > 0 }
+        if link.owed.isEmpty { link.classifier.acknowledged(now: now(gateway)) }
+        acknowledgeIfAllowed(of: gateway, link, site)
         readSocket(of: gateway, link, site)
     }
 }

@@ -3,6 +3,7 @@ import Devices
 import Environment
 import GatewayCore
 import GatewaySetup
+import LogFormat
 import MQTTSession
 import Model
 import SharedFeeds
@@ -10,14 +11,19 @@ import SharedFeeds
 /// The connection of a gateway to the shared broker, as the daemon's link and reader drive their state machines.
 extension World {
     func openSiteLink(of gateway: SimulatedGateway) {
-        guard let site, let view = gateway.withCore({ $0.cluster?.brokerView }) ?? nil else { return }
+        guard let site, let saved = gateway.withCore({ $0.savedStamps(of: SharedSite.name) }) else { return }
+        let view = gateway.withCore { $0.cluster?.brokerView } ?? nil
         let location = siteLocation(for: gateway)
-        let link = SiteLink(SharedBroker(location: location, node: view.own, reporter: site.random.next()))
+        let broker = SharedBroker<SiteLink.Claim>(
+            location: location, node: view?.own ?? NodeID(high: 0, low: 0), reporter: site.random.next(),
+            isShared: view != nil,
+            saved: has(.forgottenStamps) ? StampUpdate() : saved)
+        let link = SiteLink(broker, startedAt: time)
         gateway.process?.site = link
         applyRoutes(of: gateway, link, site)
         step(.located(location), link, of: gateway)
         step(.commitWindow(.milliseconds(site.commitWindows[gateway.index])), link, of: gateway)
-        perform(.news(.view(view)), of: gateway)
+        if let view { perform(.news(.view(view)), of: gateway) }
         schedule(site.random.draw(0, 1000) * SimulatedTime.millisecond, gateway, .site(.connect))
     }
 
@@ -75,6 +81,7 @@ extension World {
             }
             if let event = tamper(SharedBrokerEvent(news), link, of: gateway) { step(event, link, of: gateway) }
         case .durable(let ticket): finishCommit(ticket, of: gateway, link, site)
+        case .stop: if link.stoppedAt != nil { stop(gateway) }
         }
     }
 
@@ -84,11 +91,13 @@ extension World {
             if case .process(let batch, let messages) = directive, !has(.forgottenStandby) {
                 link.toTake.append((batch, messages.map(\.payload)))
             }
-            if let event = asSent(directive, by: gateway)?.coreEvent { step(gateway, event) }
+            if let event = asSent(directive, by: gateway)?.coreEvent(broker: SharedSite.name) { step(gateway, event) }
         }
         if link.isConnected, link.broker.stage == .reads { site.record.noteReading(of: gateway.index, at: time) }
         takeOver(gateway, link, site)
+        if link.awaitsPeers, gateway.process?.site === link { offerBatch(of: gateway, link, site) }
         decide(gateway, link, site)
+        acknowledgeIfAllowed(of: gateway, link, site)
         planWake(link, of: gateway)
     }
 
@@ -126,12 +135,13 @@ extension World {
         let new = filters.filter { !site.sessions[gateway.index].filters.contains($0) }
         site.record.noteSubscription(new, at: time)
         site.sessions[gateway.index].filters = filters
+        if site.plugin != nil { step(.granted(link.routes.map { sharedRoute($0).id }), link, of: gateway) }
     }
 
     // MARK: The connection
 
     private func connect(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        guard !link.isConnected, gateway.leaving == nil else { return }
+        guard !link.isConnected, gateway.leaving == nil, link.stoppedAt == nil else { return }
         // The link notices the end of a connection only after its batch.
         guard !link.isBusy else { return schedule(SimulatedTime.second, gateway, .site(.connect)) }
         let isPresent = site.sessions[gateway.index].isPresent
@@ -155,6 +165,7 @@ extension World {
         link.isConnected = false
         link.endedAt = time
         link.socket = []
+        link.owed = []
         guard !link.isBusy else { return }
         if gateway.isStopping || gateway.leaving != nil {
             endBatch(of: gateway, link, site)
@@ -186,7 +197,7 @@ extension World {
         }
         guard !link.batch.isEmpty else { return }
         // The link learns the broker's window, and closes a batch that has filled it.
-        let isFull = link.batch.count { $0.delivery.qos > 0 } >= SiteSession.window
+        let isFull = link.batch.count { $0.delivery.qos > 0 } + link.owed.count >= SiteSession.window
         guard wasEmpty || isFull else { return }
         let window = min(site.commitWindows[gateway.index], isFull ? 20 : .max)
         schedule(window * SimulatedTime.millisecond, gateway, .site(.close(batch: link.batchNumber)))

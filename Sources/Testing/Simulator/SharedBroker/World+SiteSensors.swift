@@ -8,18 +8,23 @@ extension World {
     private static let announcementLimit = 10
 
     func setUpSharedSite() {
-        guard scenario.faults.contains(.sharedBroker), gateways.count > 1, !options.records else { return }
+        guard scenario.faults.contains(gateways.count > 1 ? .sharedBroker : .stamps), !options.records else { return }
         site = SharedSite(
             gateways: gateways.count, hasDifferentRoutes: scenario.faults.contains(.routeChange),
             hasLegacyGateways: scenario.faults.contains(.mixedVersions),
             random: streams.faults[FaultKind.sharedBroker.rawValue])
         countFault(.sharedBroker)
+        if scenario.faults.contains(.stamps) {
+            site?.plugin = SitePlugin(gateways: gateways.count, faults: scenario.faults)
+            countFault(.stamps)
+        }
         schedule(SimulatedTime.second, .siteBurst)
     }
 
     /// Most sensors publish at once, as those do that were switched on together.
     func publishBurst(_ site: SharedSite) {
         guard time < scenario.seconds * SimulatedTime.second + Self.workloadTail else { return site.isSilent = true }
+        noteSplit(site)
         let pause = site.random.draw(site.burstInterval / 2, site.burstInterval * 3 / 2)
         schedule(pause * SimulatedTime.millisecond, .siteBurst)
         for index in site.sensors.indices where !site.random.isOne(in: 4) { publish(sensor: index, site) }
@@ -31,7 +36,11 @@ extension World {
         var isInAllSessions = true
         for gateway in gateways {
             let number = site.messages.count
-            if site.sessions[gateway.index].publish(message, number: number, queuesQoS0: site.queuesQoS0) {
+            if let limit = site.plugin?.queueLimit, site.sessions[gateway.index].queued >= limit {
+                countFault(.sharedQueueLimit)
+                site.plugin?.hasDeliveredAll = false
+                isInAllSessions = false
+            } else if site.sessions[gateway.index].publish(message, number: number, queuesQoS0: site.queuesQoS0) {
                 sendToLink(of: gateway, site)
             } else {
                 isInAllSessions = false
@@ -42,9 +51,10 @@ extension World {
     }
 
     /// `true` if two running gateways cannot reach each other, or one takes the other for dead.
-    var isClusterDisturbed: Bool {
-        let running = gateways.filter { $0.process != nil }
-        return running.contains { one in
+    var isClusterDisturbed: Bool { isSplit(gateways.filter { $0.process != nil }) }
+
+    func isSplit(_ running: [SimulatedGateway]) -> Bool {
+        running.contains { one in
             one.parked != nil
                 || running.contains { other in
                     guard one !== other else { return false }

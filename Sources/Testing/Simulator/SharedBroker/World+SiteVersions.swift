@@ -7,7 +7,7 @@ import SharedFeeds
 /// A legacy gateway runs the same code, without the fields that it neither sends nor understands. So it takes all its
 /// peers for legacy gateways, and acts as one.
 extension World {
-    private func isLegacy(_ gateway: SimulatedGateway) -> Bool { version(of: gateway.index) == .first }
+    func isLegacy(_ gateway: SimulatedGateway) -> Bool { version(of: gateway.index) == .first }
 
     func sharedRoute(_ route: BrokerRoute) -> SharedRoute {
         let fingerprint = route.shared.fingerprint
@@ -23,7 +23,7 @@ extension World {
         case .publish(let key, let pages):
             return key == id.rawValue ? .publish(key: key, pages: pages.map(Self.legacy(page:))) : nil
         case .send(let bytes, let node): return .send(Self.legacy(message: bytes), to: node)
-        case .process: return directive
+        case .process, .save: return directive
         }
     }
 

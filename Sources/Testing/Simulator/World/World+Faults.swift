@@ -50,12 +50,15 @@ extension World {
         case .partition, .oneWayPartition, .clog, .brokenStream, .datagramReplay: disturbNetwork(kind)
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
-            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits:
+            .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
+            .stamps, .sharedQueueLimit:
             return
         case .brokenConnection, .brokerCrash, .brokerSetBack: disturbBroker(kind, of: victim)
         case .routeChange: changeRoutes(of: victim)
         case .announcement: announceDevice()
         case .lostSharedBroker: breakSiteConnection(of: victim)
+        case .sharedBrokerRestart: restartSharedBroker()
+        case .longAbsence: sendAway(victim)
         }
         traceLine("fault \(kind)")
         trace.note(UInt64(kind.rawValue))
@@ -70,6 +73,7 @@ extension World {
         let isLong = streams.processes.isOne(in: 4)
         let pause = streams.processes.draw(50, isLong ? 40_000 : 3000) * SimulatedTime.millisecond
         site?.record.noteDisturbance(time...time + pause)
+        site?.plugin?.wakeTimes[gateway.index] = time + pause
         schedule(pause, .faultEnd(.wake(gateway.index)))
     }
 

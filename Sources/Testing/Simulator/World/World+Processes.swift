@@ -78,7 +78,7 @@ extension World {
     func now(_ gateway: SimulatedGateway) -> MonotonicInstant { gateway.clock.now(time) }
 
     /// Ends a process without warning. A power cut also loses what the disk had not written.
-    func crash(_ gateway: SimulatedGateway, powerCut: Bool) {
+    func crash(_ gateway: SimulatedGateway, powerCut: Bool, absence: Int64 = 0) {
         guard gateway.process != nil else { return }
         traceLine("\(powerCut ? "power cut" : "crash") of \(gateway.index)")
         if powerCut {
@@ -91,7 +91,7 @@ extension World {
             gateway.disk.reopen()
         }
         if time < gateway.refusesUntil { gateway.disk.refuse(.readOnly) }
-        end(gateway)
+        end(gateway, absence: absence)
     }
 
     private func afterPowerCut(_ gateway: SimulatedGateway) -> SimulatedDisk {
@@ -110,7 +110,7 @@ extension World {
         })
     }
 
-    func end(_ gateway: SimulatedGateway) {
+    func end(_ gateway: SimulatedGateway, absence: Int64 = 0) {
         // Peers rely on the copies that this disk got since the last periodic check.
         noteHoldings(gateway)
         gateway.process = nil
@@ -120,11 +120,11 @@ extension World {
         gateway.parked = nil
         closeConnections(of: gateway)
         closeSiteLink(of: gateway)
-        schedule(streams.processes.draw(0, 5) * SimulatedTime.second, .start(gateway.index))
+        schedule(streams.processes.draw(0, 5) * SimulatedTime.second + absence, .start(gateway.index))
     }
 
     func stop(_ gateway: SimulatedGateway) {
-        guard gateway.process != nil, gateway.parked == nil else { return }
+        guard gateway.process != nil, gateway.parked == nil, hasStampedLinkStopped(of: gateway) else { return }
         stopSiteLink(of: gateway)
         gateway.isStopping = true
         step(gateway, .stopping)

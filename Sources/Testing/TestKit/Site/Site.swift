@@ -74,6 +74,9 @@ package final class Site: Sendable {
         return String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]) + "/covey"
     }()
 
+    /// The line that gives a mosquitto the plugin that was built with ``program``.
+    package static let stampsOption = "plugin \(program.dropLast("covey".count))stamps.so"
+
     /// Starts the gateway, and returns when it is ready. `wrapper` is a command prefix, such as `strace`.
     package func start(under wrapper: [String] = []) async throws {
         let words = wrapper + [Self.program, "run", "--config", configuration]

@@ -79,7 +79,8 @@ package struct BoardServices {
 
     private func update(_ setup: BrokerSetup, startsAll: Bool) throws -> Outcome {
         guard let address = setup.address else {
-            return try ServiceUpdate(system: system, files: boardFiles(setup)).perform(startsAll: startsAll)
+            return try ServiceUpdate(system: system, files: boardFiles(setup) + [StampPlugin.settings(on: system)])
+                .perform(startsAll: startsAll)
         }
         try AddressConflicts(host: address.host, port: address.port, system: system).check()
         // While the board is in another network, or in none, the rest of the set-up still follows.
@@ -95,7 +96,9 @@ package struct BoardServices {
                 BrokerFiles.removal(of: path),
             ]
         }
-        let outcome = try ServiceUpdate(system: system, files: replaced + files.files(on: system)).perform(
+        let outcome = try ServiceUpdate(
+            system: system, files: replaced + files.files(on: system) + [StampPlugin.settings(on: system)]
+        ).perform(
             startsAll: startsAll)
         try keepConsent()
         return outcome
@@ -130,7 +133,7 @@ package struct BoardServices {
         let isOurs = keepalived.contains(InstalledAddress.keepalivedFile)
         let files =
             keepalived.map { ServiceFile(path: $0, text: nil, effect: isOurs ? .restartKeepalived : .none) }
-            + BrokerFiles.site.paths.map(BrokerFiles.removal)
+            + BrokerFiles.site.paths.map(BrokerFiles.removal) + [StampPlugin.removal]
             + [
                 ServiceFile(
                     path: InstalledAddress.checkFile(in: folder), text: nil, access: .gatewayProgram, effect: .none)

@@ -85,7 +85,7 @@ struct BrokerFiles {
             let further =
                 switch user.login {
                 case .sensor: setup.deniedTopics.map { "topic deny \($0)\n" }.joined()
-                case .gateway: "topic read $SYS/broker/log/#\n"
+                case .gateway: "topic read $SYS/broker/log/#\ntopic read $SYS/covey/#\n"
                 case .operator: ""
                 }
             return "\nuser \(user.name)\n\(further)topic readwrite #\n"

@@ -60,7 +60,9 @@ package struct MosquittoSettings: Sendable {
             let words = line.split(whereSeparator: \.isWhitespace)
             guard words.count > 1 else { continue }
             keys.insert(words[0])
-            if accessLine == nil, Self.accessKeys.contains(words[0]) { accessLine = words.joined(separator: " ") }
+            if accessLine == nil, Self.accessKeys.contains(words[0]), words[1] != StampPlugin.file {
+                accessLine = words.joined(separator: " ")
+            }
             switch words[0] {
             case "listener", "port": if let port = Int(words[1]) { ports.append(port) }
             case "persistence": isPersistent = words[1] == "true"

@@ -7,25 +7,26 @@ import Model
 extension SharedFeed {
     // MARK: Sending
 
-    mutating func finish(_ id: BatchID) {
+    mutating func finish(_ id: BatchID, now: MonotonicInstant) {
+        unstamped.stalls.finished(id, now: now, settings)
         guard let index = open.firstIndex(where: { $0.id == id }) else { return }
-        reports += open.remove(at: index).reports
-        let surplus = reports.count - SharedFeedLimits.reports
+        unstamped.reports += open.remove(at: index).reports
+        let surplus = unstamped.reports.count - SharedFeedLimits.reports
         // Not one by one: each removal moves all remaining reports.
         guard surplus > SharedFeedLimits.reports / 4 else { return }
-        reports.removeFirst(surplus)
-        reportsBase += UInt64(surplus)
+        unstamped.reports.removeFirst(surplus)
+        unstamped.reportsBase += UInt64(surplus)
     }
 
-    var reportsEnd: UInt64 { reportsBase + UInt64(reports.count) }
+    var reportsEnd: UInt64 { unstamped.reportsBase + UInt64(unstamped.reports.count) }
 
     mutating func lost(_ node: NodeID, now: MonotonicInstant) {
-        listeners.removeAll { $0.node == node }
+        unstamped.listeners.removeAll { $0.node == node }
         gatewayStopped(node, now: now)
         guard let index = peers.firstIndex(where: { $0.node == node }) else { return }
         let young = MonotonicInstant(nanoseconds: now.nanoseconds - settings.takeoverAge.nanoseconds)
-        let first = reports.firstIndex { $0.arrival >= young } ?? reports.count
-        peers[index].next = min(peers[index].next, reportsBase + UInt64(first))
+        let first = unstamped.reports.firstIndex { $0.arrival >= young } ?? unstamped.reports.count
+        peers[index].next = min(peers[index].next, unstamped.reportsBase + UInt64(first))
         peers[index].isAnswered = false
         peers[index].sentRevisions = nil
         peers[index].pausedUntil = now.advanced(by: settings.activationDelay)
@@ -36,22 +37,24 @@ extension SharedFeed {
             peers[index].pausedUntil = nil
         }
         let isDue =
-            lastReportAt.map { $0.advanced(by: settings.reportEvery) <= now } ?? true
-            || reportsEnd - lastReportEnd >= SharedFeedLimits.unreported
+            unstamped.lastReportAt.map { $0.advanced(by: settings.reportEvery) <= now } ?? true
+            || reportsEnd - unstamped.lastReportEnd >= SharedFeedLimits.unreported
         for index in peers.indices where mustReport(index, isDue: isDue) {
             send(index, now: now, &out)
-            lastReportAt = now
+            unstamped.lastReportAt = now
         }
         guard isDue else { return }
         sendReports(now: now, &out)
-        lastReportEnd = reportsEnd
+        unstamped.lastReportEnd = reportsEnd
     }
 
     private func mustReport(_ index: Int, isDue: Bool) -> Bool {
         let peer = peers[index]
         guard peer.pausedUntil == nil, getsReports(peer) else { return false }
         // A gateway that only stands by has no reports, but peers must know its progress when it dies.
-        if let lastReadAt, let sentAt = peer.sentAt, sentAt.advanced(by: settings.askEvery) <= lastReadAt {
+        if let lastReadAt = unstamped.lastReadAt, let sentAt = peer.sentAt,
+            sentAt.advanced(by: settings.askEvery) <= lastReadAt
+        {
             return true
         }
         return isAnswerComplete(peer) || (isDue && peer.next < reportsEnd) || revisions(for: peer) != peer.sentRevisions
@@ -76,9 +79,9 @@ extension SharedFeed {
                 to: peer.node, as: peer.entry.epoch, missedSince: peer.missedSince, after: peer.forwarded, now: now,
                 &out)
         }
-        var next = max(peer.next, reportsBase)
+        var next = max(peer.next, unstamped.reportsBase)
         repeat {
-            let part = reports(from: next, now: now)
+            let part = frameReports(from: next, now: now)
             let isLast = next + UInt64(part.count) == reportsEnd
             let frame = ReportFrame(
                 to: peer.entry.epoch, reporter: reporter, isComplete: answers && isLast, covers: peer.isCovered,
@@ -95,8 +98,8 @@ extension SharedFeed {
     }
 
     /// The reports from `next` on that fit into one frame.
-    func reports(from next: UInt64, now: MonotonicInstant) -> [ReportFrame.Report] {
-        ReportFrame.aged(reports.dropFirst(Int(next - reportsBase)), now: now)
+    func frameReports(from next: UInt64, now: MonotonicInstant) -> [ReportFrame.Report] {
+        ReportFrame.aged(unstamped.reports.dropFirst(Int(next - unstamped.reportsBase)), now: now)
     }
 
     // MARK: Receiving
@@ -124,8 +127,12 @@ extension SharedFeed {
         }
         forgetHeard()
         if isForListener {
-            if frame.isComplete, !completeReporters.contains(node) { completeReporters.append(node) }
-            if frame.isComplete, frame.coversAbsence, !coveringPeers.contains(node) { coveringPeers.append(node) }
+            if frame.isComplete, !unstamped.completeReporters.contains(node) {
+                unstamped.completeReporters.append(node)
+            }
+            if frame.isComplete, frame.coversAbsence, !unstamped.coveringPeers.contains(node) {
+                unstamped.coveringPeers.append(node)
+            }
             return
         }
         if let revisions = frame.revisions {
@@ -149,13 +156,14 @@ extension SharedFeed {
             Report(key: $0.key, legacyKey: $0.legacyKey, arrival: moment(of: $0.age, now: now))
         }
         let range = frame.first..<frame.first + UInt64(reports.count)
-        guard let index = forwardedReports.firstIndex(where: { $0.reporter == frame.reporter }) else {
-            forwardedReports.append(ForwardedReports(reporter: frame.reporter, range: range, reports: reports))
+        guard let index = unstamped.forwardedReports.firstIndex(where: { $0.reporter == frame.reporter }) else {
+            unstamped.forwardedReports.append(
+                Guesses<Payload>.ForwardedReports(reporter: frame.reporter, range: range, reports: reports))
             return reports
         }
         // Sorted by the time of the last report.
-        var known = forwardedReports.remove(at: index)
-        defer { forwardedReports.append(known) }
+        var known = unstamped.forwardedReports.remove(at: index)
+        defer { unstamped.forwardedReports.append(known) }
         let older = reports.prefix(Int(clamping: max(known.range.lowerBound, range.lowerBound) - range.lowerBound))
         let end = known.range.upperBound
         let newer = reports.suffix(Int(clamping: max(end, range.upperBound) - end))
@@ -169,13 +177,13 @@ extension SharedFeed {
     }
 
     private mutating func forgetHeard() {
-        forwardedReports.removeFirst(max(0, forwardedReports.count - SharedFeedLimits.absentees))
-        var surplus = forwardedReports.reduce(-SharedFeedLimits.reports) { $0 + $1.reports.count }
+        unstamped.forwardedReports.removeFirst(max(0, unstamped.forwardedReports.count - SharedFeedLimits.absentees))
+        var surplus = unstamped.forwardedReports.reduce(-SharedFeedLimits.reports) { $0 + $1.reports.count }
         // Not one by one: each removal moves all remaining reports.
         guard surplus > SharedFeedLimits.reports / 4 else { return }
-        for index in forwardedReports.indices {
-            let count = min(surplus, forwardedReports[index].reports.count)
-            forwardedReports[index].reports.removeFirst(count)
+        for index in unstamped.forwardedReports.indices {
+            let count = min(surplus, unstamped.forwardedReports[index].reports.count)
+            unstamped.forwardedReports[index].reports.removeFirst(count)
             surplus -= count
         }
     }

@@ -14,11 +14,13 @@ extension SharedFeed {
     // MARK: Requests
 
     mutating func requestReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        guard case .joining = phase, askedAt.map({ $0.advanced(by: settings.askEvery) <= now }) ?? true else { return }
+        guard case .joining = phase, unstamped.askedAt.map({ $0.advanced(by: settings.askEvery) <= now }) ?? true else {
+            return
+        }
         let question = ReportFrame(to: 0, reporter: reporter, listener: epoch, progress: progress(now: now)).bytes
         for node in present {
             out.append(.frame(question, to: node))
-            askedAt = now
+            unstamped.askedAt = now
         }
     }
 
@@ -28,15 +30,15 @@ extension SharedFeed {
     var hasAllReports: Bool {
         guard case .joining(let since) = phase, let steppedAt else { return true }
         let asked = peers.filter { $0.entry.answers && readsSameRoutes($0) }
-        let hasAnswer = asked.contains { completeReporters.contains($0.node) }
+        let hasAnswer = asked.contains { unstamped.completeReporters.contains($0.node) }
         return since.advanced(by: hasAnswer ? settings.announcementTimeout : settings.handOverTimeout) <= steppedAt
-            || asked.allSatisfy { completeReporters.contains($0.node) }
+            || asked.allSatisfy { unstamped.completeReporters.contains($0.node) }
     }
 
     /// `true` if others have the messages from this gateway's absence, and receive the present ones. Then it may
     /// acknowledge all messages that it does not process.
     var isBackedByPeers: Bool {
-        !hasSession || !coveringPeers.isEmpty || peers.contains { readsSameRoutes($0) && !$0.entry.answers }
+        !hasSession || !unstamped.coveringPeers.isEmpty || peers.contains { readsSameRoutes($0) && !$0.entry.answers }
     }
 
     /// The time until which this gateway delays its announcement, as it has acknowledged messages of its future topics that
@@ -46,7 +48,7 @@ extension SharedFeed {
         // Earlier versions send no reports to a listening gateway.
         guard peers.allSatisfy({ $0.entry.answers || !readsSameRoutes($0) }) else { return nil }
         lazy var reportedAt = latestReportedArrivals()
-        for message in memory.newestFirst {
+        for message in unstamped.memory.newestFirst {
             guard let end = message.keptAt?.advanced(by: settings.reportTimeout), steppedAt < end else { break }
             // The reports about a long backlog may be gone.
             guard !isFromQueue(message), isAboutToOwn(message) else { continue }
@@ -60,7 +62,7 @@ extension SharedFeed {
     /// For each content, when its last reported message reached the owner.
     private func latestReportedArrivals() -> [MessageKey: MonotonicInstant] {
         var arrivals: [MessageKey: MonotonicInstant] = [:]
-        for report in forwardedReports.lazy.flatMap(\.reports) {
+        for report in unstamped.forwardedReports.lazy.flatMap(\.reports) {
             guard let key = report.key else { continue }
             arrivals[key] = max(arrivals[key] ?? report.arrival, report.arrival)
         }
@@ -72,11 +74,11 @@ extension SharedFeed {
     mutating func admitListener(
         _ node: NodeID, _ epoch: UInt64, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
     ) {
-        if let known = listeners.firstIndex(where: { $0.node == node }) {
-            if listeners[known].epoch == epoch { return listeners[known].askedAt = now }
-            listeners.remove(at: known)
+        if let known = unstamped.listeners.firstIndex(where: { $0.node == node }) {
+            if unstamped.listeners[known].epoch == epoch { return unstamped.listeners[known].askedAt = now }
+            unstamped.listeners.remove(at: known)
         }
-        guard listeners.count < SharedFeedLimits.absentees else { return }
+        guard unstamped.listeners.count < SharedFeedLimits.absentees else { return }
         if let peer = peers.first(where: { $0.node == node }) {
             // A late request: the gateway has begun to read in the meantime.
             if peer.entry.epoch == epoch { return }
@@ -90,8 +92,8 @@ extension SharedFeed {
             replace(former, with: node, now: now, &out)
         }
         let missedSince = missedSince(node)
-        listeners.append(
-            Listener(
+        unstamped.listeners.append(
+            Guesses<Payload>.Listener(
                 node: node, epoch: epoch, since: now, missedSince: missedSince,
                 next: firstReport(since: neededSince(missedSince)), handOverEnd: nextTaken,
                 isAbsenceCovered: coversAbsence(of: node), askedAt: now))
@@ -102,35 +104,37 @@ extension SharedFeed {
     private mutating func replace(
         _ former: NodeID, with node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
     ) {
-        listeners.removeAll { $0.node == former }
+        unstamped.listeners.removeAll { $0.node == former }
         if peers.contains(where: { $0.node == former }) {
             receiveEntry(nil, of: former, now: now)
             updateRoles(now: now, &out)
             review(&out)
         }
-        for index in absentees.indices where absentees[index].node == former { absentees[index].node = node }
+        for index in unstamped.absentees.indices where unstamped.absentees[index].node == former {
+            unstamped.absentees[index].node = node
+        }
         if let until = missedSince(former) { noteRead(node, until: until) }
     }
 
     /// `true` if the answer is due: all messages from before the listener's arrival are durable, here or elsewhere.
-    private func isAnswerComplete(_ listener: Listener) -> Bool {
+    private func isAnswerComplete(_ listener: Guesses<Payload>.Listener) -> Bool {
         !listener.isAnswered && open.allSatisfy { $0.id.rawValue >= listener.handOverEnd }
-            && memory.oldest.map { $0.arrival > listener.since } ?? true
+            && unstamped.memory.oldest.map { $0.arrival > listener.since } ?? true
     }
 
     mutating func sendReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        listeners.removeAll { $0.askedAt.advanced(by: settings.askEvery * 4) <= now }
+        unstamped.listeners.removeAll { $0.askedAt.advanced(by: settings.askEvery * 4) <= now }
         guard phase != .disconnected else { return }
-        for index in listeners.indices {
-            let listener = listeners[index]
+        for index in unstamped.listeners.indices {
+            let listener = unstamped.listeners[index]
             let answers = isAnswerComplete(listener)
-            listeners[index].forwarded = forwardReports(
+            unstamped.listeners[index].forwarded = forwardReports(
                 to: listener.node, as: Self.listenerAddress(listener.epoch), missedSince: listener.missedSince,
                 after: listener.forwarded, now: now, &out)
-            var next = max(listener.next, reportsBase)
+            var next = max(listener.next, unstamped.reportsBase)
             guard answers || next < reportsEnd else { continue }
             repeat {
-                let part = reports(from: next, now: now)
+                let part = frameReports(from: next, now: now)
                 let isLast = next + UInt64(part.count) == reportsEnd
                 let frame = ReportFrame(
                     to: Self.listenerAddress(listener.epoch), reporter: reporter, isComplete: answers && isLast,
@@ -139,9 +143,9 @@ extension SharedFeed {
                 out.append(.frame(frame.bytes, to: listener.node))
                 next += UInt64(part.count)
             } while next < reportsEnd
-            listeners[index].next = next
-            if answers { listeners[index].isAnswered = true }
-            lastReportAt = now
+            unstamped.listeners[index].next = next
+            if answers { unstamped.listeners[index].isAnswered = true }
+            unstamped.lastReportAt = now
         }
     }
 
@@ -155,7 +159,8 @@ extension SharedFeed {
     ) -> [UInt64: UInt64] {
         var forwarded = forwarded
         let needed = neededSince(missedSince)
-        for known in forwardedReports where forwarded[known.reporter].map({ $0 < known.range.upperBound }) ?? true {
+        for known in unstamped.forwardedReports
+        where forwarded[known.reporter].map({ $0 < known.range.upperBound }) ?? true {
             let new = Int(clamping: known.range.upperBound - (forwarded[known.reporter] ?? 0))
             forwarded[known.reporter] = known.range.upperBound
             var rest = known.reports.suffix(new)

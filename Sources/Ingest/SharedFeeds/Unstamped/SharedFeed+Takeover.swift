@@ -7,7 +7,8 @@ extension SharedFeed {
     /// Processes the remembered messages that belong to this gateway by now.
     mutating func review(_ out: inout [SharedFeedDirective<Payload>]) {
         needsReview = false
-        guard memory.count > 0 else { return }
+        ownersRevision += 1
+        guard unstamped.memory.count > 0 else { return }
         let taken = claimFromStandby { $0.verdict($1.route, $1.topic, keptAt: $1.keptAt) == .process ? .take : .leave }
         counts.takenOver += UInt64(taken.count)
         accept(taken, &out)
@@ -15,14 +16,16 @@ extension SharedFeed {
 
     /// Processes messages that nobody has reported for a long time: their owner never received them, or hangs.
     mutating func expire(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        guard let oldest = memory.oldest, oldest.arrival.advanced(by: settings.takeoverAge) <= now,
-            nextExpiry.map({ $0 <= now }) ?? true
+        guard let oldest = unstamped.memory.oldest, oldest.arrival.advanced(by: settings.takeoverAge) <= now,
+            unstamped.nextExpiry.map({ $0 <= now }) ?? true
         else { return }
-        nextExpiry = nil
+        unstamped.nextExpiry = nil
         switch phase {
         case .joining: return
         case .disconnected:
-            let old = memory.removeOldest { $0.arrival.advanced(by: settings.takeoverAge) <= now ? .take : .stop }
+            let old = unstamped.memory.removeOldest {
+                $0.arrival.advanced(by: settings.takeoverAge) <= now ? .take : .stop
+            }
             counts.dropped += UInt64(old.count)
         case .serving:
             guard isConfirmed else { return }
@@ -33,16 +36,18 @@ extension SharedFeed {
                 return age >= feed.settings.takeoverAge + pause ? .take : .leave
             }
             counts.rescued += UInt64(old.count)
-            if !old.isEmpty { rescues = (isRescuing(now: now) ? rescues?.lowerBound ?? now : now)...now }
+            if !old.isEmpty {
+                unstamped.rescues = (isRescuing(now: now) ? unstamped.rescues?.lowerBound ?? now : now)...now
+            }
             accept(old, &out)
             // Further messages are checked together, but long before the next in rank would process them.
-            nextExpiry = now.advanced(by: settings.rankStep / 10)
+            unstamped.nextExpiry = now.advanced(by: settings.rankStep / 10)
         }
     }
 
     /// `true` if a message was rescued lately: Tasmota's sensors send every five minutes.
     func isRescuing(now: MonotonicInstant) -> Bool {
-        rescues.map { $0.upperBound.duration(to: now) <= .seconds(360) } ?? false
+        unstamped.rescues.map { $0.upperBound.duration(to: now) <= .seconds(360) } ?? false
     }
 
     /// Processes the messages of owners whose reports are overdue, as no other gateway may have them. The latest
@@ -64,8 +69,8 @@ extension SharedFeed {
         _ choose: (Self, SharedMessage<Payload>) -> StandbyMemory<Payload>.Choice
     ) -> [SharedMessage<Payload>] {
         var memory = StandbyMemory<Payload>()
-        swap(&memory, &self.memory)
-        defer { swap(&memory, &self.memory) }
+        swap(&memory, &self.unstamped.memory)
+        defer { swap(&memory, &self.unstamped.memory) }
         return memory.removeOldest { choose(self, $0) }
     }
 

@@ -7,7 +7,7 @@ import Model
 /// would be lost.
 extension SharedFeed {
     /// The time since which the gateway has missed messages; `nil` if it is not known to have received any.
-    func missedSince(_ node: NodeID) -> MonotonicInstant? { readUntil.first { $0.node == node }?.until }
+    func missedSince(_ node: NodeID) -> MonotonicInstant? { unstamped.readUntil.first { $0.node == node }?.until }
 
     /// The time since which a gateway needs reports if it has missed messages since `missedSince`. It is earlier if
     /// other gateways have missed more, also absent ones: this gateway may become the only one that can pass the reports on to
@@ -15,9 +15,9 @@ extension SharedFeed {
     func neededSince(_ missedSince: MonotonicInstant?) -> MonotonicInstant? {
         guard var needed = missedSince else { return nil }
         let others =
-            listeners.filter { isPresent($0.node) }.map(\.missedSince)
+            unstamped.listeners.filter { isPresent($0.node) }.map(\.missedSince)
             + peers.filter { isPresent($0.node) && !$0.entry.isCurrent }.map(\.missedSince)
-        for absent in readUntil where !isPresent(absent.node) { needed = min(needed, absent.until) }
+        for absent in unstamped.readUntil where !isPresent(absent.node) { needed = min(needed, absent.until) }
         for other in others {
             guard let other else { return nil }
             needed = min(needed, other)
@@ -26,8 +26,9 @@ extension SharedFeed {
     }
 
     func firstReport(since: MonotonicInstant?) -> UInt64 {
-        guard let since else { return reportsBase }
-        return reportsBase + UInt64(reports.firstIndex { $0.arrival >= since } ?? reports.count)
+        guard let since else { return unstamped.reportsBase }
+        return unstamped.reportsBase
+            + UInt64(unstamped.reports.firstIndex { $0.arrival >= since } ?? unstamped.reports.count)
     }
 
     func early(_ moment: MonotonicInstant) -> MonotonicInstant {
@@ -51,7 +52,7 @@ extension SharedFeed {
         for item in progress {
             let until = moment(of: item.age, now: now)
             guard item.node != node else {
-                if let startedAt, until < startedAt { isRememberedByPeers = true }
+                if let startedAt, until < startedAt { unstamped.isRememberedByPeers = true }
                 continue
             }
             // Each gateway that passes a time on adds the delay of its frame. Only a much later one is news.
@@ -65,18 +66,20 @@ extension SharedFeed {
             if let index = peers.firstIndex(where: { $0.node == item.node }), until < peers[index].since {
                 peers[index].missedSince = max(peers[index].missedSince ?? until, until)
             }
-            if let index = listeners.firstIndex(where: { $0.node == item.node }), until < listeners[index].since {
-                listeners[index].missedSince = max(listeners[index].missedSince ?? until, until)
+            if let index = unstamped.listeners.firstIndex(where: { $0.node == item.node }),
+                until < unstamped.listeners[index].since
+            {
+                unstamped.listeners[index].missedSince = max(unstamped.listeners[index].missedSince ?? until, until)
             }
         }
     }
 
     mutating func noteRead(_ node: NodeID, until: MonotonicInstant) {
-        if let known = readUntil.firstIndex(where: { $0.node == node }) {
-            readUntil[known].until = max(readUntil[known].until, until)
+        if let known = unstamped.readUntil.firstIndex(where: { $0.node == node }) {
+            unstamped.readUntil[known].until = max(unstamped.readUntil[known].until, until)
         } else {
-            if readUntil.count >= SharedFeedLimits.absentees { readUntil.removeFirst() }
-            readUntil.append((node, until))
+            if unstamped.readUntil.count >= SharedFeedLimits.absentees { unstamped.readUntil.removeFirst() }
+            unstamped.readUntil.append((node, until))
         }
     }
 
@@ -92,11 +95,13 @@ extension SharedFeed {
         }
         var progress: [ReportFrame.Progress] = []
         if let other {
-            progress = readUntil.filter { $0.node != other.node }.suffix(SharedFeedLimits.frameProgress - 2)
+            progress = unstamped.readUntil.filter { $0.node != other.node }.suffix(SharedFeedLimits.frameProgress - 2)
                 .map { item($0.node, $0.until) }
             if let since = other.missedSince { progress.append(item(other.node, since)) }
         }
-        if let until = isConfirmed && isCurrent ? lostAt ?? now : lastReadAt { progress.append(item(node, until)) }
+        if let until = isConfirmed && isCurrent ? lostAt ?? now : unstamped.lastReadAt {
+            progress.append(item(node, until))
+        }
         return progress
     }
 }

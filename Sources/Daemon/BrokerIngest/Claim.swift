@@ -1,0 +1,37 @@
+import Devices
+import Environment
+import GatewaySetup
+import LogFormat
+import MQTTLink
+import MQTTSession
+import Model
+import SharedFeeds
+
+/// One message on one of its routes, with all that is needed to process it later for another gateway.
+package struct Claim: Sendable {
+    let inbound: InboundMessage
+    /// Its index in its batch.
+    let place: Int
+    let time: MessageTime
+    let route: BrokerRoute
+    /// `nil` if the route takes the topic but not this message. Only its stamp is stored then, so that the numbers have no gap.
+    let device: DeviceID?
+    /// For formats in which earlier messages say how to read this one.
+    var decoder: (any Devices.Decoder)?
+    /// The devices that have died with the Sparkplug node of a stamped message. They share its stamp.
+    var deaths: [DeviceID] = []
+
+    var mark: StampMark? { inbound.stamp?.stamp.mark(onRoute: route.shared.id.rawValue) }
+
+    /// - Parameter isCompared: `false` saves the hashes, which only other gateways need.
+    func shared(isCompared: Bool, usesStamps: Bool) -> SharedMessage<Claim> {
+        let (message, stamp) = (inbound.message, inbound.stamp?.stamp)
+        return SharedMessage(
+            route: route.shared, topic: isCompared ? message.topic.stableHash : 0,
+            hash: isCompared ? message.deliveryHash : 0,
+            bytes: message.topic.utf8.count + message.payload.count, arrival: inbound.arrival,
+            messageID: inbound.messageID,
+            isRedelivery: inbound.isRedelivery, wasInFlight: inbound.wasInFlight,
+            isQueued: usesStamps && stamp != nil ? time.isQueued : inbound.isQueued, stamp: stamp, payload: self)
+    }
+}

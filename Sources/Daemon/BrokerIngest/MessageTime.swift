@@ -1,0 +1,61 @@
+import Devices
+import Environment
+import LogFormat
+import MQTTLink
+import MQTTSession
+import Model
+
+/// The time that the readings of a message get. See ``RoutedMessage``.
+struct MessageTime: Sendable {
+    var stamp: Stamp
+    var isQueued: Bool
+    /// `nil` unless the message has a stamp that says when it reached the broker.
+    var delay: Duration?
+
+    /// A stamped message counts as queued after this delay if it came right after the connection, and otherwise after ``lateness``.
+    private static let queueTime = Duration.seconds(1)
+    private static let lateness = Duration.seconds(10)
+
+    /// The times of the messages of a batch.
+    ///
+    /// - Parameter anchors: Needed for messages from before the last boot of the broker's machine.
+    static func all(of batch: LinkBatch, now: MonotonicInstant, stamp: Stamp, anchors: [ClockAnchor]) -> [MessageTime] {
+        var times = batch.messages.map { inbound in
+            let arrival = stamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000))
+            guard let received = inbound.stamp else { return MessageTime(stamp: arrival, isQueued: inbound.isQueued) }
+            guard let time = received.time(arrival: arrival, anchors: anchors) else {
+                return MessageTime(stamp: arrival, isQueued: true)
+            }
+            let delay = Duration.microseconds(max(0, arrival.uptime.rawValue - time.uptime.rawValue))
+            let isQueued = received.age == nil || delay > (inbound.isQueued ? queueTime : lateness)
+            return MessageTime(stamp: time, isQueued: isQueued, delay: delay)
+        }
+        if times.contains(where: { $0.delay != nil }), times.contains(where: { $0.delay == nil }) {
+            keepOrder(&times, batch)
+        }
+        return times
+    }
+
+    /// A will has no stamp. With the time of its arrival, it would seem to be later than the `Online` that follows it in the queue.
+    private static func keepOrder(_ times: inout [MessageTime], _ batch: LinkBatch) {
+        // Only messages of one QoS keep their order.
+        for qos: UInt8 in [0, 1] {
+            let places = times.indices.filter { batch.messages[$0].qos == qos }
+            // The next stamped message may be in the next batch. The last one of this batch is close to it then.
+            let last = places.last { times[$0].delay != nil }.map { times[$0] }
+            var next = batch.reason != .window && last?.isQueued == true ? last.map { $0.earlier(by: -2000) } : nil
+            for place in places.reversed() {
+                if times[place].delay != nil {
+                    next = times[place]
+                } else if let bound = next?.earlier(by: 1000), bound.stamp.uptime < times[place].stamp.uptime {
+                    times[place].stamp = bound.stamp
+                    times[place].isQueued = times[place].isQueued || bound.isQueued
+                }
+            }
+        }
+    }
+
+    private func earlier(by microseconds: Int64) -> MessageTime {
+        MessageTime(stamp: stamp.earlier(by: Microseconds(microseconds)), isQueued: isQueued, delay: delay)
+    }
+}

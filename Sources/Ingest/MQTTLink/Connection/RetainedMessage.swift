@@ -1,0 +1,64 @@
+import CMosquitto
+import Environment
+import Model
+import Synchronization
+
+/// Reads one retained message on a short connection of its own. A link cannot subscribe while it holds acknowledgements back.
+final class RetainedMessage: ConnectionOwner {
+    private var payload: [UInt8]?
+    private var isComplete = false
+
+    private static let payloadLimit = 1024
+
+    /// Returns `nil` if the broker has none, or does not let this client read it.
+    static func read(_ topic: String, from broker: BrokerSettings, on thread: LinkThread) throws(LinkEnd) -> [UInt8]? {
+        var settings = broker
+        settings.clientID += "-look"
+        let reader = RetainedMessage()
+        var opened: Connection?
+        var attempts = Attempts(settings, seed: 0)
+        try attempts.connect(on: thread) { version throws(LinkEnd) in
+            let connection = try Connection(settings: settings, version: version, session: .clean, will: nil)
+            connection.owner = reader
+            opened = connection
+            return connection
+        }
+        guard let connection = opened else { return nil }
+        // The answer to the second request follows the retained message.
+        for request in [connection.subscribe(topic, qos: 0, keepsRetainFlag: false), connection.unsubscribe([topic])] {
+            if case .failure(let failure) = request { throw .failure(failure) }
+        }
+        let deadline = monotonicNow().advanced(by: settings.reconnect.connectTimeout)
+        while !reader.isComplete {
+            if connection.wantsWrite { try connection.write() }
+            let ready = try connection.wait(on: thread, write: connection.wantsWrite, deadline: deadline)
+            if ready.isReadable || ready.isBroken { try connection.read() }
+        }
+        connection.sendDisconnect()
+        // The library reports the end of a connection as an error even if it was asked for.
+        try? connection.write()
+        return reader.payload
+    }
+
+    func received(_ message: mosquitto_message, properties: MessageProperties) {
+        let length = min(Int(message.payloadlen), Self.payloadLimit)
+        payload = Array(UnsafeRawBufferPointer(start: message.payload, count: length))
+    }
+
+    func unsubscribed(messageID: Int32) { isComplete = true }
+    func logged(_ line: UnsafePointer<CChar>) {}
+    func subscribed(messageID: Int32, codes: [Int32]) {}
+    func published(messageID: Int32, code: Int32) {}
+}
+
+extension BrokerSettings {
+    /// The payload that the broker retains for a topic; `nil` if it has none, or cannot be reached.
+    package func retainedMessage(_ topic: String) async -> [UInt8]? {
+        let found = Mutex<[UInt8]?>(nil)
+        try? await LinkThread.run(name: "mqtt-\(name)", heartbeat: {}) { thread in
+            let payload = try? RetainedMessage.read(topic, from: self, on: thread)
+            found.withLock { $0 = payload }
+        }
+        return found.withLock(\.self)
+    }
+}

@@ -1,0 +1,49 @@
+import Devices
+import Environment
+import MQTTSession
+import Model
+
+extension IngestSession {
+    /// Returns the messages of a closed batch with their genuine stamps.
+    func verified(_ batch: OpenBatch) -> [InboundMessage] {
+        guard batch.hasStamps else {
+            let isTelling = !hasSeenStamp && batch.messages.contains { !$0.message.isRetained }
+            if isTelling, link.status.stamps != .oldProtocol { report(.absent) }
+            return batch.messages
+        }
+        verifier.prepare(settings, on: thread)
+        var messages = batch.messages
+        if verifier.verify(&messages) > 0 {
+            hasSeenStamp = true
+            report(.verified)
+        } else if !verifier.hasNotice {
+            report(.unverified)
+        }
+        return messages
+    }
+
+    func beginStamps(on connection: Connection) {
+        verifier.connected()
+        hasSeenStamp = false
+        if connection.version == .version311 {
+            report(.oldProtocol)
+        } else if link.status.stamps == .oldProtocol {
+            report(.unknown)
+        }
+    }
+
+    private func report(_ support: StampSupport) {
+        guard link.gate != nil, link.status.stamps != support else { return }
+        link.update { $0.stamps = support }
+        link.events(.stamps(support))
+    }
+
+    /// `true` unless other gateways have yet to store messages that this link has read.
+    var mayAcknowledge: Bool { link.gate?.isOpen ?? true }
+
+    /// `true` if the broker sends no more until it gets the acknowledgements that are owed.
+    var isBrokerWaiting: Bool {
+        owed.count > 0 && batch.acknowledgeable > 0
+            && owed.count + batch.acknowledgeable >= policy.inFlightLimit ?? settings.receiveMaximum
+    }
+}

@@ -1,0 +1,61 @@
+import Environment
+import LogFormat
+import MQTTSession
+import Model
+
+/// Decides which stamps are those of the broker's plugin, and dates them. It reads the plugin's notice once a message of a connection
+/// has a stamp, so that other brokers are never asked for it.
+struct StampVerifier {
+    private var plugin: (notice: StampNotice, clock: BrokerClock)?
+    /// The earliest time for the next reading of the notice; `nil` before the first one of a connection.
+    private var nextReading: MonotonicInstant?
+    /// `true` if the notice is missing, or of an earlier connection, or if the broker's clock may have changed its speed.
+    private var isDoubtful = true
+
+    private static let retryInterval = Duration.seconds(5)
+    private static let readingInterval = Duration.seconds(60)
+    /// A live message that seems to be older has waited, or shows that the estimate of the broker's clock is off.
+    private static let liveAge = Duration.seconds(2)
+
+    var hasNotice: Bool { plugin != nil }
+
+    /// The broker may have another configuration now. Its last notice serves until it can be asked.
+    mutating func connected() {
+        nextReading = nil
+        isDoubtful = true
+    }
+
+    /// Call it when a message has a stamp. Blocks while it reads the notice.
+    mutating func prepare(_ settings: BrokerSettings, on thread: LinkThread) {
+        guard isDoubtful, nextReading.map({ $0 <= monotonicNow() }) ?? true else { return }
+        do {
+            let payload = try RetainedMessage.read(StampNotice.topic, from: settings, on: thread)
+            let now = monotonicNow()
+            plugin = payload?.withUnsafeBytes { StampNotice($0) }.map {
+                ($0, BrokerClock(time: $0.time, uptime: $0.uptime, boot: $0.boot, now: now))
+            }
+            isDoubtful = plugin == nil
+            nextReading = now.advanced(by: Self.readingInterval)
+        } catch {
+            nextReading = monotonicNow().advanced(by: Self.retryInterval)
+        }
+    }
+
+    /// Gives the messages with genuine stamps their ``InboundMessage/stamp``, and returns how many those are.
+    mutating func verify(_ messages: inout [InboundMessage]) -> Int {
+        guard let notice = plugin?.notice, var clock = plugin?.clock else { return 0 }
+        let stamps = messages.map { $0.claimedStamp?.verified(by: notice) }
+        for case (let index, let stamp?) in stamps.enumerated() {
+            clock.observe(stamp, arrival: messages[index].arrival)
+        }
+        var count = 0
+        for case (let index, let stamp?) in stamps.enumerated() {
+            let received = clock.date(stamp, arrival: messages[index].arrival)
+            if !messages[index].isQueued, received.age.map({ $0 > Self.liveAge }) ?? false { isDoubtful = true }
+            messages[index].stamp = received
+            count += 1
+        }
+        plugin = (notice, clock)
+        return count
+    }
+}

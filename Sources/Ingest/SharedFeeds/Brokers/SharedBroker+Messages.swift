@@ -1,0 +1,140 @@
+// Pure.
+package import Environment
+package import LogFormat
+package import Model
+
+/// The state of a broker's stamps at one gateway.
+package struct StampStatus: Hashable, Sendable {
+    /// The gateways that cannot use stamps. Because of them, all gateways guess.
+    package var blockingPeers: [NodeID] = []
+    /// Messages that the broker has numbered and not delivered, since this process started.
+    package var missing: UInt64 = 0
+
+    package init() {}
+}
+
+/// Sends each message on its way: by its stamp, or by guessing.
+///
+/// All readers of a broker must go the same way, as one that guesses needs the reports of all others. Stamps are recorded on both
+/// ways, so that a change of the way repeats nothing.
+extension SharedBroker {
+    /// `true` if stamps decide about the messages that have one; `nil` until the other gateways are found.
+    package var usesStamps: Bool? {
+        !isShared || feed.isDiscoveryComplete ? withoutStamps.isEmpty : nil
+    }
+
+    /// The link does not read while it waits for ``usesStamps``, so the next messages seem to arrive late.
+    package mutating func noteWait(now: MonotonicInstant) { feed.noteWait(now: now) }
+
+    /// `true` if all admitted messages may be acknowledged, as far as this gateway need not store them itself.
+    package var mayAcknowledge: Bool { stamped.mayAcknowledge }
+
+    /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are being stored. That takes 300 ms at most.
+    package var isFinishing: Bool { stamped.isFinishing }
+
+    /// `true` if this gateway knows that the message is durable.
+    package func isStored(_ mark: StampMark) -> Bool { stamped.stored.set.contains(mark) }
+
+    package var stampStatus: StampStatus {
+        var status = StampStatus()
+        status.blockingPeers = withoutStamps
+        status.missing = stamped.missing.total
+        return status
+    }
+
+    /// Decides about messages that have just arrived. Send ``SharedBrokerEvent/durable(_:)`` with the returned id when those to be
+    /// taken are durable, also if there are none.
+    ///
+    /// - Parameter usesStamps: What ``usesStamps`` was when the batch began.
+    /// - Returns: `nil` if there is no decision yet. Keep the messages unacknowledged in this case, and call again after the next step.
+    package mutating func admit(
+        _ messages: [SharedMessage<Payload>], usesStamps: Bool = false, now: MonotonicInstant
+    ) -> (decisions: [SharedDecision], taken: BatchID?)? {
+        stamped.notice(now: now)
+        guard !stamped.isFull else { return nil }
+        let guessed = usesStamps ? messages.filter { $0.stamp == nil } : messages
+        var guesses = (decisions: [SharedDecision](repeating: .process, count: guessed.count), taken: BatchID?.none)
+        if isShared {
+            guard let admission = feed.admit(guessed, now: now) else { return nil }
+            guesses = admission
+        }
+        comparison.record(messages)
+        var remaining = guesses.decisions[...]
+        var taken = StampSet()
+        var needsAcknowledgement = false
+        let owners = owners
+        let decisions = messages.map { message in
+            let decision: SharedDecision
+            if usesStamps, let mark = message.mark {
+                decision = stamped.admit(message, mark, owners: owners, taken: &taken, now: now)
+            } else {
+                decision = checked(remaining.removeFirst(), of: message, taken: &taken)
+            }
+            if decision == .process, message.stamp != nil, message.messageID > 0 { needsAcknowledgement = true }
+            return decision
+        }
+        if messages.contains(where: { $0.stamp != nil && $0.isQueued }), usesStamps { feed.noteBacklog(now: now) }
+        if !usesStamps, messages.contains(where: { $0.stamp != nil }) { stamped.missing.reset(now: now) }
+        guard !taken.isEmpty else { return (decisions, guesses.taken) }
+        let batch = guesses.taken ?? feed.begin([])
+        stamped.begin(batch, taken, needsAcknowledgement: needsAcknowledgement, now: now)
+        return (decisions, batch)
+    }
+
+    private var owners: StampedFeed<Payload>.Owners {
+        guard isShared else { return { _ in .thisGateway } }
+        return { [feed] in feed.owner(of: $0) }
+    }
+
+    /// A stamp overrules a guess that would store a message again.
+    private func checked(_ guess: SharedDecision, of message: SharedMessage<Payload>, taken: inout StampSet)
+        -> SharedDecision
+    {
+        guard guess == .process, let mark = message.mark else { return guess }
+        guard !stamped.hasProcessed(mark), !taken.contains(mark) else { return .duplicate }
+        taken.insert(mark)
+        return .process
+    }
+
+    /// The same for remembered messages.
+    mutating func unprocessed(_ messages: [SharedMessage<Payload>], of batch: BatchID, now: MonotonicInstant)
+        -> [SharedMessage<Payload>]
+    {
+        var taken = StampSet()
+        let fresh = messages.filter { checked(.process, of: $0, taken: &taken) == .process }
+        stamped.begin(batch, taken, needsAcknowledgement: false, now: now)
+        return fresh
+    }
+
+    mutating func tellStamped(_ event: SharedFeedEvent, now: MonotonicInstant) {
+        switch event {
+        case .members(let own, _): stamped.node = own
+        case .routes(let routes): stamped.missing.setRoutes(routes.map(\.id), now: now)
+        case .linkUp(_, let hasSession): stamped.connected(hasSession: hasSession, now: now)
+        case .linkDown: stamped.disconnected(now: now)
+        case .durable(let batch): stamped.finish(batch)
+        case .commitWindow(let window): stamped.commitWindow = window
+        case .stopping: stamped.stop(now: now)
+        // A lost frame shows by the number of the next one.
+        case .twins, .entry, .frame, .lost, .tick: break
+        }
+    }
+
+    mutating func proceedWithStamps(now: MonotonicInstant) -> [SharedBrokerDirective<Payload>] {
+        if exchange(&ownersRevision, with: feed.ownersRevision) != feed.ownersRevision, !stamped.held.isEmpty {
+            stamped.ownersChanged(owners, now: now)
+        }
+        var nextBatch = feed.nextTaken
+        let batches = stamped.proceed(now: now) {
+            defer { nextBatch += 1 }
+            return BatchID(rawValue: nextBatch)
+        }
+        // The feed's hand-over waits for them too.
+        for _ in batches { _ = feed.begin([]) }
+        var out: [SharedBrokerDirective<Payload>] = batches.map { .process($0.id, $0.messages) }
+        var update = exchange(&stamped.stored.unsaved, with: StampUpdate())
+        update.subscription = stamped.missing.unsaved.take()
+        if !update.isEmpty { out.append(.save(update)) }
+        return out
+    }
+}

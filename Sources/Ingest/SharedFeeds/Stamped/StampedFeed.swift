@@ -1,0 +1,352 @@
+// Pure: no async, no clock, no randomness, no I/O, and no result depends on the order of a set or a dictionary.
+import Environment
+import LogFormat
+import Model
+
+/// Stores each stamped message once. It has the set of those that are durable, here or on another gateway.
+///
+/// **A message is acknowledged or forgotten only when it is in that set.** Until then this gateway *holds* it. Owners and timers only
+/// decide who processes it:
+///
+/// | a message that is not in the set | is processed |
+/// |---|---|
+/// | its topic is this gateway's, and no peer works on it | at once |
+/// | the same, but this gateway has just started or hung, or the members have changed | after a request |
+/// | its topic has no owner, or has become this gateway's | after a request |
+/// | its owner has not stored it in time | after a request |
+///
+/// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear each other never
+/// both process a message. `StampedFeed+Peers.swift` has that exchange. A lone gateway has no peers, and owns all topics.
+struct StampedFeed<Payload: Sendable>: Sendable {
+    typealias Message = SharedMessage<Payload>
+    typealias Owners = (Message) -> SharedFeed<Payload>.Owner
+
+    struct Held: Sendable {
+        let message: Message
+        let mark: StampMark
+        /// When its owner should have stored it.
+        let overdueAt: MonotonicInstant
+        /// When this gateway asks to process it.
+        var dueAt: MonotonicInstant
+    }
+
+    /// Messages that this gateway is making durable.
+    struct Batch: Sendable {
+        let id: BatchID
+        let marks: StampSet
+        let needsAcknowledgement: Bool
+        /// They were held, so later messages of their topics must wait for them.
+        let wasHeld: Bool
+        let since: MonotonicInstant
+    }
+
+    struct Request: Sendable {
+        let number: UInt64
+        /// May be empty: the answers also bring this gateway's set up to date.
+        let marks: StampSet
+        let since: MonotonicInstant
+        var sentAt: MonotonicInstant?
+        var deadline: MonotonicInstant
+    }
+
+    /// A commit and its report take this long at most, unless a gateway is in trouble.
+    static var commitTime: Duration { .seconds(3) }
+    /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the detection of a death.
+    static var patience: Duration { .seconds(20) }
+    /// Longest wait of a gateway that stops.
+    private static var lastRequestTime: Duration { .milliseconds(300) }
+    /// After a longer time without a step, the peers may have taken this gateway for dead.
+    private static var hangTime: Duration { .seconds(2) }
+    /// Messages of one request: a batch for one commit.
+    private static var requestLimit: Int { 2048 }
+
+    let sender: UInt64
+    var node: NodeID
+    var commitWindow = Duration.seconds(1)
+    var stored: StoredStamps
+    var missing: MissingMessages
+    var counts = SharedFeedCounts()
+    var peers: [Peer] = []
+
+    /// In the order of their arrival.
+    private(set) var held: [Held] = []
+    private(set) var heldMarks = StampSet()
+    private var heldBytes = 0
+    private var heldAcknowledgeable = 0
+    private var nextDue: MonotonicInstant?
+    private(set) var open: [Batch] = []
+    var request: Request?
+    private var requests: UInt64 = 0
+    /// `true` once all peers have answered a request, since the last event after which they may have done this gateway's work.
+    private var isUpToDate = false
+    /// `false` while neither this gateway nor a peer has seen a stamp. It sends nothing then.
+    var isInUse: Bool
+    private var steppedAt: MonotonicInstant?
+    private var rescuedAt: MonotonicInstant?
+    private var disconnectedAt: MonotonicInstant?
+    /// The link has stopped, and requests end at this time.
+    private var stopDeadline: MonotonicInstant?
+
+    /// - Parameter sender: A random number that was never used before.
+    init(node: NodeID, sender: UInt64, saved: StampUpdate, sessionExpiry: Duration) {
+        self.node = node
+        self.sender = sender
+        // Numbers of requests differ from those of an earlier process, whose answers may still arrive.
+        requests = (sender >> 40) << 16
+        stored = StoredStamps(saved.merged, sessionExpiry: sessionExpiry)
+        missing = MissingMessages(saved: saved)
+        isInUse = !saved.merged.isEmpty
+    }
+
+    /// `true` if all messages with QoS 1 that were admitted are in the set.
+    var mayAcknowledge: Bool { heldAcknowledgeable == 0 && !open.contains(where: \.needsAcknowledgement) }
+
+    /// No further messages may be admitted. They wait at the broker.
+    var isFull: Bool { held.count >= SharedFeedLimits.messages || heldBytes >= SharedFeedLimits.bytes }
+
+    /// `true` while a gateway that stops holds messages which its broker will not send again.
+    var isFinishing: Bool { stopDeadline != nil && held.contains { isLostAtStop($0) } }
+
+    // MARK: Messages
+
+    /// Decides about a message that has just arrived, and has this mark.
+    ///
+    /// - Parameter taken: The messages of its batch that this gateway processes. Pass them to ``begin(_:_:needsAcknowledgement:now:)``.
+    mutating func admit(
+        _ message: Message, _ mark: StampMark, owners: Owners, taken: inout StampSet, now: MonotonicInstant
+    ) -> SharedDecision {
+        isInUse = true
+        if let stamp = message.stamp { missing.received(stamp, mark, isQueued: message.isQueued, now: now) }
+        if stored.set.contains(mark) {
+            counts.known += 1
+            return .duplicate
+        }
+        // It comes again, and this gateway has it already.
+        if heldMarks.contains(mark) || isOpen(mark) || taken.contains(mark) { return .standBy }
+        let owner = owners(message)
+        let isBehindOthers =
+            heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
+        if owner == .thisGateway, isUpToDate || peers.isEmpty, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
+            taken.insert(mark)
+            return .process
+        }
+        // An owner that lacked one part of a backlog lacks the next one too.
+        let isRescuing = message.isQueued && rescuedAt.map { $0.duration(to: now) < Self.commitTime } ?? false
+        let overdueAt = isRescuing ? now : now.advanced(by: longestWindow + Self.commitTime)
+        hold(Held(message: message, mark: mark, overdueAt: overdueAt, dueAt: owner == .peer ? overdueAt : now))
+        return .standBy
+    }
+
+    private mutating func hold(_ entry: Held) {
+        held.append(entry)
+        heldMarks.insert(entry.mark)
+        heldBytes += entry.message.bytes
+        if entry.message.messageID > 0 { heldAcknowledgeable += 1 }
+        nextDue = nextDue.orEarlier(entry.dueAt)
+        counts.stoodBy += 1
+    }
+
+    private func isOpen(_ mark: StampMark) -> Bool { open.contains { $0.marks.contains(mark) } }
+
+    /// `true` if the message is durable, or about to be by this gateway.
+    func hasProcessed(_ mark: StampMark) -> Bool {
+        stored.set.contains(mark) || isOpen(mark) || heldMarks.contains(mark)
+    }
+
+    mutating func begin(_ id: BatchID, _ marks: StampSet, needsAcknowledgement: Bool, now: MonotonicInstant) {
+        guard !marks.isEmpty else { return }
+        isInUse = true
+        open.append(Batch(id: id, marks: marks, needsAcknowledgement: needsAcknowledgement, wasHeld: false, since: now))
+    }
+
+    /// The messages of the batch are durable. The ring has their stamps.
+    mutating func finish(_ id: BatchID) {
+        guard let index = open.firstIndex(where: { $0.id == id }) else { return }
+        let marks = open.remove(at: index).marks
+        stored.addOwn(marks)
+        for index in peers.indices {
+            peers[index].news.formUnion(marks)
+            peers[index].isStatementDue = true
+        }
+        releaseStored()
+    }
+
+    /// Forgets the held messages that are in the set by now.
+    mutating func releaseStored() {
+        guard !held.isEmpty else { return }
+        counts.confirmed += UInt64(removeHeld(heldMarks.intersection(stored.set)).count)
+    }
+
+    private mutating func removeHeld(_ marks: StampSet) -> [Held] {
+        guard !marks.isEmpty else { return [] }
+        var removed: [Held] = []
+        for entry in exchange(&held, with: []) {
+            if marks.contains(entry.mark) { removed.append(entry) } else { held.append(entry) }
+        }
+        heldMarks = heldMarks.subtracting(marks)
+        heldBytes -= removed.reduce(0) { $0 + $1.message.bytes }
+        heldAcknowledgeable -= removed.count { $0.message.messageID > 0 }
+        nextDue = held.lazy.map(\.dueAt).min()
+        return removed
+    }
+
+    // MARK: Events
+
+    /// Call it before each other change.
+    mutating func notice(now: MonotonicInstant) {
+        let last = exchange(&steppedAt, with: now)
+        if isInUse, !peers.isEmpty, last.map({ $0.duration(to: now) > Self.hangTime }) ?? false { doubt() }
+    }
+
+    /// Peers may have processed messages of this gateway's topics, and answers so far may be out of date.
+    mutating func doubt() {
+        isUpToDate = false
+        guard request != nil else { return }
+        request = nil
+        nextDue = held.lazy.map(\.dueAt).min()
+    }
+
+    mutating func ownersChanged(_ owners: Owners, now: MonotonicInstant) {
+        for index in held.indices where held[index].dueAt > now && owners(held[index].message) != .peer {
+            held[index].dueAt = now
+            nextDue = nextDue.orEarlier(now)
+        }
+    }
+
+    mutating func connected(hasSession: Bool, now: MonotonicInstant) {
+        disconnectedAt = nil
+        stopDeadline = nil
+        missing.connected(hasSession: hasSession, now: now)
+    }
+
+    mutating func disconnected(now: MonotonicInstant) {
+        disconnectedAt = disconnectedAt ?? now
+        missing.disconnected()
+    }
+
+    /// Asks for the held messages that would be lost with the process.
+    mutating func stop(now: MonotonicInstant) {
+        stopDeadline = now.advanced(by: Self.lastRequestTime)
+        request = nil
+        for index in held.indices { held[index].dueAt = now }
+        nextDue = held.isEmpty ? nil : now
+    }
+
+    private func isLostAtStop(_ entry: Held) -> Bool {
+        guard let stopDeadline else { return false }
+        // A broker that was lost before the stop may have died with its queue.
+        let wasLost = disconnectedAt.map { $0.duration(to: stopDeadline) > Self.lastRequestTime * 2 } ?? false
+        return entry.message.messageID == 0 || wasLost
+    }
+
+    // MARK: Requests
+
+    /// Ends each step. Returns the held messages that this gateway processes now, in batches from `newBatch`.
+    mutating func proceed(now: MonotonicInstant, newBatch: () -> BatchID) -> [(id: BatchID, messages: [Message])] {
+        guard isInUse else { return [] }
+        var batches: [(id: BatchID, messages: [Message])] = []
+        repeat {
+            if request == nil { beginRequest(now: now) }
+            guard let request, isAnswered(request, now: now) else { break }
+            self.request = nil
+            isUpToDate = true
+            let taken = take(request, now: now)
+            guard !taken.isEmpty else { continue }
+            let id = newBatch()
+            open.append(
+                Batch(
+                    id: id, marks: StampSet(taken.lazy.map(\.mark)),
+                    needsAcknowledgement: taken.contains { $0.message.messageID > 0 }, wasHeld: true, since: now))
+            batches.append((id, taken.map(\.message)))
+        } while isFinishing
+        if missing.isCountDue(now: now) { countMissing(now: now) }
+        return batches
+    }
+
+    /// One batch at a time, and none while a commit hangs: peers would leave more and more to a gateway that stores nothing.
+    private func mayTakeMore(now: MonotonicInstant) -> Bool {
+        !open.contains { $0.wasHeld || $0.since.duration(to: now) > Self.commitTime }
+    }
+
+    private mutating func beginRequest(now: MonotonicInstant) {
+        var marks = StampSet()
+        if nextDue.map({ $0 <= now }) ?? false, stopDeadline != nil || mayTakeMore(now: now) {
+            marks = dueMarks(now: now)
+        }
+        guard !marks.isEmpty || !isUpToDate else { return }
+        requests += 1
+        request = Request(
+            number: requests, marks: marks, since: now, deadline: stopDeadline ?? now.advanced(by: Self.patience))
+    }
+
+    private mutating func dueMarks(now: MonotonicInstant) -> StampSet {
+        var marks = StampSet()
+        var count = 0
+        for index in held.indices where held[index].dueAt <= now && count < Self.requestLimit {
+            if stopDeadline != nil, !isLostAtStop(held[index]) {
+                held[index].dueAt = now.advanced(by: Self.patience)
+            } else if stopDeadline == nil, let end = claimEnd(of: held[index].mark, now: now) {
+                held[index].dueAt = min(end, now.advanced(by: .seconds(1)))
+            } else {
+                marks.insert(held[index].mark)
+                count += 1
+            }
+        }
+        nextDue = held.lazy.map(\.dueAt).min()
+        return marks
+    }
+
+    private mutating func isAnswered(_ request: Request, now: MonotonicInstant) -> Bool {
+        let awaited = peers.indices.filter { !peers[$0].isSilent && peers[$0].answered != request.number }
+        guard now >= request.deadline else { return awaited.isEmpty }
+        if stopDeadline == nil { for index in awaited { peers[index].isSilent = true } }
+        return true
+    }
+
+    /// Removes the requested messages that no peer works on. Of two gateways that ask for a message at once, the greater id gets it.
+    private mutating func take(_ request: Request, now: MonotonicInstant) -> [Held] {
+        let requested = request.marks
+        var marks = requested.intersection(heldMarks)
+        // A gateway that stops cannot wait to see whether a peer without an answer is dead.
+        for peer in peers where peer.work.end > now && (stopDeadline == nil || peer.answered == request.number) {
+            marks = marks.subtracting(peer.work.open)
+            if peer.node > node { marks = marks.subtracting(peer.work.wanted) }
+        }
+        for index in peers.indices where !requested.isEmpty { peers[index].isStatementDue = true }
+        let taken = removeHeld(marks)
+        let rescued = stopDeadline == nil ? taken.count { $0.overdueAt <= $0.dueAt } : 0
+        if rescued > 0 { rescuedAt = now }
+        counts.rescued += UInt64(rescued)
+        counts.takenOver += UInt64(taken.count - rescued)
+        if stopDeadline != nil {
+            // A peer that stays is storing these.
+            counts.confirmed += UInt64(removeHeld(requested).count)
+        }
+        return taken
+    }
+
+    private mutating func countMissing(now: MonotonicInstant) {
+        guard isUpToDate || peers.isEmpty else { return missing.postponeCount(now: now) }
+        if peers.contains(where: { !$0.isSilent }) { missing.heardFromPeers() }
+        let pending = [heldMarks] + open.map(\.marks) + peers.flatMap { [$0.work.open, $0.work.wanted] }
+        for stream in missing.count(in: [stored.set] + pending, now: now) { stored.limitRanges(of: stream) }
+        missing.forget(stored.trim())
+    }
+
+    // MARK: Time
+
+    /// The time of the next tick; `nil` if only an event can change anything.
+    var wake: MonotonicInstant? {
+        guard isInUse, let steppedAt else { return nil }
+        var next = missing.nextCount
+        // Regular steps show that this gateway has not hung.
+        if !peers.isEmpty { next = next.orEarlier(steppedAt.advanced(by: Self.repetitionInterval)) }
+        if let request {
+            next = next.orEarlier(request.deadline).orEarlier(request.sentAt?.advanced(by: Self.repetitionInterval))
+        } else if stopDeadline != nil || mayTakeMore(now: steppedAt) {
+            next = next.orEarlier(nextDue)
+        }
+        if request == nil, !isUpToDate { next = steppedAt }
+        return next.map { max($0, steppedAt.advanced(by: .nanoseconds(1))) }
+    }
+}

@@ -1,0 +1,160 @@
+package import Model
+
+/// The messages of one epoch, and so of one topic, on one route.
+package struct StampStream: Hashable, Comparable, Sendable {
+    package let run: UInt64
+    package let route: UInt32
+    package let birth: UInt64
+
+    package init(run: UInt64, route: UInt32, birth: UInt64) {
+        self.run = run
+        self.route = route
+        self.birth = birth
+    }
+
+    /// Half of a route's id is enough, as only the routes of one topic must differ.
+    package static func route(of id: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: id ^ id >> 32) }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(run ^ birth ^ UInt64(route) << 32) }
+
+    package static func < (left: StampStream, right: StampStream) -> Bool {
+        (left.run, left.route, left.birth) < (right.run, right.route, right.birth)
+    }
+}
+
+/// Identifies one stamped message on one route.
+package struct StampMark: Hashable, Sendable {
+    package let stream: StampStream
+    package let number: UInt64
+    /// Of the message's time, since 1970. It only decides what is forgotten first.
+    package let hour: UInt32
+
+    package init(_ stream: StampStream, number: UInt64, hour: UInt32) {
+        self.stream = stream
+        self.number = number
+        self.hour = hour
+    }
+
+    var range: Range<Offset> { Offset(number)..<Offset(number + 1) }
+}
+
+/// A set of stamped messages, as ranges of numbers. Live messages overtake queued ones, so a highest number would not do.
+///
+/// Sets are merged by union, in any order and any number of times. To forget a part causes duplicates at worst.
+package struct StampSet: Hashable, Sendable {
+    package struct Part: Hashable, Sendable {
+        package internal(set) var numbers = OffsetRanges()
+        /// The latest of its messages.
+        package internal(set) var hour: UInt32 = 0
+    }
+
+    package internal(set) var parts: [StampStream: Part] = [:]
+
+    /// The year 2209.
+    static let lastHour: UInt32 = 1 << 21 - 1
+
+    package init() {}
+
+    package init(_ marks: some Sequence<StampMark>) {
+        for mark in marks { insert(mark) }
+    }
+
+    package static func hour(of time: Milliseconds) -> UInt32 {
+        min(UInt32(clamping: time.rawValue / 3_600_000), lastHour)
+    }
+
+    package var isEmpty: Bool { parts.isEmpty }
+
+    package subscript(stream: StampStream) -> OffsetRanges { parts[stream]?.numbers ?? OffsetRanges() }
+
+    package func contains(_ mark: StampMark) -> Bool {
+        parts[mark.stream]?.numbers.contains(Offset(mark.number)) ?? false
+    }
+
+    /// Returns by how many its ranges have grown: -1, 0 or 1.
+    @discardableResult
+    package mutating func insert(_ mark: StampMark) -> Int { parts[mark.stream, default: Part()].insert(mark) }
+
+    package mutating func formUnion(_ other: StampSet) {
+        parts.merge(other.parts) { own, other in
+            var union = own
+            union.formUnion(other)
+            return union
+        }
+    }
+
+    /// Takes the time of this set's size, however large `other` is. So does ``intersection(_:)``.
+    package func subtracting(_ other: StampSet) -> StampSet { mapNumbers { $1.subtracting(other[$0]) } }
+
+    package func intersection(_ other: StampSet) -> StampSet { mapNumbers { $1.intersection(other[$0]) } }
+
+    private func mapNumbers(_ transform: (StampStream, OffsetRanges) -> OffsetRanges) -> StampSet {
+        parts.reduce(into: StampSet()) { result, entry in
+            let numbers = transform(entry.key, entry.value.numbers)
+            if !numbers.isEmpty { result.parts[entry.key] = Part(numbers: numbers, hour: entry.value.hour) }
+        }
+    }
+
+    // MARK: Forgetting
+
+    /// The streams in the order in which they may be forgotten: those that are silent for longest, and of these the shortest.
+    package var streamsByAge: [(stream: StampStream, hour: UInt32)] {
+        parts.sorted {
+            ($0.value.hour, $0.value.numbers.readings, $0.key) < ($1.value.hour, $1.value.numbers.readings, $1.key)
+        }
+        .map { ($0.key, $0.value.hour) }
+    }
+
+    package mutating func forget(_ streams: some Sequence<StampStream>) {
+        for stream in streams { parts[stream] = nil }
+    }
+
+    /// Each lost message divides a range. This forgets the shortest ranges of a stream that has too many.
+    package mutating func limitRanges(of stream: StampStream) {
+        guard let numbers = parts[stream]?.numbers, numbers.ranges.count > 256 else { return }
+        parts[stream]?.numbers = numbers.bounded(to: 128)
+    }
+}
+
+extension StampSet.Part {
+    fileprivate mutating func insert(_ mark: StampMark) -> Int {
+        let before = numbers.ranges.count
+        numbers.insert(mark.range)
+        hour = max(hour, mark.hour)
+        return numbers.ranges.count - before
+    }
+
+    mutating func formUnion(_ other: StampSet.Part) {
+        for range in other.numbers.ranges { numbers.insert(range) }
+        hour = max(hour, other.hour)
+    }
+}
+
+/// The stamps of the messages that an entry of the ring is made of.
+package struct EntryStamps: Hashable, Sendable {
+    /// Its name in the configuration.
+    package let broker: String
+    package let marks: [StampMark]
+
+    /// With these limits, the stamps fit into a block beside the largest entry.
+    package static let markLimit = 8
+    package static let brokerBytes = DeliveryMark.sessionBytes
+
+    package init(_ marks: [StampMark], broker: String) {
+        self.marks = marks
+        self.broker = broker
+    }
+}
+
+/// What a ring must learn about the stamps of a broker, besides those of its own entries.
+package struct StampUpdate: Sendable {
+    /// Stored by other gateways.
+    package var merged = StampSet()
+    package var forgotten: [StampStream] = []
+    /// A small record, from which the next process knows that its subscriptions have not changed; `nil` if it is as before.
+    package var subscription: [UInt8]?
+
+    package init() {}
+
+    package var isEmpty: Bool { merged.isEmpty && forgotten.isEmpty && subscription == nil }
+}

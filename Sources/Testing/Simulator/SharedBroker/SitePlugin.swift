@@ -1,0 +1,54 @@
+import LogFormat
+import Model
+
+/// The plugin of the shared broker, the faults that only stamps survive, and what must follow for stamped messages.
+final class SitePlugin {
+    /// `true` if the broker restarts and drops messages, and gateways stay away for long. Otherwise one sensor has no stamps, as a will has none.
+    let hasHardFaults: Bool
+    /// `false` beside legacy gateways, when stamps are only recorded.
+    let decides: Bool
+    /// Messages that a session queues; `nil` for any number.
+    let queueLimit: Int?
+    /// The sessions at the last autosave.
+    var snapshot: [SiteSession]
+
+    private var run: UInt64 = 1
+    private var counters: [String: (birth: UInt64, number: UInt64)] = [:]
+
+    /// Messages that a gateway has acknowledged, or has not left to the broker when it stopped.
+    var required: Set<Int> = []
+    /// By message: its indexes in ``SharedSite/copies``.
+    var copies: [Int: [Int]] = [:]
+    /// The last time at which running gateways could not reach each other.
+    var splitAt: Int64?
+    /// By gateway: the end of its last pause.
+    var wakeTimes: [Int: Int64] = [:]
+    /// `false` once the broker may have lost a message for a session.
+    var hasDeliveredAll = true
+
+    init(gateways: Int, faults: FaultSet) {
+        decides = !faults.contains(.mixedVersions)
+        hasHardFaults =
+            decides
+            && (gateways == 1
+                || [.sharedBrokerRestart, .sharedQueueLimit, .longAbsence].contains(where: faults.contains))
+        queueLimit = hasHardFaults && faults.contains(.sharedQueueLimit) ? 40 : nil
+        snapshot = Array(repeating: SiteSession(), count: gateways)
+    }
+
+    func stamp(_ topic: String, at time: Int64) -> BrokerStamp? {
+        guard hasHardFaults || topic != "pump/south" else { return nil }
+        var counter = counters[topic] ?? (UInt64(time / 1000) + UInt64(counters.count), 0)
+        counter.number += 1
+        counters[topic] = counter
+        return BrokerStamp(
+            run: run, birth: counter.birth, number: counter.number,
+            time: Milliseconds((BoardClock.worldWall + time / 1000) / 1000),
+            uptime: time / SimulatedTime.millisecond, boot: 1)
+    }
+
+    func restart() {
+        run += 1
+        counters = [:]
+    }
+}

@@ -1,0 +1,183 @@
+import Environment
+import SharedFeeds
+import Testing
+
+/// All payloads are equal, so only their stamps tell these messages apart.
+@Suite struct StampedFeedTests {
+    /// Each gateway has had the first message of each topic.
+    private func running(_ count: Int) -> BrokerCluster {
+        var cluster = BrokerCluster(count)
+        for index in 0..<count { cluster.step(index, .granted([BrokerCluster.plugs.id])) }
+        for index in 0..<count { cluster.receiveStamped([1], at: index) }
+        cluster.run(1000)
+        return cluster
+    }
+
+    private func expectOnce(
+        _ cluster: BrokerCluster, upTo number: Int, sourceLocation: SourceLocation = #_sourceLocation
+    ) {
+        #expect(
+            cluster.copies.count == 12 * number && cluster.copies.values.allSatisfy { $0 == 1 },
+            sourceLocation: sourceLocation)
+    }
+
+    @Test func `a standby acknowledges only what its owner has stored`() {
+        var cluster = running(2)
+        cluster.receiveStamped([2], at: 0)
+        #expect(!cluster.brokers[0].mayAcknowledge)
+        cluster.receiveStamped([2], at: 1)
+        #expect(cluster.brokers.allSatisfy { $0.mayAcknowledge } && cluster.processed.allSatisfy { $0.count > 2 })
+        expectOnce(cluster, upTo: 2)
+    }
+
+    @Test func `a queue that comes again is not stored again, in any order`() {
+        var cluster = running(2)
+        for index in 0..<2 { cluster.receiveStamped([5, 4, 2, 3], at: index) }
+        cluster.kill(1)
+        cluster.receiveStamped(1...5, at: 0, isQueued: true)
+        cluster.run(30_000)
+        expectOnce(cluster, upTo: 5)
+    }
+
+    @Test func `one of the survivors stores what a dead owner has not, although the broker has died too`() {
+        var cluster = running(3)
+        for index in 0..<2 {
+            cluster.receiveStamped([2, 3], at: index)
+            cluster.step(index, .linkDown)
+        }
+        cluster.kill(2)
+        cluster.run(5000)
+        expectOnce(cluster, upTo: 3)
+    }
+
+    @Test func `messages that the owner never got are stored by one standby, and not again when it gets them`() {
+        var cluster = running(3)
+        for index in 0..<2 { cluster.receiveStamped([2], at: index) }
+        cluster.run(5000)
+        expectOnce(cluster, upTo: 2)
+        cluster.receiveStamped([2], at: 2)
+        expectOnce(cluster, upTo: 2)
+    }
+
+    @Test func `a gateway that has hung asks before it stores`() {
+        var cluster = running(2)
+        cluster.hanging = [1]
+        cluster.run(10_000)
+        cluster.receiveStamped([2], at: 0)
+        cluster.run(10_000)
+        cluster.isHeld = true
+        cluster.hanging = []
+        cluster.receiveStamped([2], at: 1)
+        cluster.isHeld = false
+        cluster.run(5000)
+        expectOnce(cluster, upTo: 2)
+        #expect(cluster.brokers[1].mayAcknowledge)
+    }
+
+    @Test func `a slow commit is awaited, and one that hangs is not`() {
+        var cluster = running(2)
+        cluster.hungDisks = [1]
+        for index in 0..<2 { cluster.receiveStamped([2], at: index) }
+        cluster.run(15_000)
+        expectOnce(cluster, upTo: 2)
+        #expect(!cluster.brokers[0].mayAcknowledge)
+        cluster.run(10_000)
+        #expect(cluster.brokers[0].mayAcknowledge && cluster.processed[0].count { $0 % 1000 == 2 } == 12)
+    }
+
+    @Test func `a successor keeps the order of a topic`() {
+        var cluster = running(3)
+        for index in 0..<2 { cluster.receiveStamped([2], at: index) }
+        cluster.isHeld = true
+        cluster.kill(2)
+        cluster.isHeld = false
+        for index in 0..<2 { cluster.receiveStamped([3], at: index) }
+        cluster.run(5000)
+        expectOnce(cluster, upTo: 3)
+        for stored in cluster.processed {
+            for topic in 0..<12 {
+                #expect(stored.filter { $0 / 1000 == topic } == stored.filter { $0 / 1000 == topic }.sorted())
+            }
+        }
+    }
+
+    @Test(arguments: [0, 1] as [UInt8]) func `a gateway that stops stores what its broker will not send again`(
+        qos: UInt8
+    ) {
+        var cluster = running(2)
+        cluster.receiveStamped([2], at: 0, qos: qos)
+        cluster.step(0, .linkDown)
+        cluster.step(0, .stopping)
+        #expect(!cluster.brokers[0].isFinishing && (cluster.copies.count == 24) == (qos == 0))
+        cluster.receiveStamped([2], at: 1, qos: qos)
+        expectOnce(cluster, upTo: 2)
+    }
+
+    @Test func `all gateways guess while one cannot read stamps`() {
+        var cluster = running(2)
+        cluster.step(1, .canReadStamps(false))
+        #expect(
+            cluster.brokers[0].usesStamps == false
+                && cluster.brokers[0].stampStatus.blockingPeers == [BrokerCluster.node(1)])
+        // Even then, a stamp that is known is not stored again.
+        cluster.receiveStamped([1], at: 0)
+        cluster.kill(1)
+        cluster.run(5000)
+        expectOnce(cluster, upTo: 1)
+        #expect(cluster.brokers[0].usesStamps == true)
+    }
+
+    // MARK: Missing messages
+
+    private func missing(after events: (inout BrokerCluster) -> Void, gateways: Int = 1) -> UInt64 {
+        var cluster = running(gateways)
+        events(&cluster)
+        cluster.run(20_000)
+        return cluster.brokers[0].stampStatus.missing
+    }
+
+    @Test func `a gap counts, unless a backlog or a peer fills it`() {
+        #expect(missing { $0.receiveStamped([2, 6], at: 0) } == 3 * 12)
+        let overtaken = missing { cluster in
+            cluster.receiveStamped([9], at: 0)
+            for number in 2...8 {
+                cluster.receiveStamped([number], at: 0, isQueued: true)
+                cluster.run(3000)
+            }
+        }
+        #expect(overtaken == 0)
+        let elsewhere = missing(
+            after: {
+                $0.receiveStamped([6], at: 0)
+                $0.receiveStamped(2...6, at: 1)
+            }, gateways: 2)
+        #expect(elsewhere == 0)
+    }
+
+    @Test func `the time without a route is no gap, although the session had older messages of it`() {
+        let count = missing { cluster in
+            cluster.step(0, .routes([]))
+            cluster.step(0, .routes([BrokerCluster.plugs]))
+            cluster.receiveStamped([2, 9], at: 0)
+            cluster.run(31_000)
+            cluster.receiveStamped([10, 12], at: 0)
+        }
+        #expect(count == 12)
+    }
+
+    @Test func `numbers from before a subscription are no gap`() {
+        #expect(missing { $0.receiveStamped([50], topics: 20..<21, at: 0) } == 0)
+        #expect(missing { $0.receiveStamped([50], topics: 20..<21, at: 0, birth: 1 << 40) } == 49)
+        let newSession = missing {
+            $0.step(0, .linkDown)
+            $0.step(0, .linkUp(epoch: 7, hasSession: false))
+            $0.receiveStamped([50], at: 0)
+        }
+        let newRoute = missing {
+            $0.step(0, .routes([]))
+            $0.step(0, .routes([BrokerCluster.plugs]))
+            $0.receiveStamped([50], at: 0)
+        }
+        #expect(newSession == 0 && newRoute == 0)
+    }
+}
