@@ -1,6 +1,7 @@
 import Environment
 import GatewayCore
 import KeySelection
+import Membership
 import Model
 
 /// Rotation of the cluster key while gateways start, crash and are partitioned. Nothing is encrypted: a message ends
@@ -22,7 +23,7 @@ extension World {
     }()
 
     /// Starts a key rotation. If one is under way, aborts it in one of four cases.
-    func rotateKey(at gateway: SimulatedGateway) {
+    func rotateKey(at gateway: SimulatedGateway, skipping: [NodeID] = []) {
         guard let rotation = gateway.process?.core.cluster?.keyRotation, gateway.parked == nil else { return }
         let kind = FaultKind.keyRotation.rawValue
         if rotation.wanted.isChanging {
@@ -37,7 +38,7 @@ extension World {
         let bytes = (0..<KeySecret.byteCount).map { _ in UInt8(streams.faults[kind].draw(0, 255)) }
         let key = KeySecret(id: Self.identifyKey(bytes), bytes: bytes)
         traceLine("gateway \(gateway.index) starts a rotation to the key \(key.id)")
-        step(gateway, .keys(.begin(key, skipping: [])))
+        step(gateway, .keys(.begin(key, skipping: skipping)))
         if gateway.process?.core.cluster?.keyRotation?.wanted.isChanging ?? false { countFault(.keyRotation) }
     }
 
@@ -155,7 +156,13 @@ extension World {
         guard hasKeys, let first = present.first, first.keys.keys.count > 1,
             present.allSatisfy({ $0.history.wasRolledBack && $0.keys.rotation == nil })
         else { return }
-        rotateKey(at: first)
+        // `covey key rotate` refuses while a replaced card is missing, and advises `covey forget`.
+        let nodes = present.compactMap { $0.process?.core.cluster?.node }
+        for (node, _) in first.process?.core.missingMembers ?? [] where !nodes.contains(node) {
+            step(first, .keys(.drop(node)))
+        }
+        let members = first.process?.core.cluster?.membership.members.map(\.node) ?? []
+        rotateKey(at: first, skipping: members.filter { !nodes.contains($0) })
     }
 
     func checkKeys() {
