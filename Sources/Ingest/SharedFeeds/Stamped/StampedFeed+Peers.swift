@@ -46,7 +46,8 @@ extension StampedFeed {
 
     /// Until when a peer works on the message; `nil` if none does.
     func claimEnd(of mark: StampMark, now: MonotonicInstant) -> MonotonicInstant? {
-        peers.lazy.map(\.work).first { $0.end > now && ($0.open.contains(mark) || $0.wanted.contains(mark)) }?.end
+        // A key path in a generic type would be built anew for each message.
+        peers.first { $0.work.end > now && ($0.work.open.contains(mark) || $0.work.wanted.contains(mark)) }?.work.end
     }
 
     /// - Parameter nodes: Ascending.
