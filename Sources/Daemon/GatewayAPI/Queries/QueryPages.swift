@@ -11,12 +11,6 @@ import Threads
 actor QueryPages {
     private let parts: GatewayParts
     private let readings: QueryReadings
-    private var copies = CopyFilter<Content>()
-
-    private struct Content: Hashable {
-        let series: Series
-        let value: Value
-    }
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { parts.threads.queries.asUnownedSerialExecutor() }
 
@@ -32,12 +26,6 @@ actor QueryPages {
         let site = parts.context.names.name
         for entry in page.readings {
             let (stored, owner) = (entry.reading.stored, owners[entry])
-            // The devices of one board may have the names and values of another board's.
-            let isCopy =
-                copies.original(
-                    of: Content(series: stored.reading.series, value: stored.reading.value),
-                    at: entry.reading.time.rawValue, in: stored.log) != nil
-            if isCopy, parts.context.board(of: stored.reading.series.device, storedBy: owner) == nil { continue }
             let isOfSite =
                 site != nil && parts.context.names.isCommon(stored.reading.series.device, storedBy: owner.name)
             bytes += stored.line(owner: owner, site: isOfSite ? site : nil, clock: entry.clock?.table ?? clock)

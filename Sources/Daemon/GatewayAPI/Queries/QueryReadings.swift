@@ -2,6 +2,7 @@ import ControlAPI
 import Environment
 import GatewayCore
 import GatewayRuntime
+import GatewayStatus
 import GatewayTasks
 import History
 import Model
@@ -27,7 +28,16 @@ actor QueryReadings {
     /// The newest readings, newest first, for a query with a limit. All of them are in memory, so the limit bounds that too.
     private var newest: [QueryReading] = []
     private var isCollected = false
+    /// Readings that are fetched for a query with a limit, and how many of them have come. They are more than the limit if some are copies.
+    private var fetchLimit: Int
+    private var fetched = 0
+    private var copies = CopyFilter<Content>()
     private var isDone = false
+
+    private struct Content: Hashable {
+        let series: Series
+        let value: Value
+    }
 
     /// Readings of one page.
     private static let pageReadings = 4096
@@ -51,6 +61,7 @@ actor QueryReadings {
         self.nodes = nodes
         self.known = known
         pager = QueryPager(from: request.since)
+        fetchLimit = request.limit.map { min($0, QueryResult.newestReadings) } ?? .max
     }
 
     deinit {
@@ -65,7 +76,7 @@ actor QueryReadings {
         defer { self.query = query }
         let pause = parts.clock.now.advanced(by: Self.silence)
         while true {
-            let readings = readings(of: &query)
+            let readings = await readings(of: &query)
             if isCollected || query.isDone, request.limit == nil || newest.isEmpty { isDone = true }
             if isDone { notes += await missing(query) }
             if !readings.isEmpty || isDone { return (readings, exchange(&notes, with: [])) }
@@ -82,32 +93,73 @@ actor QueryReadings {
 
     private func begun() async -> ClusterQuery {
         if let query { return query }
+        let begun = await makeQuery()
+        query = begun
+        return begun
+    }
+
+    private func makeQuery() async -> ClusterQuery {
         let nodes = nodes
         let elsewhere = await parts.gateway.read { $0.cluster?.remoteRanges(of: nodes) ?? [] }
             .compactMap { $0.subtracting(known[$0.log.log]) }
         let wish = QueryWish(
             globs: request.globs, from: request.since, to: request.until, newestFirst: request.limit != nil)
-        let begun = ClusterQuery(wish, elsewhere: elsewhere, limit: limit ?? .max)
-        query = begun
-        return begun
+        return ClusterQuery(wish, elsewhere: elsewhere, limit: fetchLimit)
     }
 
     private var limit: Int? { request.limit.map { min($0, QueryResult.newestReadings) } }
 
     /// The next readings of the answer. With a limit, there are none until all have arrived, and then the oldest come first.
-    private func readings(of query: inout ClusterQuery) -> [QueryReading] {
-        guard let limit else { return query.nextReadings(Self.pageReadings) }
+    private func readings(of query: inout ClusterQuery) async -> [QueryReading] {
+        guard let limit else {
+            while true {
+                let page = query.nextReadings(Self.pageReadings)
+                let originals = await withoutCopies(page)
+                if page.isEmpty || !originals.isEmpty { return originals }
+            }
+        }
         if !isCollected {
-            newest += query.nextReadings(limit - newest.count)
-            guard newest.count == limit || query.isDone else { return [] }
+            let page = query.nextReadings(fetchLimit - fetched)
+            fetched += page.count
+            newest += await withoutCopies(page).prefix(limit - newest.count)
+            guard newest.count == limit || fetched == fetchLimit || query.isDone else { return [] }
+            if newest.count < limit, fetched == fetchLimit, fetchLimit < QueryResult.newestReadings {
+                await fetchMore(&query)
+                return []
+            }
             isCollected = true
-            if request.limit ?? 0 > limit, newest.count == limit {
-                notes.append("no more than the newest \(limit) readings are told")
+            if fetched == fetchLimit, request.limit ?? 0 > newest.count {
+                notes.append("no more than the newest \(newest.count) readings are told")
             }
         }
         let page = newest.suffix(Self.pageReadings)
         newest.removeLast(page.count)
         return page.reversed()
+    }
+
+    /// Begins again with a higher limit, as copies have used up a part of it.
+    private func fetchMore(_ query: inout ClusterQuery) async {
+        fetchLimit = min(fetchLimit * 2, QueryResult.newestReadings)
+        fetched = 0
+        newest = []
+        notes = []
+        copies = CopyFilter()
+        query = await makeQuery()
+    }
+
+    /// Windows find their copies by themselves.
+    private func withoutCopies(_ readings: [QueryReading]) async -> [QueryReading] {
+        guard request.windows == nil, !readings.isEmpty else { return readings }
+        let owners = await parts.clockAndOwners.owners
+        return readings.filter { entry in
+            let stored = entry.reading.stored
+            let content = Content(series: stored.reading.series, value: stored.reading.value)
+            guard copies.original(of: content, at: entry.reading.time.rawValue, in: stored.log) != nil else {
+                return true
+            }
+            // The devices of one board may have the names and values of another board's.
+            return parts.context.board(of: stored.reading.series.device, storedBy: owners[entry]) != nil
+        }
     }
 
     /// Processes the answers that have arrived, and performs the directives of the query. Returns `false` if there were none.
@@ -135,12 +187,12 @@ actor QueryReadings {
 
     private func readOwn(_ scope: LocalScope) async throws -> (readings: [TimedReading], isLast: Bool) {
         guard request.windows == nil else { return ([], true) }
-        guard let limit else {
+        guard limit != nil else {
             let result = try await perform(from: pager.from, newestFirst: false, limit: pager.limit, scope)
             let readings = pager.accept(result)
             return (readings, pager.isDone)
         }
-        return (try await perform(from: request.since, newestFirst: true, limit: limit, scope).readings, true)
+        return (try await perform(from: request.since, newestFirst: true, limit: fetchLimit, scope).readings, true)
     }
 
     private func perform(
