@@ -139,18 +139,25 @@ package struct Reading: Hashable, Sendable {
     package let stamp: Stamp
     package let value: Value
     package let quality: Quality
+    /// `true` if it has waited in a broker's queue, where later values may follow. Only the rules need this, so it is not stored.
+    package let wasQueued: Bool
     /// Time reported by the device itself, kept in addition to `stamp`; `nil` if it reports none.
     package let deviceTime: Milliseconds?
 
     package init(
-        series: Series, stamp: Stamp, value: Value, quality: Quality = .good, deviceTime: Milliseconds? = nil
+        series: Series, stamp: Stamp, value: Value, quality: Quality = .good, deviceTime: Milliseconds? = nil,
+        wasQueued: Bool = false
     ) {
         self.series = series
         self.stamp = stamp
         self.value = value
         self.quality = quality
         self.deviceTime = deviceTime
+        self.wasQueued = wasQueued
     }
+
+    /// `true` if the series may have had another value since, however exact the time of this one is.
+    package var mayBeOutdated: Bool { quality == .stale || wasQueued }
 
     /// `true` for a value from a device's history or a broker's queue that was measured before `other`, and must not replace
     /// it as the current one.

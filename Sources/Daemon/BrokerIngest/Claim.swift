@@ -32,6 +32,6 @@ package struct Claim: Sendable {
             bytes: message.topic.utf8.count + message.payload.count, arrival: inbound.arrival,
             messageID: inbound.messageID,
             isRedelivery: inbound.isRedelivery, wasInFlight: inbound.wasInFlight,
-            isQueued: usesStamps && stamp != nil ? time.isQueued : inbound.isQueued, stamp: stamp, payload: self)
+            isQueued: usesStamps ? time.isQueued : inbound.isQueued, stamp: stamp, payload: self)
     }
 }

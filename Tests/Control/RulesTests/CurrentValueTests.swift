@@ -175,6 +175,14 @@ import Testing
         #expect(site.machine.activeAlarms.count == 1)
     }
 
+    @Test func `a queued reading with its true time starts no relay either`() {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        let dated = site.reading(10)
+        site.store(Reading(series: dated.series, stamp: dated.stamp, value: dated.value, wasQueued: true))
+        site.run(5)
+        #expect(site.sent == [false])
+    }
+
     @Test func `a reading from a broker's queue starts no relay`() {
         var site = LoneRules(controls: [LoneRules.thermostat])
         site.store(site.reading(10, quality: .stale))

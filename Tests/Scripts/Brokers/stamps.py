@@ -6,9 +6,11 @@ import subprocess
 import time
 
 from devices import readings
-from gateways import folder, start, until
-from mosquitto import QUEUES, STAMPS, Client
+from gateways import Gateway, folder, free_port, program, start, until
+from mosquitto import QUEUES, STAMPS, Client, Mosquitto
 from stamped_site import Site
+
+METERS = '[[device]]\nid = "meter-{device}"\ndriver = "mqtt"\ntopic = "meters/{device}"\ndecoder = "number"\n'
 
 
 def has_all(site):
@@ -86,6 +88,49 @@ def cluster():
     site.end()
 
 
+def superseded_frost():
+    broker = Mosquitto(*QUEUES, STAMPS)
+    gateway = Gateway("frost", f"""{broker.toml}{METERS}
+        [[alarm]]
+        name = "frost"
+        series = "meter-air/value"
+        below = 2
+        """)
+    broker.wait_for_subscription("meters/+")
+    gateway.stop()
+    for value in [1, 31]:
+        broker.client.publish("meters/air", value, qos=1)
+        # A message counts as queued once it is a second old.
+        time.sleep(1.5)
+    gateway.start()
+    words = [program, "alarms", "history", "--socket", gateway.socket]
+    history = until("the frost is reported", lambda: "frost" in (text := subprocess.check_output(words, text=True)) and text)
+    assert "ALARM" not in history and not readings(gateway, "(alarms)"), history
+    gateway.kill()
+
+
+def copies_in_queries():
+    """Two gateways store the same messages, and only then become a cluster."""
+    broker, ports = Mosquitto(*QUEUES, STAMPS), [free_port(), free_port()]
+    gateways = [Gateway(f"apart-{port}", broker.toml + METERS) for port in ports]
+    until("both have subscribed", lambda: broker.log.read_text().count("meters/+") == 2)
+    for value in range(6):
+        broker.client.publish("meters/rain", value, qos=1)
+    for gateway, port in zip(gateways, ports, strict=True):
+        until("it has all", lambda gateway=gateway: len(readings(gateway, "meter-rain")) == 6)
+        gateway.stop()
+        with (folder / f"{gateway.name}.toml").open("a") as settings:
+            settings.write(f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = {json.dumps([f"127.0.0.1:{other}" for other in ports])}\n')
+        gateway.start()
+    until("it has the other's readings", lambda: gateways[0].get("/v1/ring")["copies"] >= 6)
+    until("it knows that they share the broker", lambda: len(readings(gateways[0], "meter-rain")) == 6)
+    for limit, values in [("", range(6)), ("&limit=4", range(2, 6)), ("&limit=6", range(6)), ("&limit=9", range(6))]:
+        lines = gateways[0].request("GET", f"/v1/query?glob=meter-rain{limit}").read().split()
+        assert [json.loads(line)["value"] for line in lines] == list(values), (limit, lines)
+    for gateway in gateways:
+        gateway.kill()
+
+
 def client(site, program, *words):
     return [program, "-p", str(site.broker.port), "-V", "5", *words]
 
@@ -135,7 +180,7 @@ def forged_stamps():
     site.end()
 
 
-for case in [lone_gateway, full_queue, forged_stamps, cluster]:
+for case in [lone_gateway, full_queue, forged_stamps, superseded_frost, copies_in_queries, cluster]:
     print(case.__name__)
     case()
 print("passed")

@@ -32,7 +32,8 @@ struct SeedTests {
         tally.add(expectPass(1, rollback))
         var overflow = rollback
         overflow.only = FaultSet([.sharedBroker, .stamps, .sharedQueueLimit, .longAbsence])
-        tally.add(expectPass(1, overflow))
+        overflow.pace = 1000
+        tally.add(expectPass(2, overflow))
         #expect(FaultKind.allCases.filter { tally.coverage[$0.rawValue] == 0 } == [])
     }
 

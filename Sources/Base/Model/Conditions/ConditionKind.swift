@@ -53,8 +53,9 @@ package struct ConditionKind: Hashable, Sendable {
         "messages-doubled", .degraded, "Two gateways store each message of one broker.",
         remedy: "give both gateways the same url in [[broker]]")
     package static let messagesLost = ConditionKind(
-        "messages-lost", .degraded, "The numbers in a broker's stamps show that it has not delivered some messages.",
-        remedy: "raise max_queued_messages at the broker, and set queue_qos0_messages true")
+        "messages-lost", .degraded, "The numbers in a broker's stamps show that some messages are missing.",
+        remedy:
+            "unless a gateway has crashed: raise max_queued_messages at the broker, and set queue_qos0_messages true")
     package static let stampsUnverified = ConditionKind(
         "stamps-unverified", .warning, "Messages have stamps, but the broker does not confirm that they are its own.",
         remedy: "let the gateway's user read $SYS/covey/stamps, or add Covey's plugin to this broker")

@@ -83,7 +83,7 @@ extension RuleEngine {
     /// gateway's audit trail, or a will from its own broker.
     private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
         let device = source.series.device
-        guard source.board == nil, reading.quality != .stale, device != .derived, device != .alarms else { return }
+        guard source.board == nil, !reading.mayBeOutdated, device != .derived, device != .alarms else { return }
         guard reading.value.asNumber != nil, reading.value != .flag(false), !step.isOfRelay(reading.series) else {
             return
         }

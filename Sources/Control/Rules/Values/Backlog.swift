@@ -5,7 +5,7 @@ import Model
 /// | reading | result |
 /// |---|---|
 /// | older than `max_age` of its alarms | history |
-/// | from a broker's queue, so that its age is not known | the last of a burst counts, and the others are history |
+/// | from a broker's queue, so that it may be old or superseded | the last of a burst counts, and the others are history |
 struct Backlog: Sendable {
     /// A burst is over after this time without a reading.
     private static let quietTime = Duration.seconds(1)

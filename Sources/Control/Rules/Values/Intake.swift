@@ -30,7 +30,7 @@ struct Intake: Sendable {
         var observation = Observation(
             source: source, value: reading.value, time: reading.measuredAt, kind: Observation.Kind(reading.quality))
         guard observation.kind != .ended else { return observation }
-        if suspension?.contains(now) == true { observation.kind = .undated }
+        if reading.wasQueued || suspension?.contains(now) == true { observation.kind = .undated }
         return backlog.admit(observation, isQueued: observation.kind == .undated, now: now) ? observation : nil
     }
 

@@ -17,7 +17,7 @@ extension ConditionHistory {
         for sink in core.sinks { conditions += losses(of: sink, now: now) }
         for broker in brokers {
             conditions += lasting(.messagesLost, broker.name, broker.stamps.missing, savedWithRing: false, now: now) {
-                "broker \(broker.name): \(counted($0, "message")) lost before a gateway had them"
+                "broker \(broker.name): \(counted($0, "message")) lost on the way to a gateway's disk"
             }
         }
         let dropped = core.ledger.total.dropped

@@ -179,7 +179,7 @@ package struct DeviceState: Sendable {
         if reason != .deadband, reading.value != series[slot].latest?.value {
             source.missChange(of: reading.series.metric, at: reading.stamp, &outcome.sourceReports)
         }
-        guard reason == .deadband, reading.quality != .stale, reading.quality != .bad, let last = series[slot].latest
+        guard reason == .deadband, !reading.mayBeOutdated, reading.quality != .bad, let last = series[slot].latest
         else { return }
         let uptime = reading.stamp.uptime
         if let earlier = series[slot].reportedUnchangedAt,
@@ -228,7 +228,7 @@ package struct DeviceState: Sendable {
                 series: series[slot].series, stamp: time?.stamp ?? moment.stamp, value: measurement.value,
                 quality: measurement.quality != .good
                     ? measurement.quality : isUndated ? .stale : time?.quality ?? moment.quality,
-                deviceTime: measurement.deviceTime ?? time?.stamp.wall)
+                deviceTime: measurement.deviceTime ?? time?.stamp.wall, wasQueued: input.isQueued && !input.isUndated)
             let place = series[slot].placeInMessage
             let sibling = place < slots.count && slots[place] == slot ? outcome.readings[start + place] : nil
             if let sibling, measurement.timing == .current, sibling.deviceTime == reading.deviceTime,

@@ -27,7 +27,8 @@ extension IngestSession {
         hasSeenStamp = false
         if connection.version == .version311 {
             report(.oldProtocol)
-        } else if link.status.stamps == .oldProtocol {
+        } else if link.status.stamps == .oldProtocol || link.status.stamps == .absent {
+            // The broker may have got the plugin.
             report(.unknown)
         }
     }

@@ -7,7 +7,7 @@ package import Model
 package struct StampStatus: Hashable, Sendable {
     /// The gateways that cannot use stamps. Because of them, all gateways guess.
     package var blockingPeers: [NodeID] = []
-    /// Messages that the broker has numbered and not delivered, since this process started.
+    /// Messages that the broker has numbered and no gateway has stored, since this process started.
     package var missing: UInt64 = 0
 
     package init() {}

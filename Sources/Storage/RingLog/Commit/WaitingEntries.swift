@@ -107,7 +107,7 @@ struct WallOffsetFilter: Sendable {
             }
             readings[index] = Reading(
                 series: reading.series, stamp: stamp, value: reading.value, quality: reading.quality,
-                deviceTime: reading.deviceTime)
+                deviceTime: reading.deviceTime, wasQueued: reading.wasQueued)
         }
     }
 

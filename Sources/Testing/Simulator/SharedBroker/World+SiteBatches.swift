@@ -35,14 +35,13 @@ extension World {
             for target in link.router.route(Message(topic: message.topic, payload: [])).targets {
                 site.record.received(number, by: gateway.index, at: time)
                 let (route, stamp) = (sharedRoute(link.routes[target.route]), stamp(of: number, at: gateway, site))
-                let isLate = time - message.publishedAt > (inbound.kind.isQueued ? 1 : 10) * SimulatedTime.second
                 claims.append(
                     SharedMessage(
                         route: route, topic: message.topic.stableHash, hash: message.hash, bytes: 100,
                         arrival: inbound.arrival,
                         messageID: packetID, isRedelivery: inbound.kind.isRedelivery,
                         wasInFlight: inbound.kind.wasInFlight,
-                        isQueued: link.usesStamps && stamp != nil ? isLate : inbound.kind.isQueued, stamp: stamp,
+                        isQueued: isQueued(at: place, link, site), stamp: stamp,
                         payload: SiteLink.Claim(
                             message: number, device: target.device, place: place,
                             mark: stamp?.mark(onRoute: route.id.rawValue))))
@@ -52,6 +51,15 @@ extension World {
         link.undecided = claims
         decide(gateway, link, site)
         planWake(link, of: gateway)
+    }
+
+    /// As in the daemon, a message without a stamp is late if the next one with a stamp is.
+    private func isQueued(at place: Int, _ link: SiteLink, _ site: SharedSite) -> Bool {
+        let next = link.batch[place...].firstIndex { site.messages[$0.delivery.message].stamp != nil }
+        guard link.usesStamps, let next else { return link.batch[place].kind.isQueued }
+        let delay = time - site.messages[link.batch[next].delivery.message].publishedAt
+        let isLate = delay > (link.batch[next].kind.isQueued ? 1 : 10) * SimulatedTime.second
+        return isLate || next != place && link.batch[place].kind.isQueued
     }
 
     private func stamp(of message: Int, at gateway: SimulatedGateway, _ site: SharedSite) -> BrokerStamp? {
