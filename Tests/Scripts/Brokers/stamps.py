@@ -151,7 +151,8 @@ def forged_stamps():
         return until(f"{count} readings are stored", lambda: len(found := readings(gateway, "mqtt-door/*")) >= count and found)
 
     def replay():
-        subprocess.run(client(site, "mosquitto_pub", "-t", "sensors/door", "-m", "1", "-q", "1", "-D", "publish", "user-property", "covey", stamp), check=True)
+        forged = ["-D", "publish", "user-property", "covey", stamp]
+        subprocess.run(client(site, "mosquitto_pub", "-t", "sensors/door", "-m", "1", "-q", "1", *forged), check=True)
 
     replay()
     values(2)

@@ -120,10 +120,9 @@ def power_cuts_of_broker_and_gateway(site):
 
 
 def partition(site):
-    port = site.ports[0]
-    others = ", ".join(map(str, site.ports[1:]))
     # Connections begin at any port, so it separates each gateway from both others.
-    rules = f"table inet split {{ chain input {{ type filter hook input priority 0; meta l4proto {{ tcp, udp }} th dport {{ {port}, {others} }} drop; }}; }}"
+    rule = f"meta l4proto {{ tcp, udp }} th dport {{ {', '.join(map(str, site.ports))} }} drop"
+    rules = f"table inet split {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}"
     with site.load():
         subprocess.run(["nft", rules], check=True)
         time.sleep(30)
