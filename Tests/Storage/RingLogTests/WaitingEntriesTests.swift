@@ -18,7 +18,8 @@ struct WaitingEntriesTests {
         var waiting = WaitingEntries()
         for number in 0..<count {
             let reading = Reading(series: series, stamp: stamp, value: .number(Double(number)))
-            waiting.append(.init(readings: [reading], mark: mark(number), stamps: nil, first: Offset(UInt64(number)), bytes: 10))
+            waiting.append(
+                .init(readings: [reading], mark: mark(number), stamps: nil, first: Offset(UInt64(number)), bytes: 10))
         }
         return waiting
     }

@@ -151,7 +151,9 @@ struct MissingMessages: Sendable {
             spans[mark.stream] = Span(
                 start: isWhole ? 1 : mark.number, settledEnd: 0, end: mark.number + 1, isStartKnown: isWhole, lowest: 0)
         }
-        guard subscription == nil, newRoutes.isEmpty, !isQueued, ungranted.isEmpty || subscribedAt.map({ $0 <= now }) ?? true else {
+        guard subscription == nil, newRoutes.isEmpty, !isQueued,
+            ungranted.isEmpty || subscribedAt.map({ $0 <= now }) ?? true
+        else {
             return
         }
         ungranted = []
