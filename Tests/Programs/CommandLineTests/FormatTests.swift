@@ -186,6 +186,12 @@ import Testing
         #expect(!words.contains("local keeps"))
     }
 
+    @Test func `status names the gateways for which stamps wait`() async throws {
+        let status = #"{"brokers":[{"name":"site","stamps":{"state":"waiting","waiting_for":["east","south"]}}]}"#
+        let outcome = try await ask(FakeDaemon(statusText: status), ["status"])
+        #expect(outcome.output.contains("STAMPS") && outcome.output.contains("waiting for east, south"))
+    }
+
     @Test func `missing members of a status are shown as unknown`() async throws {
         let outcome = try await ask(FakeDaemon(statusText: "{}"), ["status"])
         #expect(outcome.code == 0)

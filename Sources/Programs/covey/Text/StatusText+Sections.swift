@@ -58,18 +58,20 @@ extension StatusText {
         let isShared = brokers.contains { $0["shared"]?["state"]?.string != nil }
         if !brokers.isEmpty {
             section("Brokers")
+            // An earlier gateway does not know them.
+            let hasStamps = brokers.contains { $0["stamps"] != nil }
+            var columns: [Table.Column] = [.left("BROKER", least: 12), .left("STATE"), .right("RECEIVED")]
+            if hasStamps { columns.append(.left("STAMPS", isOptional: true)) }
+            if isShared { columns.append(.left("SHARED", isOptional: true)) }
             var table = Table(
-                [
-                    .left("BROKER", least: 12), .left("STATE"), .right("RECEIVED"), .left("STAMPS", isOptional: true),
-                ] + (isShared ? [.left("SHARED", isOptional: true)] : []) + [
-                    .left("ERROR", least: 12, isOptional: true)
-                ],
+                columns + [.left("ERROR", least: 12, isOptional: true)],
                 indent: 2)
             for broker in brokers {
                 var row = [
                     Cell(plain(broker["name"])), Cell(state: plain(broker["state"])),
-                    Cell(count: total(broker["received"])), Cell(Self.stamps(broker["stamps"])),
+                    Cell(count: total(broker["received"])),
                 ]
+                if hasStamps { row.append(Cell(Self.stamps(broker["stamps"]))) }
                 if isShared { row.append(Cell(Self.sharing(broker["shared"]))) }
                 table.rows.append(row + [Cell(broker["error"]?.string ?? "")])
             }
