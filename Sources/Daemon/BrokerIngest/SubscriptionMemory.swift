@@ -46,7 +46,7 @@ package struct SubscriptionMemory: Sendable {
         let knownPlace = try? await store.text(for: "client-place/" + broker.name, in: .identity)
         let parts = known?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
         if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID {
-            return FormerClient(id: parts[1], isOfOtherPlace: knownPlace ?? place != place)
+            return FormerClient(id: parts[1], isOfOtherPlace: knownPlace != nil && knownPlace != place)
         }
         if parts.first != "\(broker.address)" || knownPlace != place { await storeClient(of: broker, at: place) }
         return nil

@@ -129,7 +129,7 @@ actor QueryReadings {
             }
             isCollected = true
             if fetched == fetchLimit, request.limit ?? 0 > newest.count {
-                notes.append("no more than the newest \(newest.count) readings are told")
+                notes.append("only the newest \(newest.count) readings are returned")
             }
         }
         let page = newest.suffix(Self.pageReadings)

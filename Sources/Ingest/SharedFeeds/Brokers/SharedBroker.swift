@@ -256,9 +256,10 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     private mutating func findStampedPeers(among readers: [(node: NodeID, location: BrokerLocation)]) {
         let abilities = Dictionary(readers.map { ($0.node, $0.location.stamps) }) { first, _ in first }
         let nodes = Set(abilities.keys).union(entries.keys).sorted()
-        stamped.setPeers(nodes.filter { present.contains($0) && abilities[$0] ?? .olderVersion != .olderVersion })
+        func ability(of node: NodeID) -> BrokerLocation.StampAbility { abilities[node] ?? .olderVersion }
+        stamped.setPeers(nodes.filter { present.contains($0) && ability(of: $0) != .olderVersion })
         withoutStamps = nodes.filter { node in
-            switch abilities[node] ?? .olderVersion {
+            switch ability(of: node) {
             case .able: false
             case .unable: present.contains(node)
             case .olderVersion:

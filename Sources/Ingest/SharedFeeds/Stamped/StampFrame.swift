@@ -79,10 +79,19 @@ extension StampFrame {
             if let content = Content(rawValue: content) { pages.append((content, page)) }
         }
         guard flags & 4 != 0 else { return }
-        let (request, answer) = (try reader.varint(), try reader.varint())
-        end = End(
-            request: request == 0 ? nil : request, answer: answer == 0 ? nil : answer,
-            workAge: .milliseconds(min(try reader.varint(), Self.longest)),
-            commitWindow: .milliseconds(min(try reader.varint(), Self.longest)))
+        let request = try Self.requestNumber(&reader)
+        let answer = try Self.requestNumber(&reader)
+        let workAge = try Self.duration(&reader)
+        let commitWindow = try Self.duration(&reader)
+        end = End(request: request, answer: answer, workAge: workAge, commitWindow: commitWindow)
+    }
+
+    private static func requestNumber(_ reader: inout ByteReader) throws(FormatError) -> UInt64? {
+        let number = try reader.varint()
+        return number == 0 ? nil : number
+    }
+
+    private static func duration(_ reader: inout ByteReader) throws(FormatError) -> Duration {
+        .milliseconds(min(try reader.varint(), longest))
     }
 }
