@@ -17,6 +17,21 @@ import Testing
         #expect(site.sent.count == count && site.conditions.isEmpty)
     }
 
+    @Test func `a board whose network returns waits 5 s for its peers before it switches a shared relay`() {
+        var site = LoneRules(controls: [LoneRules.thermostat])
+        site.reload { $0.relays = [Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))] }
+        site.run(5, at: 0)
+        #expect(site.isOn)
+        site.losePeer()
+        site.step(.readiness(["heater": "the broker is not connected"]))
+        site.run(1_000)
+        site.step(.readiness([:]))
+        site.run(4)
+        #expect(site.isOn)
+        site.run(1)
+        #expect(site.switchings.suffix(1) == ["1010 heater off"])
+    }
+
     @Test func `an alarm that maintains its state restores it`() {
         var rule = LoneRules.frost
         rule.maintains = true

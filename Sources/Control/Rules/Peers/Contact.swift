@@ -22,6 +22,8 @@ struct Contact: Sendable {
     private static let longestGap = Duration.seconds(10)
     /// Gateways find each other again within this time.
     private static let learningTime = Duration.seconds(15)
+    /// Most gateways have found each other this long after the network has returned.
+    private static let reunionTime = Duration.seconds(5)
     /// A longer gap between two steps means that the process was suspended.
     private static let suspensionTime = Duration.seconds(4)
     /// All that is left of a site may be one board and its dead sensors. Their silence is reported late, but it is reported.
@@ -90,6 +92,12 @@ struct Contact: Sendable {
     func isDeaf(now: Duration) -> Bool {
         guard case .alone = state else { return false }
         return lastAnswer <= lostPeersAt && now - lostPeersAt > Self.longestGap
+    }
+
+    /// `true` if a relay that is in reach since `time` may mean that this board's own network is back. A peer has then switched the
+    /// relay meanwhile, and is about to appear.
+    func expectsPeers(afterReturnAt time: Duration, now: Duration) -> Bool {
+        !isCurrent(now: now) && time - lostPeersAt > Self.longestGap && now - time < Self.reunionTime
     }
 
     /// `true` if peers may have a later value than one from `time`, and may have switched a relay for it.

@@ -70,6 +70,8 @@ struct RelayDrive: Sendable {
     var relay: Relay
     private(set) var reported: Bool?
     var position: RelayPosition
+    /// When the relay last came into reach; `nil` if it never was.
+    private(set) var returnedAt: Duration?
     private var notReadyReason: String? = "not connected yet"
     /// When the relay was asked for its state; `nil` if it has connected since.
     private var askedAt: Duration?
@@ -99,6 +101,7 @@ struct RelayDrive: Sendable {
         case .state(let isOn):
             // A relay that is back need not wait for the timeout of an attempt that it never got.
             if reported == nil, pursuit?.answer != nil || pursuit?.attempts != 1 { pursuit?.nextAttempt = now }
+            if case .refused = pursuit?.answer { returnedAt = now }
             position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
             reported = isOn
             isFresh = true
@@ -112,7 +115,10 @@ struct RelayDrive: Sendable {
                 isFresh = false
                 askedAt = nil
             }
-            if reason == nil, notReadyReason != nil { pursuit?.nextAttempt = now }
+            if reason == nil, notReadyReason != nil {
+                pursuit?.nextAttempt = now
+                returnedAt = now
+            }
             notReadyReason = reason
         case .refused(let reason): pursuit?.answer = .refused(reason)
         case .postponed(let reason):

@@ -167,7 +167,7 @@ struct RelayMachine: Sendable {
             runs: runs.filter { $0.rule.devices.contains(relay.device) }, values, &step)
         var goal = decision.goal
         if let wanted = goal, !wanted.isForced {
-            goal?.hold = guards[place].hold(isOn: wanted.isOn, partners: partners, step)
+            goal?.hold = guards[place].hold(isOn: wanted.isOn, partners: partners, step) ?? holdForPeers(place, step)
             goal?.trustsReport = wanted.isOn && relay.protections.minimumOff > .zero && guards[place].times.stays(true)
         }
         guards[place].isWantedOff = goal?.isOn == false
@@ -195,6 +195,14 @@ struct RelayMachine: Sendable {
             obstacle: goal?.isDoubted == true ? RelayState.doubt : drive.obstacle)
         show(state, of: relay, &step)
         return drive.obstacle == nil ? nil : goal?.hold
+    }
+
+    /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have switched.
+    private func holdForPeers(_ place: Int, _ step: Step) -> RelayGuard.Hold? {
+        guard drives[place].relay.isShared, let time = drives[place].returnedAt,
+            step.contact.expectsPeers(afterReturnAt: time, now: step.now)
+        else { return nil }
+        return RelayGuard.Hold(obstacle: RelayState.doubt)
     }
 
     private mutating func perform(
