@@ -658,6 +658,7 @@ components:
         address_holders: { type: array, items: { type: string } }
         address_moved_t: { type: [integer, 'null'] }
         address_ready: { type: array, description: The gateways that could have the address., items: { type: string } }
+        address_awaits_packet: { type: boolean, description: This board has no peer and has received no packet. It takes the address with the first. }
         needs_setup: { type: boolean, description: mosquitto and keepalived of this board do not have the present settings. }
         setting_up: { type: boolean, description: The board is updating them. }
         on_trial: { type: [string, 'null'], description: The version that runs here before the other gateways get it. }

@@ -100,6 +100,12 @@ package struct AddressMachine: Sendable {
 
     package var isSenior: Bool { if case .senior = seniority { true } else { false } }
 
+    /// `true` if the board leaves the address alone until it receives a packet. A sensor that looks for the address sends one.
+    package func awaitsPacket(now: Duration) -> Bool {
+        guard case .unproven(let since, _) = reception else { return false }
+        return now - since >= Self.receptionPatience
+    }
+
     package init(now: Duration) { startedAt = now }
 
     /// Call it about four times a second. Returns the state for ``DutyMachine/Event/address(_:)``, and what becomes of the lease.
@@ -109,7 +115,8 @@ package struct AddressMachine: Sendable {
         let hasBroker = connectedAt.map { now - $0 < Self.brokerPatience } == true
         updateSuspicion(look, duties: duties, now: now)
         updateSeniority(look, duties: duties, now: now)
-        var canReceive = canReceive(look.receivedPackets, duties: duties, now: now)
+        updateReception(look.receivedPackets, duties: duties, now: now)
+        var canReceive = !awaitsPacket(now: now)
         if case .standsDown = suspicion { canReceive = false }
         outdatedSince = look.isSetUp ? nil : outdatedSince ?? now
         let isFit = look.hasDisk && now - (outdatedSince ?? now) < Self.setupPatience
@@ -148,15 +155,12 @@ package struct AddressMachine: Sendable {
         }
     }
 
-    private mutating func canReceive(_ packets: UInt64?, duties: DutyMachine, now: Duration) -> Bool {
+    private mutating func updateReception(_ packets: UInt64?, duties: DutyMachine, now: Duration) {
         switch reception {
         case _ where !duties.presentPeers.isEmpty || duties.knownPeers.isEmpty: reception = .withPeers
         case .withPeers: reception = .unproven(since: now, packets: packets)
-        case .unproven(let since, let earlier):
-            if packets != nil, packets == earlier { return now - since < Self.receptionPatience }
-            reception = .proven
+        case .unproven(_, let earlier): if packets == nil || packets != earlier { reception = .proven }
         case .proven: break
         }
-        return true
     }
 }

@@ -106,6 +106,7 @@ extension SiteService {
         json.list("address_holders", site?.address == nil ? [] : address.holders)
         json.list(
             "address_ready", site?.address == nil ? [] : machine.addressStates.filter(\.state.isReady).map(\.gateway))
+        json.member("address_awaits_packet", address.awaitsPacket)
         json.member("needs_setup", needsSetup)
         json.member("setting_up", setup.isPending)
         let trial = files.trial

@@ -134,6 +134,7 @@ private struct Gateways {
         site.separated = "east"
         #expect(try lease(packets: 7, after: 5) == .renewed)
         #expect(try lease(packets: receives ? 8 : 7, after: 15) == (receives ? .renewed : .revoked))
+        #expect(address.awaitsPacket(now: site.now) == !receives)
         #expect(try lease(packets: 9, after: 1) == .renewed)
         #expect(try lease(packets: 9, after: 600) == .renewed)
     }

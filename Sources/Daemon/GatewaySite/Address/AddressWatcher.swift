@@ -19,6 +19,7 @@ package final class AddressWatcher: Sendable {
         var holders: [String] = []
         var changedAt: Duration
         var movedAt: Milliseconds?
+        var awaitsPacket = false
     }
 
     /// Longer than a move, and than the start of keepalived.
@@ -56,13 +57,17 @@ package final class AddressWatcher: Sendable {
     /// When this gateway last saw the address move.
     var movedAt: Milliseconds? { state.withLock { $0.movedAt } }
 
+    /// `true` if this board has received no packet since it has no peers, and so does not take the address.
+    var awaitsPacket: Bool { state.withLock { $0.awaitsPacket } }
+
     var conditions: [Condition] {
         guard let address = site.context.configuration.site?.address?.host else { return [] }
         let state = state.withLock(\.self)
         guard state.holders.count != 1, site.clock.uptime - state.changedAt > Self.conditionPatience else { return [] }
+        let cause = state.awaitsPacket ? ", as this board has no peer and receives nothing from the network" : ""
         return [
             state.holders.isEmpty
-                ? Condition(.siteAddressUnheld, address, "no gateway has the site's address \(address)")
+                ? Condition(.siteAddressUnheld, address, "no gateway has the site's address \(address)" + cause)
                 : Condition(
                     .siteAddressDoubled, address,
                     "\(state.holders.joined(separator: " and ")) have the site's address \(address)")
@@ -110,6 +115,7 @@ package final class AddressWatcher: Sendable {
                 receivedPackets: isAlone ? interfaces.first { $0.isNeighbour(address) }?.receivedPackets : nil,
                 hasClients: isAlone && !clients.isEmpty)
             let decision = machine.step(look, duties: duties, now: now)
+            state.withLock { $0.awaitsPacket = machine.awaitsPacket(now: now) }
             // A gateway that restarts keeps the seniority of its board for as long as that has the address.
             let isSettled =
                 decision.lease != .unchanged && (isSenior != nil || machine.isSenior || !decision.state.isHolder)

@@ -169,15 +169,18 @@ struct SiteSetup {
                     + "\(LocalBroker.command) admits sensors again")
         }
         let site = try SiteChange(client: DaemonClient(path: local.api.socket)).wait(for: "the address") {
-            $0.holders.count == 1 && $0.site["needs_setup"] == .flag(false)
+            ($0.holders.count == 1 || $0.awaitsPacket) && $0.site["needs_setup"] == .flag(false)
         }
-        guard site.holders.count == 1 else {
+        guard site.holders.count == 1 || site.awaitsPacket else {
             throw Failure(
                 .unhealthy,
                 "\(site.holders.isEmpty ? "no board has" : "several boards have") \(address.host): sudo covey doctor shows why"
             )
         }
-        try report.say("mosquitto and keepalived are set up; \(site.holders[0]) has the address")
+        let holder =
+            site.holders.first.map { "\($0) has the address" }
+            ?? "this board has received nothing from the network yet, and takes the address when a sensor looks for it"
+        try report.say("mosquitto and keepalived are set up; \(holder)")
         try report.say(
             "sensors: host \(address.host), port \(address.port), user \(try BrokerSetup.read(configuration)?.sensors[0].name ?? "sensor"); sudo covey init --sensors prints what to enter, with the password"
         )

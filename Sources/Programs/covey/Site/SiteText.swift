@@ -12,6 +12,8 @@ struct SiteText {
     var newest: String? { versions.first?["version"]?.string }
     var hasPeer: Bool { members.count { $0.text("state") != "away" } > 1 }
     var holders: [String] { names(site["address_holders"]) }
+    /// `true` if the board leaves the address alone until it receives a packet.
+    var awaitsPacket: Bool { holders.isEmpty && site["address_awaits_packet"] == .flag(true) }
 
     /// The living gateways that could use the newest version, and do not.
     var lagging: [String] {
