@@ -45,7 +45,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd debian-archive-keyring \
     curl postgresql pgbouncer influxdb prometheus victoria-metrics kcat rtl-433 zbar-tools gnumeric socat python3-venv python3-dbus python3-gi \
     python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
-    python3-jsonschema python3-aiosmtpd keepalived shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
+    python3-jsonschema python3-aiosmtpd keepalived modemmanager shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
@@ -328,6 +328,7 @@ install: release
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
 	install -D -m 644 Deploy/covey.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/covey.conf
 	install -D -m 644 Deploy/60-covey-gpio.rules $(DESTDIR)$(PREFIX)/lib/udev/rules.d/60-covey-gpio.rules
+	install -D -m 644 Deploy/60-covey-sms.rules $(DESTDIR)$(PREFIX)/share/polkit-1/rules.d/60-covey-sms.rules
 	test -e $(DESTDIR)/etc/covey/covey.toml || install -D -m 640 Config/covey.toml $(DESTDIR)/etc/covey/covey.toml
 	for shell in bash zsh fish; do $(BUILD)/covey --generate-completion-script $$shell >$(BUILD)/covey.$$shell || exit 1; done
 	install -D -m 644 $(BUILD)/covey.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/covey

@@ -167,7 +167,7 @@ addFolder(
     "Upload",
     [
         module("Uploads", ["Environment", "Model"], fast),
-        module("HTTPClient", ["CCurl", "CZlib", "Model", "TLS", "Threads", "Uploads"], small),
+        module("HTTPClient", ["CCovey", "CCurl", "CZlib", "Model", "TLS", "Threads", "Uploads"], small),
         tests("UploadsTests", ["Environment", "Model", "Uploads"]),
         tests("HTTPClientTests", ["Environment", "HTTPClient", "Model", "TestKit", "Uploads"]),
     ])
@@ -180,7 +180,10 @@ addFolder(
         module("MQTTSession", ["Devices", "Environment", "LogFormat", "Model"], fast),
         module(
             "MQTTLink",
-            ["CMosquitto", "COpenSSL", "Devices", "Environment", "LogFormat", "MQTTSession", "Model", "TLS", "Threads"]),
+            [
+                "CCovey", "CMosquitto", "COpenSSL", "Devices", "Environment", "LogFormat", "MQTTSession", "Model",
+                "TLS", "Threads", "Uploads",
+            ]),
         module("SharedFeeds", ["Environment", "LogFormat", "Model", "Replication"], fast),
         module("GPIOLines", ["CGPIOD", "Catalogue", "Devices", "Environment", "Model", "Threads"]),
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
@@ -189,7 +192,7 @@ addFolder(
         tests("DevicesTests", ["Decoders", "Devices", "Drivers", "Environment", "Model"]),
         tests("ModbusTests", ["Devices", "Environment", "Modbus", "Model"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "LogFormat", "MQTTSession", "Model"]),
-        tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit"]),
+        tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit", "Uploads"]),
         tests("SharedFeedsTests", ["Environment", "LogFormat", "Model", "SharedFeeds"]),
     ])
 
@@ -268,12 +271,17 @@ addFolder(
         module(
             "Sinks",
             [
-                "COptional", "Catalogue", "ConnectorKit", "Decoders", "Devices", "HTTPClient", "MQTTLink", "Model",
+                "CCovey", "COptional", "Catalogue", "ConnectorKit", "Decoders", "Devices", "HTTPClient", "MQTTLink",
+                "Model",
                 "Posix",
                 "Settings", "Supervision", "TLS", "Threads", "Uploads",
             ], small),
         module(
-            "Notifiers", ["ConnectorKit", "HTTPClient", "MQTTLink", "Model", "Posix", "Settings", "Uploads"], small),
+            "Notifiers",
+            [
+                "COptional", "ConnectorKit", "HTTPClient", "MQTTLink", "Model", "Posix", "Settings", "Threads",
+                "Uploads",
+            ], small),
         tests(
             "DriversTests",
             [
@@ -283,7 +291,7 @@ addFolder(
         tests(
             "SinksTests",
             [
-                "Catalogue", "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Settings", "Sinks",
+                "Catalogue", "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Notifiers", "Settings", "Sinks",
                 "TOMLConfiguration",
                 "TestKit", "Uploads",
             ]),
@@ -297,7 +305,7 @@ addFolder(
             [
                 "Catalogue", "ConnectorKit", "Decoders", "Devices", "Drivers", "GPIOLines", "HTTPClient", "MQTTLink",
                 "Model",
-                "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks", "Statistics",
+                "Notifiers", "OutputService", "Outputs", "Posix", "Rules", "Settings", "Sinks", "Statistics", "TLS",
             ], small),
         tests(
             "TOMLConfigurationTests",
@@ -331,7 +339,7 @@ addFolder(
                 "History", "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix",
                 "PrometheusMetrics",
                 "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
-                "SupervisionCore", "TOMLConfiguration", "Uploads", logging, metrics,
+                "SupervisionCore", "TOMLConfiguration", "Threads", "Uploads", logging, metrics,
             ], small),
         module(
             "GatewayControl",
@@ -514,7 +522,8 @@ addFolder(
                 "Doctor",
                 "Drivers", "Environment", "GPIOLines", "Gateway", "GatewayAPI", "GatewayCore", "GatewayLog",
                 "GatewayPeers",
-                "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "LogFormat", "MQTTLink", "Manual",
+                "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "HTTPClient", "LogFormat", "MQTTLink",
+                "Manual",
                 "Modbus", "ModbusTemplates", "Model", "OutputService", "Posix", "RingLog", "RingTools", "Settings",
                 "SharedState", "SiteVersions", "StateRuntime", "Statistics", "TOMLConfiguration", "Threads", "History",
                 argumentParser,

@@ -97,6 +97,7 @@ add Deploy/covey-setup.path usr/lib/systemd/system/covey-setup.path
 add Deploy/covey.sysusers usr/lib/sysusers.d/covey.conf
 add Deploy/covey.tmpfiles usr/lib/tmpfiles.d/covey.conf
 add Deploy/60-covey-gpio.rules usr/lib/udev/rules.d/60-covey-gpio.rules
+add Deploy/60-covey-sms.rules usr/share/polkit-1/rules.d/60-covey-sms.rules
 add Config/covey.toml usr/share/covey/covey.toml
 Deploy/install-manual.sh "$stage/usr/share/doc/covey"
 add Deploy/debian/copyright usr/share/doc/covey/copyright

@@ -79,6 +79,9 @@ package final class Certificate: @unchecked Sendable, Hashable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
+    /// `true` if it may sign others.
+    package var isAuthority: Bool { X509_check_ca(x509) != 0 }
+
     /// The first and the last second of validity, since 1970. In a certificate that was never valid, the last is before
     /// the first.
     package var validity: (from: Int64, to: Int64) {

@@ -1,7 +1,9 @@
 #include "CCurl.h"
 
 #include <dlfcn.h>
+#include <netinet/in.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 /* curl.h defines macros with these names that check argument types. They would break the table below. */
@@ -125,6 +127,36 @@ void covey_curl_count_bytes(CURL *transfer, covey_curl_counts *counts) {
     library.curl_easy_setopt(transfer, CURLOPT_DEBUGFUNCTION, count_bytes);
     library.curl_easy_setopt(transfer, CURLOPT_DEBUGDATA, counts);
     library.curl_easy_setopt(transfer, CURLOPT_VERBOSE, 1L);
+}
+
+static atomic_int highest_socket;
+
+static int note_socket(void *context, curl_socket_t socket_descriptor, curlsocktype purpose) {
+    (void)context, (void)purpose;
+    int known = highest_socket;
+    while (known < socket_descriptor && !atomic_compare_exchange_weak(&highest_socket, &known, socket_descriptor)) {}
+    return CURL_SOCKOPT_OK;
+}
+
+void covey_curl_note_sockets(CURL *transfer) { library.curl_easy_setopt(transfer, CURLOPT_SOCKOPTFUNCTION, note_socket); }
+
+static long port_of(const struct sockaddr_storage *address) {
+    if (address->ss_family == AF_INET) return ntohs(((const struct sockaddr_in *)address)->sin_port);
+    return address->ss_family == AF_INET6 ? ntohs(((const struct sockaddr_in6 *)address)->sin6_port) : -1;
+}
+
+/* CURLINFO_ACTIVESOCKET is only set once a transfer is done, so the socket is found by its ports. */
+int covey_curl_socket(CURL *transfer) {
+    long local = covey_curl_number(transfer, CURLINFO_LOCAL_PORT);
+    long remote = covey_curl_number(transfer, CURLINFO_PRIMARY_PORT);
+    for (int descriptor = highest_socket; descriptor >= 0 && local > 0; descriptor--) {
+        struct sockaddr_storage address;
+        socklen_t length = sizeof address;
+        if (getsockname(descriptor, (struct sockaddr *)&address, &length) != 0 || port_of(&address) != local) continue;
+        length = sizeof address;
+        if (getpeername(descriptor, (struct sockaddr *)&address, &length) == 0 && port_of(&address) == remote) return descriptor;
+    }
+    return -1;
 }
 
 long covey_curl_number(CURL *transfer, CURLINFO info) {

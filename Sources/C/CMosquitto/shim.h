@@ -55,12 +55,6 @@ static inline int covey_set_keepalive(int socket_descriptor, int value)
     return setsockopt(socket_descriptor, SOL_SOCKET, SO_KEEPALIVE, &value, sizeof value);
 }
 
-static inline void covey_discard_on_close(int socket_descriptor)
-{
-    struct linger none = {.l_onoff = 1, .l_linger = 0};
-    setsockopt(socket_descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);
-}
-
 static inline void covey_close_on_exec(int descriptor)
 {
     fcntl(descriptor, F_SETFD, FD_CLOEXEC);

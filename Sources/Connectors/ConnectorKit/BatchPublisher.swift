@@ -4,20 +4,13 @@ import Synchronization
 package import Uploads
 
 /// Publishes batches, and finds out if they are too large for the broker.
-///
-/// Before MQTT 5, a broker can only close the connection, and some do so with MQTT 5 as well. So a message counts as too
-/// large if two connections in a row have ended while one of its size was under way, and none of that size has arrived.
 package final class BatchPublisher: Sendable {
     private struct State {
-        var largestAcknowledged = 0
-        /// The connections that have ended under a message, since the last acknowledgement.
-        var ended: Set<UInt64> = []
+        var finder = SizeLimitFinder()
         /// Larger messages are not tried until then, as each would cost connections.
         var learned: (bytes: Int, until: ContinuousClock.Instant)?
     }
 
-    /// Every broker takes messages of this size, and a reading always fits.
-    private static let safeBytes = 2048
     /// A poor link may have ended those connections, or the broker may get another limit.
     private static let memory = Duration.seconds(6 * 3600)
     /// Of MQTT and TLS, in each direction.
@@ -53,17 +46,12 @@ package final class BatchPublisher: Sendable {
         meter.add(sent: payload.count + topic.utf8.count + Self.headerBytes, received: Self.headerBytes)
         let result = state.withLock { state -> PublishOutcome in
             switch outcome {
-            case .acknowledged, .noSubscriber:
-                state.largestAcknowledged = max(state.largestAcknowledged, payload.count)
-                state.ended = []
+            case .acknowledged, .noSubscriber: state.finder.acknowledged(bytes: payload.count)
             case .disconnected:
-                // The broker's limit may have been lowered.
-                let needed = payload.count > state.largestAcknowledged ? 2 : 4
-                if state.ended.count < 4 { state.ended.insert(before.connects) }
-                guard state.ended.count >= needed, payload.count > Self.safeBytes else { break }
-                // Half of this message must pass.
-                state.learned = (max(payload.count * 2 / 3, Self.safeBytes), .now + Self.memory)
-                state.largestAcknowledged = 0
+                guard let limit = state.finder.closed(connection: before.connects, underMessageOf: payload.count) else {
+                    break
+                }
+                state.learned = (limit, .now + Self.memory)
                 return .tooLarge("the broker closes the connection for a message of \(payload.count) bytes")
             default: break
             }
@@ -75,7 +63,7 @@ package final class BatchPublisher: Sendable {
     /// The link takes connections that end soon for a sign of a second client with its id.
     func explained(_ outcome: PublishOutcome) -> PublishOutcome {
         guard case .disconnected = outcome, link.status.lastFailure?.code == .takenOver,
-            state.withLock({ !$0.ended.isEmpty })
+            state.withLock(\.finder.isFailing)
         else { return outcome }
         return .disconnected(
             "the broker closes the connection after each batch; check its limits of size and quota, its ACL, "

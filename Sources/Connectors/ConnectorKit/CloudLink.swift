@@ -56,9 +56,7 @@ package final class CloudLink: Sendable {
     package func publish(_ payload: [UInt8]?, to topic: String) async -> PublishOutcome {
         var outcome = await connect().map { publisher.explained(.disconnected($0)) } ?? .acknowledged
         if outcome == .acknowledged, let payload { outcome = await publisher.attempt(payload, to: topic) }
-        // With a long keep-alive, a connection that a mobile network has dropped would seem open for minutes.
-        if outcome == .timedOut { link.reconnect() }
-        if case .disconnected = outcome, link.status.lastFailure?.code == .credentials {
+        if case .disconnected = outcome, isLoginRefused {
             return .disconnected(loginRefusal)
         }
         return outcome
@@ -66,6 +64,8 @@ package final class CloudLink: Sendable {
 
     /// `true` if the service accepts connections and then closes them.
     package var isClosedRepeatedly: Bool { link.status.lastFailure?.code == .takenOver }
+
+    package var isLoginRefused: Bool { connection == nil && link.status.lastFailure?.code == .credentials }
 
     /// The number of the present connection; `nil` without one.
     package var connection: UInt64? {

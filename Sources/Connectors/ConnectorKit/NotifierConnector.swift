@@ -14,6 +14,9 @@ package protocol NotifierConnector: Connector {
     var url: String? { get }
     /// Its topic at that broker.
     var topic: String? { get }
+    var audience: Audience { get }
+    /// Why this board cannot send at all, such as a missing modem. It is asked each minute, and must cost nothing.
+    func obstacle() async -> String?
     /// Makes one attempt. The gateway repeats it while the outcome is `unavailable`.
     func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome
 
@@ -21,7 +24,19 @@ package protocol NotifierConnector: Connector {
     func probe(_ check: String, _ context: SinkContext) async -> Finding?
 }
 
+/// Who gets the messages of a notifier.
+package enum Audience: Sendable {
+    /// Needs each event as it is.
+    case program
+    /// Get flapping and late events as one message with times.
+    case people
+    /// Shows people whether the site has an alarm or a fault.
+    case monitor
+}
+
 extension NotifierConnector {
+    package var audience: Audience { .people }
+    package func obstacle() async -> String? { nil }
     package var broker: String? { nil }
     package var topic: String? { nil }
     package var url: String? { nil }

@@ -86,6 +86,7 @@ package struct SinkContext: Sendable {
     package var gateway = ""
     /// Counts the bytes of the upload.
     package var meter = TrafficMeter()
+    package var memory = NotifierMemory()
     /// The longest time for a probe; `nil` in a running gateway.
     package var probeLimit: Duration?
     /// The connections that publish, by broker.
@@ -97,6 +98,10 @@ package struct SinkContext: Sendable {
 
     /// The configured timeout, or the shorter one of a probe.
     package func limited(_ timeout: Duration) -> Duration { min(timeout, probeLimit ?? timeout) }
+
+    package func limited(_ timeout: RequestTimeout) -> RequestTimeout {
+        probeLimit == nil ? timeout : .total(limited(timeout.patience))
+    }
 
     package func publisher(at broker: String) throws(MissingBroker) -> PublishLink {
         guard let link = publishers[broker] else { throw MissingBroker() }

@@ -245,6 +245,8 @@ package struct GatewayBackend: ControlBackend {
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
             + parts.hours.conditions + parts.crashes.conditions
+        let certificates = parts.conditions.certificates.conditions(
+            of: configuration, now: now, wall: parts.clock.stamp.wall)
         return StatusDocument(
             gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
             uptime: uptime, process: parts.crashes.history, core: core,
@@ -259,7 +261,8 @@ package struct GatewayBackend: ControlBackend {
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
             control: parts.control.document, monitoring: monitoring, recovery: parts.findings,
-            configuration: configuration, references: references, monitor: parts.conditions, now: parts.clock.now,
+            configuration: configuration, references: references + certificates, monitor: parts.conditions,
+            now: parts.clock.now,
             wall: parts.clock.stamp.wall)
     }
 }

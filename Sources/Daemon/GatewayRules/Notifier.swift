@@ -12,7 +12,7 @@ import Synchronization
 package import TOMLConfiguration
 import Uploads
 
-/// Delivers the notifications of one `[[notify]]` in their order, and its heartbeats, while this gateway holds their duties.
+/// Delivers the notifications of one `[[notify]]`, and its heartbeats, while this gateway holds their duties.
 package final class Notifier: Sendable {
     private struct State {
         var configuration: NotifierConfiguration
@@ -20,11 +20,12 @@ package final class Notifier: Sendable {
         /// The duty of the last attempt; `nil` for a test.
         var lastDuty: Duty?
         var givenUp: UInt64 = 0
+        /// Why this board cannot send at all.
+        var obstacle: String?
+        var memory = NotifierMemory()
     }
 
-    private static let longestPause = Duration.seconds(60)
-    /// A receiver may ask for more, but an alarm cannot wait for that.
-    private static let longestWait = Duration.seconds(3600)
+    private static let checkInterval = Duration.seconds(60)
 
     private let site: SiteSurroundings
     private let outbox: RuleRunner
@@ -43,13 +44,15 @@ package final class Notifier: Sendable {
             state.withLock { state in
                 state.configuration = newValue
                 state.lastFailure = nil
+                state.obstacle = nil
+                state.memory = NotifierMemory()
             }
         }
     }
 
     var problem: Condition? {
         let name = configuration.name
-        return state.withLock { $0.lastFailure }.map {
+        return state.withLock { $0.obstacle ?? $0.lastFailure }.map {
             Condition(.notifierFailing, name, "notifications to \(name) fail: \($0)")
         }
     }
@@ -90,34 +93,57 @@ package final class Notifier: Sendable {
     private func forgetFailure() {
         let failed = state.withLock { $0.lastDuty } ?? duty
         if !site.duties.mustPerform(failed) { state.withLock { $0.lastFailure = nil } }
+        if !site.duties.mustPerform(duty) { state.withLock { $0.obstacle = nil } }
     }
 
     private func deliver() async throws {
-        var failures = 0
+        var schedule = RetrySchedule()
+        var checkAt = Duration.zero
         for await _ in site.duties.updates() {
+            if site.clock.uptime >= checkAt {
+                let isReady = await checkBoard()
+                checkAt = site.clock.uptime + (isReady ? Self.checkInterval : .seconds(1))
+            }
             while case let duty = duty, site.duties.mustPerform(duty),
-                let (id, notification) = await outbox.nextNotification(for: duty.id)
+                let delivery = await outbox.nextDelivery(
+                    for: duty.id, except: schedule.postponed(now: site.clock.uptime)),
+                schedule.permits(delivery, now: site.clock.uptime)
             {
-                let outcome = await send(notification.members, for: duty)
+                await outbox.prepare(delivery)
+                let outcome = await send(delivery.members, for: duty)
                 if case .unavailable(_, let wait) = outcome {
-                    let pause = min(.seconds(1 << min(failures, 8)), Self.longestPause)
-                    failures += 1
-                    try await site.clock.sleep(for: max(pause, min(wait ?? .zero, Self.longestWait)))
-                    continue
+                    try Task.checkCancellation()
+                    guard hasReachedSome(with: delivery.id) else {
+                        schedule.failed(delivery, retryAfter: wait, now: site.clock.uptime)
+                        continue
+                    }
+                    if schedule.deliveredPartly(delivery, now: site.clock.uptime) { continue }
                 }
-                failures = 0
+                schedule.finished(delivery)
                 if outcome.failure != nil { state.withLock { $0.givenUp += 1 } }
-                await outbox.handle(.finished(id))
+                let isDelivered = outcome.failure == nil || hasReachedSome(with: delivery.id)
+                await outbox.handle(.finished(delivery, isDelivered: isDelivered))
             }
         }
     }
+
+    /// Passes the duty on before the first alarm, if this board lacks what the notifier needs.
+    private func checkBoard() async -> Bool {
+        let obstacle = await configuration.target.obstacle()
+        let earlier = state.withLock { exchange(&$0.obstacle, with: obstacle) }
+        if obstacle != nil || earlier != nil { site.duties.record(obstacle == nil, for: duty) }
+        return obstacle == nil
+    }
+
+    private func hasReachedSome(with id: String?) -> Bool { state.withLock(\.memory).hasReachedSome(with: id) }
 
     private func sendHeartbeats(_ content: () async -> [String: String]) async throws {
         var failures = 0
         while let interval = configuration.heartbeat {
             var pause = interval
             if case .unavailable(_, let wait) = await send(content(), for: heartbeatDuty) {
-                pause = max(min(interval, .seconds(5 << min(failures, 16))), min(wait ?? .zero, Self.longestWait))
+                pause = max(
+                    min(interval, .seconds(5 << min(failures, 16))), min(wait ?? .zero, RetrySchedule.longestWait))
                 failures += 1
             } else {
                 failures = 0
@@ -128,7 +154,9 @@ package final class Notifier: Sendable {
 
     private func send(_ members: [String: String], for duty: Duty?) async -> SendOutcome {
         let content = NotificationContent(members, hasTrouble: await outbox.hasTrouble(for: self.duty.id))
-        let outcome = await configuration.target.send(content, site.context.sinkContext)
+        var context = site.context.sinkContext
+        context.memory = state.withLock(\.memory)
+        let outcome = await configuration.target.send(content, context)
         guard !Task.isCancelled else { return outcome }
         let earlier = state.withLock { state in
             state.lastDuty = duty
@@ -144,7 +172,7 @@ package final class Notifier: Sendable {
         }
         if outcome.failure == nil { await outbox.handle(.answered) }
         // Another gateway would not wait as long as the receiver has asked.
-        if case .unavailable(_, nil) = outcome {
+        if case .unavailable(_, nil) = outcome, !hasReachedSome(with: members["id"]) {
             site.duties.record(false, for: duty)
         } else {
             site.duties.record(true, for: duty)

@@ -102,12 +102,12 @@ actor RuleRunner {
 
     var hasFaultOfPeer: Bool { engine.hasFaultOfPeer }
 
-    /// Returns when the notification may be sent.
-    func nextNotification(for notifier: DutyID) async -> (id: RuleLedger.EntryID, content: SiteNotification)? {
-        guard let next = engine.nextNotification(for: notifier) else { return nil }
-        _ = await ask { .sending(next.id, ticket: $0) }
-        return next
+    func nextDelivery(for notifier: DutyID, except postponed: Set<String>) -> Delivery? {
+        engine.nextDelivery(for: notifier, except: postponed, at: context.clock.stamp)
     }
+
+    /// Returns when the message may be sent.
+    func prepare(_ delivery: Delivery) async { _ = await ask { .sending(delivery, ticket: $0) } }
 
     /// Returns why the order was not carried out; `nil` once it is on the disk.
     func perform(_ order: RuleOrder) async -> OrderRefusal? {

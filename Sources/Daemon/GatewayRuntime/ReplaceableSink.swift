@@ -40,6 +40,7 @@ package final class ReplaceableSink: Sink {
         do throws(GatewayError) { sink = try prepare() } catch {
             return .unavailable(reason: error.description, retryAfter: nil)
         }
+        defer { state.withLock { if $0.made?.mustBeRemade == true { $0.made = nil } } }
         return await sink.send(batch)
     }
 }

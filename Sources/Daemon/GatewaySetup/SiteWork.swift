@@ -112,7 +112,7 @@ extension GatewayConfiguration {
         rules.isSite = site != nil
         rules.siteName = site?.name
         rules.notifiers = monitoring.notifiers.map {
-            RuleSet.Notifier($0.name, duty: duty(of: $0).id, faultDelay: $0.faultDelay)
+            RuleSet.Notifier($0.name, duty: duty(of: $0).id, faultDelay: $0.faultDelay, policy: $0.policy)
         }
         rules.alarms = monitoring.alarms.map { RuleSet.Alarm($0, duty: duty(of: $0).id) }
         rules.derived = monitoring.derived.map { (duty(of: $0).id, $0) }

@@ -22,6 +22,7 @@ extension StatusDocument {
             json.member("back_fill", snapshot.backFill.pending)
             json.member("fresh_lag_s", number: snapshot.freshLag?.inSeconds)
             json.member("in_flight", snapshot.fresh.chunks + snapshot.backFill.chunks)
+            json.member("request_limit", sink.machine.requestLimit)
             json.member("failures", snapshot.failures)
             json.member("last_error", snapshot.lastError)
             json.member("retry_in_s", number: snapshot.retryIn?.inSeconds)

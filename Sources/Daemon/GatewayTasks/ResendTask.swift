@@ -2,6 +2,7 @@ package import ControlAPI
 import Environment
 import GatewayCore
 package import GatewayRuntime
+import GatewaySetup
 import GatewayStatus
 import Model
 import Posix
@@ -23,6 +24,7 @@ package struct ResendTask: Sendable {
     private let number = UInt32.random(in: .min ... .max)
     private var progress = UploadDocument.Resend()
     private var resolution = RefusalResolution([])
+    private var window: SendWindow
     /// Requests that were refused since the last accepted one.
     private var refusalsInRow = 0
 
@@ -35,6 +37,7 @@ package struct ResendTask: Sendable {
         self.parts = parts
         self.runner = runner
         self.order = order
+        window = SendWindow(runner.upload.setup.settings)
     }
 
     package mutating func run() async {
@@ -110,7 +113,11 @@ package struct ResendTask: Sendable {
         let open = readings.filter { reading in !pending.contains { $0.contains(reading.offset) } }
         let size = Limits.chunkReadings * runner.upload.chunksPerRequest
         var stack = stride(from: 0, to: open.count, by: size).map { open[$0...].prefix(size) }.reversed().map(\.self)
-        while let part = stack.popLast() {
+        while var part = stack.popLast() {
+            if part.count > window.readings {
+                stack.append(part.dropFirst(window.readings))
+                part = part.prefix(window.readings)
+            }
             var batch = await runner.batch(of: Array(part), owner: owner)
             batch.repetition = number
             let refused: [Verdict.Entry]
@@ -139,13 +146,15 @@ package struct ResendTask: Sendable {
     }
 
     /// Returns the first answer of the sink.
-    private func deliver(_ batch: NativeBatch) async throws(Failure) -> SendOutcome {
+    private mutating func deliver(_ batch: NativeBatch) async throws(Failure) -> SendOutcome {
         var attempt = 1
         while true {
             guard parts.sinks[runner.upload.name]?.key == runner.key else {
                 throw Failure(reason: "a reload has changed the upload")
             }
+            let mark = window.mark(load: batch.count, now: parts.clock.now)
             let outcome = await runner.sink.send(batch)
+            window.record(outcome, of: mark, now: parts.clock.now)
             guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
             guard attempt < Self.attempts, retryAfter ?? .zero <= .seconds(60) else { throw Failure(reason: reason) }
             var waiting = progress

@@ -44,7 +44,7 @@ package func examine(configuration path: String) async -> [Finding] {
         checks += Check.devices(of: configuration, gateway)
         checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
         checks += Check.uploads(of: configuration, account)
-        checks += Check.notifiers(of: configuration)
+        checks += Check.notifiers(of: configuration) + [.certificates(of: configuration)]
         checks += AddressCheck(configuration: configuration).all
         checks += PeerCheck(configuration: configuration, gateway: gateway).all
         findings += gateway.findings(configuration: path) + (await Check.runAll(checks, within: checkLimit))

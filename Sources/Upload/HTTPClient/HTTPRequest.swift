@@ -42,8 +42,7 @@ struct HTTPRequest: Sendable {
     var method = "POST"
     var headers: HTTPHeaders = [:]
     var body: [UInt8] = []
-    /// Limit from the start of the request to the end of its answer.
-    var timeout: Duration
+    var timeout: RequestTimeout
     var answerBytes = HTTPResponse.bodyBytes
     var tls = TLSFiles()
     var proxy: Proxy?

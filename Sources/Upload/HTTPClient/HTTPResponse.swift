@@ -3,12 +3,12 @@ import Glibc
 package import Model
 import Uploads
 
-/// The answer of a receiver, and its meaning for a batch. Pure.
+/// The answer of a receiver, and its meaning for a batch or a notification. Pure.
 ///
 /// | answer | outcome |
 /// |---|---|
 /// | 2xx with an empty body, or one that is neither a web page nor the echo of another batch | accepted |
-/// | 2xx with a web page | unavailable: a captive portal, or a wrong url |
+/// | 2xx with a web page | unavailable: a captive portal, or a wrong url. A `confirm` with markup makes it a receipt |
 /// | 2xx with the echo of another batch, or the error of a cloud function | unavailable |
 /// | 2xx without the text or echo that `confirm` requires | unavailable |
 /// | 2xx with a list `refused` of readings of the batch | partial |
@@ -36,8 +36,14 @@ struct HTTPResponse {
     static let excerptBytes = 160
 
     /// - Parameter now: Unix time, for a `Retry-After` date in an answer without `Date`.
-    func outcome(for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, now: Milliseconds) -> SendOutcome {
+    func outcome(
+        for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, acceptsPage: Bool = false, now: Milliseconds
+    ) -> SendOutcome {
         switch status {
+        case 200..<300 where isPage && !acceptsPage && confirmation?.isOfPage != true:
+            return .unavailable(
+                reason: "\(line) with a web page: a captive portal, or the url is not that of a receiver",
+                retryAfter: nil)
         case 200..<300: return success(for: batch, confirmation)
         case 300..<400:
             let target = headers["Location"].map { " to \(excerpt(Array($0.utf8)))" } ?? ""
@@ -70,18 +76,23 @@ struct HTTPResponse {
         return title == line || title.isEmpty ? nil : title
     }
 
+    /// The body decides, as Express calls any text `text/html`, and portals do not always do so.
     var isPage: Bool {
+        let start = String(decoding: body.prefix(4096), as: UTF8.self).lowercased().drop {
+            $0.isWhitespace || $0 == "\u{FEFF}"
+        }
+        if start.first == "{" || start.first == "[" { return false }
+        if headers["Refresh"] != nil || Self.pageMarks.contains(where: { start.contains($0) }) { return true }
         let type = headers["Content-Type"]?.lowercased() ?? ""
-        let start = body.first { $0 != 0x20 && $0 != 0x09 && $0 != 0x0A && $0 != 0x0D }
-        return type.hasPrefix("text/html") || type.hasPrefix("application/xhtml") || start == UInt8(ascii: "<")
+        let isXML = type.contains("/xml") || type.contains("+xml") || start.hasPrefix("<?xml")
+        return start.first == "<" && !isXML
     }
 
+    private static let pageMarks = [
+        "<html", "<!doctype html", "<head>", "<body ", "<meta ", "<script", "<a href", "<br", "<p>", "<wispaccess",
+    ]
+
     private func success(for batch: NativeBatch?, _ confirmation: HTTPConfirmation?) -> SendOutcome {
-        if isPage {
-            return .unavailable(
-                reason: "\(line) with a web page: a captive portal, or the url is not that of a receiver",
-                retryAfter: nil)
-        }
         if case .text(let text) = confirmation, !String(decoding: body, as: UTF8.self).contains(text) {
             return .unavailable(
                 reason: "\(line), without the \"\(text)\" that `confirm` asks for: \(excerpt(body))", retryAfter: nil)
@@ -123,6 +134,9 @@ package enum HTTPConfirmation: Hashable, Sendable {
     /// `log`, `base` and `count` of the batch.
     case echo
     case text(String)
+
+    /// `true` if the user expects a web page. A portal may well have a plain word such as `OK`.
+    fileprivate var isOfPage: Bool { if case .text(let text) = self { text.contains("<") } else { false } }
 }
 
 /// The answer of a receiver that supports Covey.

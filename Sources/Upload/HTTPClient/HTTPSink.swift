@@ -132,7 +132,7 @@ package final class HTTPSink: Sink {
         return format.explain(status: response.status, text: text, batch) ?? .outcome(outcome)
     }
 
-    /// Sends one JSON document. Any 2xx is a receipt, if it contains the configured confirmation.
+    /// Sends one JSON document. ``HTTPResponse`` says what a receipt is.
     package static func post(_ json: [UInt8], to configuration: HTTPSinkConfiguration, by transport: HTTPTransport)
         async -> SendOutcome
     {
@@ -156,12 +156,13 @@ package final class HTTPSink: Sink {
         request.headers["Content-Type"] = call.method == "GET" ? nil : call.contentType
         do throws(HTTPFailure) {
             let answer = try await transport.execute(request, for: call.method == nil ? .connection : .answer)
-            // Chat services answer `ok` as a web page.
-            let isAccepted =
-                call.method == nil || (200..<300).contains(answer.status) && configuration.confirmation == nil
+            // No portal can answer over TLS, and some gateways for messages answer with a page.
             let outcome =
-                isAccepted
-                ? .accepted : answer.outcome(for: nil, confirmation: configuration.confirmation, now: wallNow())
+                call.method == nil
+                ? .accepted
+                : answer.outcome(
+                    for: nil, confirmation: configuration.confirmation,
+                    acceptsPage: call.url.lowercased().hasPrefix("https:"), now: wallNow())
             return HTTPCall.Answer(status: answer.status, body: answer.body, outcome: outcome)
         } catch {
             return HTTPCall.Answer(failure: await sink.reason(of: error))
@@ -185,7 +186,7 @@ package final class HTTPSink: Sink {
     private func reason(of failure: HTTPFailure) async -> String {
         guard case .curl(let details) = failure, details.isUntrustedCertificate else { return failure.text }
         var request = template
-        request.timeout = Self.diagnosisTimeout
+        request.timeout = .total(Self.diagnosisTimeout)
         let certificates = try? await transport.execute(request, for: .certificate).certificates
         let certificate = certificates.flatMap { try? Certificate.all(pem: $0).first }
         return CertificateDiagnosis.reason(of: certificate, now: wallNow().rawValue / 1000)

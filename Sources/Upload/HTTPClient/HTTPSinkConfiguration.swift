@@ -1,6 +1,7 @@
 import FoundationEssentials
 package import Model
 import TLS
+package import Uploads
 
 /// The settings of an ``HTTPSink``.
 package struct HTTPSinkConfiguration: Hashable, Sendable {
@@ -38,8 +39,7 @@ package struct HTTPSinkConfiguration: Hashable, Sendable {
     /// PEM files of the client certificate and its key; both or none.
     package var certFile: String?
     package var keyFile: String?
-    /// Limit from the start of a request to the end of its answer.
-    package var timeout: Duration = .seconds(30)
+    package var timeout = RequestTimeout.standard
     /// Compresses the body (`Content-Encoding: gzip`). Not every receiver supports this.
     package var gzip = false
     /// `nil`: the status alone shows that the batch was accepted.

@@ -98,10 +98,12 @@ package final class HTTPTransport: Sendable {
 
     /// The longest wait without a wake-up. libcurl has its own timers.
     private static let maxIdleMilliseconds: Int32 = 600_000
+    private static let progressInterval = Duration.seconds(1)
 
     private func run() {
         guard let transfers = state.withLock({ $0.transfers }) else { return }
         var active: [UnsafeMutableRawPointer: Transfer] = [:]
+        var checkedAt = ContinuousClock.now
         while true {
             let (new, isStopped) = state.withLock { state in
                 defer { state.new = [] }
@@ -123,7 +125,15 @@ package final class HTTPTransport: Sendable {
                 covey_curl_multi_remove(transfers, handle)
                 active.removeValue(forKey: handle)?.finish(code)
             }
-            covey_curl_multi_wait(transfers, Self.maxIdleMilliseconds)
+            if .now - checkedAt >= Self.progressInterval {
+                checkedAt = .now
+                for transfer in active.values where transfer.hasStalled() {
+                    covey_curl_multi_remove(transfers, transfer.handle)
+                    active.removeValue(forKey: transfer.handle)?.finish(CURLE_OPERATION_TIMEDOUT)
+                }
+            }
+            let wait = Int32(Self.progressInterval / .milliseconds(1))
+            covey_curl_multi_wait(transfers, active.isEmpty ? Self.maxIdleMilliseconds : wait)
         }
         let onEnd = state.withLock { state in
             covey_curl_multi_free(transfers)

@@ -7,7 +7,7 @@ package import Uploads
 package struct MailAccount: Hashable, Sendable {
     package let url: String
     let from: String
-    var to: [String]
+    package let to: [String]
     let username: String?
     let passwordFile: String?
     let caFile: String?
@@ -21,38 +21,33 @@ package struct MailAccount: Hashable, Sendable {
         self.caFile = caFile
     }
 
-    /// A recipient that the server refuses does not keep the mail from the others. The outcome then is `refused`, and names it.
-    ///
-    /// - Parameter id: Letters, digits and hyphens. Repetitions with the same one are one mail to most readers.
-    package func send(subject: String, text: String, id: String?, by transport: HTTPTransport) async -> SendOutcome {
-        let body = message(subject, text, id: id ?? UUID().uuidString)
-        let first = await attempt(body, by: transport)
-        guard first.isRecipientRefused else { return first.outcome }
-        // libcurl ends at the first refusal, or does not say whom it has left out.
-        var refused: [String] = []
-        var reasons: [String] = []
-        for address in to {
-            var single = self
-            single.to = [address]
-            let result = to.count == 1 ? first : await single.attempt(body, by: transport)
-            guard case .unavailable(let reason, _) = result.outcome else { continue }
-            guard result.isRecipientRefused else { return result.outcome }
-            refused.append(address)
-            reasons.append(reason)
-        }
-        let reason = reasons.joined(separator: "; ")
-        if refused == to { return .unavailable(reason: reason, retryAfter: nil) }
-        return refused.isEmpty ? .accepted : .refused(reason: reason + "; the others have got the mail")
+    /// The end of one attempt.
+    package struct Attempt: Sendable {
+        /// `refused` only if the server refuses a recipient for good (5xx).
+        package let outcome: SendOutcome
+        /// `true` if it concerns one recipient. Nobody has got the mail then, as libcurl ends at the first refusal.
+        package var isOfRecipient = false
+    }
+
+    /// - Parameters:
+    ///   - id: Letters, digits and hyphens. Repetitions with the same one are one mail to most readers.
+    ///   - recipients: Some of ``to``. The header names all.
+    package func send(subject: String, text: String, id: String?, to recipients: [String], by transport: HTTPTransport)
+        async -> Attempt
+    {
+        let envelope = MailAccount(
+            url: url, from: from, to: recipients, username: username, passwordFile: passwordFile, caFile: caFile)
+        return await envelope.attempt(message(subject, text, id: id ?? UUID().uuidString), by: transport)
     }
 
     /// Connects and logs in.
     package func probe(timeout: Duration, by transport: HTTPTransport) async -> SendOutcome {
-        await attempt(nil, timeout: timeout, by: transport).outcome
+        await attempt(nil, timeout: .total(timeout), by: transport).outcome
     }
 
-    private func attempt(_ body: [UInt8]?, timeout: Duration = .seconds(60), by transport: HTTPTransport) async -> (
-        outcome: SendOutcome, isRecipientRefused: Bool
-    ) {
+    private func attempt(
+        _ body: [UInt8]?, timeout: RequestTimeout = .withoutProgress(.seconds(60)), by transport: HTTPTransport
+    ) async -> Attempt {
         var request = HTTPRequest(url: url, body: body ?? [], timeout: timeout, tls: .init(caFile: caFile))
         do throws(HTTPSinkError) {
             try transport.open()
@@ -60,18 +55,21 @@ package struct MailAccount: Hashable, Sendable {
                 self, try passwordFile.map(HTTPSinkConfiguration.text).map { String($0.prefix { !$0.isNewline }) }
             )
         } catch {
-            return (.unavailable(reason: error.message, retryAfter: nil), false)
+            return Attempt(outcome: .unavailable(reason: error.message, retryAfter: nil))
         }
         do throws(HTTPFailure) {
             let answer = try await transport.execute(request, for: body == nil ? .connection : .answer)
-            if answer.status < 400 { return (.accepted, false) }
+            if answer.status < 400 { return Attempt(outcome: .accepted) }
             let reason =
                 answer.isRecipientRefused
                 ? "the mail server refuses \(to.joined(separator: ", ")) with \(answer.status)"
                 : "the mail server answers \(answer.status): check the password and `from`"
-            return (.unavailable(reason: reason, retryAfter: nil), answer.isRecipientRefused)
+            let isFinal = answer.isRecipientRefused && answer.status >= 500
+            return Attempt(
+                outcome: isFinal ? .refused(reason: reason) : .unavailable(reason: reason, retryAfter: nil),
+                isOfRecipient: answer.isRecipientRefused)
         } catch {
-            return (.unavailable(reason: error.text, retryAfter: nil), false)
+            return Attempt(outcome: .unavailable(reason: error.text, retryAfter: nil))
         }
     }
 

@@ -1,3 +1,4 @@
+import CCovey
 import CCurl
 import Synchronization
 import TLS
@@ -27,7 +28,9 @@ final class Transfer: @unchecked Sendable {
 
     /// Can be set on any thread.
     let isCancelled = Atomic(false)
-    private let timeout: Duration
+    private let timeout: RequestTimeout
+    private let startedAt = ContinuousClock.now
+    private var watch: ProgressWatch
     private let answerBytes: Int
     private let errorText = UnsafeMutablePointer<CChar>.allocate(capacity: Int(CURL_ERROR_SIZE))
     private let counts = UnsafeMutablePointer<covey_curl_counts>.allocate(capacity: 1)
@@ -41,6 +44,7 @@ final class Transfer: @unchecked Sendable {
     init(_ request: HTTPRequest, for purpose: Purpose, completion: @escaping Completion) throws(HTTPFailure) {
         guard let handle = covey_curl_new() else { throw .noMemory }
         (self.handle, timeout, self.completion) = (handle, request.timeout, completion)
+        watch = ProgressWatch(request.timeout)
         answerBytes = request.answerBytes
         meter = request.meter
         counts.initialize(to: covey_curl_counts())
@@ -75,7 +79,8 @@ final class Transfer: @unchecked Sendable {
 
     private func setConnection(_ request: HTTPRequest) {
         covey_curl_set_text(handle, CURLOPT_URL, request.url)
-        covey_curl_set_number(handle, CURLOPT_TIMEOUT_MS, max(1, Int(request.timeout / .milliseconds(1))))
+        covey_curl_set_number(handle, CURLOPT_TIMEOUT_MS, max(1, Int(request.timeout.longest / .milliseconds(1))))
+        covey_curl_note_sockets(handle)
         covey_curl_set_number(handle, CURLOPT_CONNECTTIMEOUT, Self.connectSeconds)
         covey_curl_set_number(handle, CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
         // No signals, because they would reach other threads.
@@ -197,6 +202,17 @@ final class Transfer: @unchecked Sendable {
 
     // MARK: The end
 
+    /// Call it about once a second, on the transport's thread. After `true`, end the transfer with `CURLE_OPERATION_TIMEDOUT`.
+    func hasStalled() -> Bool {
+        guard case .withoutProgress = timeout else { return false }
+        let socket = covey_curl_socket(handle)
+        guard watch.isOver(after: .now - startedAt, bytes: socket < 0 ? nil : covey_socket_progress(socket)) else {
+            return false
+        }
+        if socket >= 0 { covey_discard_on_close(socket) }
+        return true
+    }
+
     /// Call this once, on the transport's thread, when libcurl no longer uses ``handle``.
     func finish(_ code: CURLcode) {
         answer.status = covey_curl_number(handle, CURLINFO_RESPONSE_CODE)
@@ -226,7 +242,7 @@ final class Transfer: @unchecked Sendable {
             systemError: Int32(clamping: covey_curl_number(handle, CURLINFO_OS_ERRNO)),
             verifyResult: covey_curl_number(handle, CURLINFO_SSL_VERIFYRESULT),
             proxyStatus: covey_curl_number(handle, CURLINFO_HTTP_CONNECTCODE),
-            isConnected: covey_curl_seconds(handle, CURLINFO_PRETRANSFER_TIME) > 0, timeout: timeout)
+            isConnected: covey_curl_seconds(handle, CURLINFO_PRETRANSFER_TIME) > 0, timeout: timeout.patience)
     }
 
     /// The certificates of the server in PEM form.

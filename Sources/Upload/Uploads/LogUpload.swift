@@ -21,16 +21,20 @@ struct LogUpload: Sendable {
     private(set) var end: Offset = .zero
     /// End of the readings that may be sent; at most ``end``.
     private(set) var ready: Offset = .zero
-    /// Start of the fresh lane, a chunk boundary. It only increases.
+    /// Start of the fresh lane. It only increases.
     private(set) var freshStart: Offset = .zero
     /// Readings below do not wait for more.
     private var flushed: Offset = .zero
+    /// The newest readings that pass a backlog, ascending. Some may be completed.
+    private(set) var urgent: [Range<Offset>] = []
     /// When ``ready`` reached each offset, ascending. The oldest entries are merged, so readings may appear older than
     /// they are, but never younger.
     private var marks: [(at: MonotonicInstant, ready: Offset)] = []
 
     /// Enough to know the exact age of the newest readings.
     private static let marksKept = 32
+    /// Each leaves a completed range behind, and stored progress has room for few.
+    private static let urgentKept = 4
     /// A disk with more damaged ranges than this has failed completely.
     private static let damagedKept = 1024
 
@@ -67,6 +71,15 @@ struct LogUpload: Sendable {
     }
 
     mutating func flush(upTo offset: Offset) { flushed = max(flushed, offset) }
+
+    mutating func markUrgent(_ offsets: [Offset]) {
+        urgent.removeAll { [completedOffsets] in completedOffsets.firstPending(from: $0.lowerBound) >= $0.upperBound }
+        for offset in offsets {
+            let start = urgent.last?.upperBound == offset ? urgent.removeLast().lowerBound : offset
+            urgent.append(start..<offset.advanced(by: 1))
+        }
+        urgent = urgent.suffix(Self.urgentKept)
+    }
 
     mutating func relay(_ ranges: [Range<Offset>], end newEnd: Offset, now: MonotonicInstant) {
         isRelayed = true
@@ -133,16 +146,16 @@ struct LogUpload: Sendable {
     /// When the oldest pending reading of the fresh lane became ready; `nil` if none may be sent.
     var freshSince: MonotonicInstant? { readySince(completedOffsets.firstPending(from: laneCut)) }
 
-    /// Moves the start of the fresh lane to the last chunk boundary if the lane is too far behind.
-    mutating func skipToLiveEnd(settings: UploadSettings, now: MonotonicInstant) {
+    /// Moves the start of the fresh lane to the last request of `limit` readings, if the lane is too far behind.
+    mutating func skipToLiveEnd(settings: UploadSettings, limit: Int, now: MonotonicInstant) {
         guard isCurrent, ready > .zero else { return }
         let oldest = completedOffsets.firstPending(from: freshStart)
-        let chunk = settings.chunkReadings
-        guard oldest < ready,
-            oldest.distance(to: ready) > settings.freshBacklogChunks * settings.chunksPerRequest * chunk,
-            let since = readySince(oldest), since.duration(to: now) >= settings.freshLag
+        guard oldest < ready, oldest.distance(to: ready) > settings.freshBacklogChunks * limit,
+            let since = readySince(oldest), since.duration(to: now) >= settings.linger + settings.freshLag
         else { return }
-        freshStart = max(freshStart, Offset((ready.rawValue - 1) / UInt64(chunk) * UInt64(chunk)))
+        let chunk = UInt64(settings.chunkReadings)
+        let lastChunk = Offset((ready.rawValue - 1) / chunk * chunk)
+        freshStart = max(freshStart, lastChunk, Offset(ready.rawValue - UInt64(limit)))
     }
 
     /// The first run within `bounds` that is neither completed nor in `busy` (ascending, disjoint). It has at most `limit`
@@ -159,7 +172,7 @@ struct LogUpload: Sendable {
         return cursor..<min(upper, completedOffsets.firstCompleted(after: cursor) ?? upper)
     }
 
-    private static func end(ofRunFrom start: Offset, chunk: Int, limit: Int) -> Offset {
+    static func end(ofRunFrom start: Offset, chunk: Int, limit: Int) -> Offset {
         let size = UInt64(chunk)
         let chunks = UInt64(max(limit / chunk, 1))
         return min(Offset((start.rawValue / size + chunks) * size), start.advanced(by: limit))

@@ -1,17 +1,11 @@
-/// The number of readings that one request may have now.
+/// The number of readings that the receiver and `max_rate` allow in one request. ``SendWindow`` has the limit of the link.
 ///
-/// | event | limit |
-/// |---|---|
-/// | start | one chunk, or the maximum on a metered link |
-/// | a full request is accepted | doubles, up to the maximum |
-/// | a failure | halves, down to one chunk: a slow link may need longer than the timeout for a large request |
-/// | a request was too large | the first part that is accepted. It doubles again only after many full requests |
+/// After a request that was too large, it is the size of the first part that is accepted. It doubles again only after many full
+/// requests.
 struct RequestSize: Hashable, Sendable {
     private(set) var limit: Int
-    private let chunk: Int
     private let maximum: Int
-    /// The limit does not pass this size before ``patience`` full requests were accepted.
-    private var ceiling: Int
+    /// The limit stays until so many full requests were accepted.
     private var patience = 0
     private var nextPatience = 16
 
@@ -21,7 +15,6 @@ struct RequestSize: Hashable, Sendable {
     private static let longestPause = 10
 
     init(_ settings: UploadSettings) {
-        chunk = settings.chunkReadings
         // A request beyond the rate delays the next one.
         let pause =
             settings.isMetered ? max(Int(settings.linger.components.seconds), Self.longestPause) : Self.longestPause
@@ -29,27 +22,20 @@ struct RequestSize: Hashable, Sendable {
             settings.readingsPerSecond.map {
                 max($0, min(settings.isMetered ? .max : settings.chunkReadings, $0 * pause), 1)
             } ?? .max
-        maximum = min(chunk * settings.chunksPerRequest, allowed)
-        ceiling = maximum
-        limit = settings.isMetered ? maximum : min(chunk, maximum)
+        maximum = min(settings.chunkReadings * settings.chunksPerRequest, allowed)
+        limit = maximum
     }
 
     mutating func accepted(_ count: Int) {
-        guard count * 2 > limit else { return }
-        if limit == ceiling, ceiling < maximum {
-            patience -= 1
-            if patience <= 0 { ceiling = min(ceiling * 2, maximum) }
-        }
-        limit = min(limit * 2, ceiling)
+        guard count * 2 > limit, limit < maximum else { return }
+        patience -= 1
+        if patience <= 0 { limit = min(limit * 2, maximum) }
     }
-
-    mutating func failed() { limit = max(limit / 2, min(limit, chunk)) }
 
     /// A part of a request that was too large is accepted.
     mutating func learn(_ count: Int) {
-        guard count < ceiling else { return }
-        ceiling = count
-        limit = ceiling
+        guard count < limit else { return }
+        limit = count
         patience = nextPatience
         nextPatience = min(nextPatience * 2, Self.maxPatience)
     }

@@ -4,6 +4,13 @@ package import Model
 package protocol Sink: Sendable {
     /// Delivers one batch. It never throws: each kind of failure is an outcome that the upload machine handles.
     func send(_ batch: NativeBatch) async -> SendOutcome
+
+    /// `true` if the next batch needs a new sink, which reads its files again. A refused secret may have been replaced.
+    var mustBeRemade: Bool { get }
+}
+
+extension Sink {
+    package var mustBeRemade: Bool { false }
 }
 
 /// The result of sending one batch.

@@ -14,6 +14,8 @@ struct UploadJob: Sendable {
     /// Parts that are still to be delivered, ascending.
     private(set) var parts: [Range<Offset>]
     private(set) var current: (id: SendID, range: Range<Offset>, epoch: UInt64)?
+    /// That of the latest send.
+    var mark: SendWindow.Mark?
     private(set) var accepted: [Range<Offset>] = []
     private(set) var omitted: [Range<Offset>] = []
     /// Readings that were refused alone once. The first ``readyForRetry`` of them were refused before another part was

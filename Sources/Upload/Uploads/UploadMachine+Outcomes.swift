@@ -29,6 +29,7 @@ extension UploadMachine {
         if jobs[index].isDropped {
             return finishDropped(jobs.remove(at: index), part.range, outcome, now: now, using: &rng, &out)
         }
+        if let mark = jobs[index].mark { window.record(outcome, of: mark, now: now) }
         switch outcome {
         case .accepted:
             if jobs[index].isOversized, jobs[index].accepted.isEmpty { size.learn(part.range.count) }
@@ -66,7 +67,6 @@ extension UploadMachine {
             jobs[index].partFailed()
             // Older logs cannot make progress either.
             heldSince = nil
-            if part.epoch == breaker.epoch, !settings.isMetered || part.range.count * 2 > size.limit { size.failed() }
             let text = cut(reason, toBytes: Self.reasonBytes)
             pause(text, retryAfter: retryAfter, epoch: part.epoch, opens: false, now: now, using: &rng, &out)
             // Without a refusal the run can be formed again, as it may have grown.

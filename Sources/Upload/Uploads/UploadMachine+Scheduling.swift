@@ -25,7 +25,7 @@ extension UploadMachine {
             }
             guard jobs.count(where: { $0.current != nil }) < settings.chunksInFlight else { break }
             if !isPaused, let index = resumable {
-                send(index, &out)
+                send(index, now: now, &out)
                 continue
             }
             let hasSlot = jobs.count { !$0.isPostponed } < settings.chunksInFlight
@@ -33,17 +33,30 @@ extension UploadMachine {
                 !hasSlot ? .none : isPaused ? earlyProbe(now: now) : nextRun(now: now)
             if case .run(let log, let range) = choice {
                 mayProbeEarly = mayProbeEarly && !isPaused
-                begin(log, range, isPostponed: false, &out)
+                begin(log, fitted(range), isPostponed: false, now: now, &out)
                 continue
             }
             if case .later(let instant) = choice { deadline = deadline.orEarlier(instant) }
-            guard !isPaused, sendPostponed(isIdle: choice == .none, &out) else { break }
+            guard !isPaused, sendPostponed(isIdle: choice == .none, now: now, &out) else { break }
         }
         scheduleWake(deadline.orEarlier(holdEnd).orEarlier(repetitionsWaitUntil), now: now, &out)
     }
 
-    private mutating func begin(_ log: LogID, _ range: Range<Offset>, isPostponed: Bool, _ out: inout [UploadDirective])
-    {
+    /// The beginning of a run that the link carries in time.
+    private func fitted(_ run: Range<Offset>) -> Range<Offset> {
+        guard run.count > window.readings else { return run }
+        let end = LogUpload.end(ofRunFrom: run.lowerBound, chunk: settings.chunkReadings, limit: window.readings)
+        return run.lowerBound..<end
+    }
+
+    /// The readings that are being sent, in one lane or in both.
+    private func load(of lane: UploadLane? = nil) -> Int {
+        jobs.reduce(0) { $0 + (lane ?? $1.lane == $1.lane ? $1.current?.range.count ?? 0 : 0) }
+    }
+
+    private mutating func begin(
+        _ log: LogID, _ range: Range<Offset>, isPostponed: Bool, now: MonotonicInstant, _ out: inout [UploadDirective]
+    ) {
         let isFresh = logs[log].map { $0.isCurrent && range.lowerBound >= $0.laneCut } ?? false
         let lane = isFresh ? UploadLane.fresh : .backFill
         if !isPostponed { lastLane = lane }
@@ -55,16 +68,16 @@ extension UploadMachine {
         }
         if jobs[jobs.count - 1].isRepetition { isPostponedNext = !isPostponed }
         gates[log]?.allowance? -= 1
-        send(jobs.count - 1, &out)
+        send(jobs.count - 1, now: now, &out)
     }
 
     /// Goes on with the search of a postponed run, or begins one. Returns `false` if there is nothing to send.
     ///
     /// - Parameter isIdle: `true` if no other run will show whether the sink works.
-    private mutating func sendPostponed(isIdle: Bool, _ out: inout [UploadDirective]) -> Bool {
+    private mutating func sendPostponed(isIdle: Bool, now: MonotonicInstant, _ out: inout [UploadDirective]) -> Bool {
         if let index = jobs.firstIndex(where: \.isPostponed) {
             guard jobs[index].current == nil, !jobs[index].isDone else { return false }
-            send(index, &out)
+            send(index, now: now, &out)
             return true
         }
         let postponed = skippedRanges.filter(\.isPostponed)
@@ -77,7 +90,7 @@ extension UploadMachine {
                 let run = state.nextRun(
                     in: skipped.range, busy: busyRanges(of: skipped.log), chunk: chunk, limit: min(size.limit, chunk))
             else { continue }
-            begin(skipped.log, run, isPostponed: true, &out)
+            begin(skipped.log, run, isPostponed: true, now: now, &out)
             return true
         }
         return false
@@ -109,11 +122,12 @@ extension UploadMachine {
         return !(gate.isPaused ?? state.isRelayed) && gate.allowance ?? 1 > 0
     }
 
-    private mutating func send(_ index: Int, _ out: inout [UploadDirective]) {
+    private mutating func send(_ index: Int, now: MonotonicInstant, _ out: inout [UploadDirective]) {
         let id = SendID(nextSend)
         nextSend += 1
         breaker.began(id)
-        let range = jobs[index].begin(id, epoch: breaker.epoch, isOrdered: settings.isOrdered, limit: size.limit)
+        let range = jobs[index].begin(id, epoch: breaker.epoch, isOrdered: settings.isOrdered, limit: requestLimit)
+        jobs[index].mark = window.mark(load: load(), now: now)
         bucket?.spend(range.count)
         out.append(.send(SendRequest(id: id, log: jobs[index].log, range: range, lane: jobs[index].lane)))
     }
@@ -145,11 +159,13 @@ extension UploadMachine {
             let state = logs[current],
             state.completedOffsets.islands + settings.chunksInFlight < ProgressCodec.islands - 2
         else { return }
-        logs[current]?.skipToLiveEnd(settings: settings, now: now)
+        let limit = min(settings.chunkReadings * settings.chunksPerRequest, window.readings)
+        logs[current]?.skipToLiveEnd(settings: settings, limit: limit, now: now)
     }
 
     /// The lanes alternate, so that neither starves, and back-fill leaves one slot free for fresh readings.
     private func nextRun(now: MonotonicInstant) -> Choice {
+        if let urgent = urgentRun { return urgent }
         for skipping in [true, false] {
             // If there is no other chunk to try, try the skipped ones again.
             if !skipping,
@@ -171,6 +187,21 @@ extension UploadMachine {
         return .none
     }
 
+    /// The newest urgent readings that are not in the next request of the fresh lane anyway.
+    private var urgentRun: Choice? {
+        guard !settings.isOrdered, let log = order.last(where: { logs[$0]?.isCurrent == true }), let state = logs[log],
+            !state.urgent.isEmpty, mayBegin(log, state)
+        else { return nil }
+        let next = state.completedOffsets.firstPending(from: state.laneCut)
+        for range in state.urgent.reversed() where range.upperBound <= state.ready {
+            let isNext = range.lowerBound >= next && next.distance(to: range.upperBound) <= requestLimit
+            if !isNext, let run = run(of: log, state, in: range, skippingSuspects: true, longestOf: 1) {
+                return .run(log, run)
+            }
+        }
+        return nil
+    }
+
     /// `true` if a postponed run can be sent, and comes before the repetition of a short one.
     private var prefersPostponed: Bool {
         skippedRanges.contains { skipped in
@@ -185,6 +216,10 @@ extension UploadMachine {
     }
 
     private func hasSlot(_ lane: UploadLane) -> Bool {
+        let load = load(of: lane)
+        // Small requests cost a slow link more in headers than they gain.
+        let mayOverlap = window.hasSpareTime || window.readings > size.limit
+        guard load == 0 || mayOverlap && load < window.readings else { return false }
         let limit = settings.chunksInFlight
         guard lane == .backFill, limit > 1, order.contains(where: { logs[$0]?.isCurrent == true }) else { return true }
         return jobs.count { $0.lane == .backFill && !$0.isPostponed } < limit - 1

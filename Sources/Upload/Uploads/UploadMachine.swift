@@ -3,12 +3,12 @@ package import Model
 
 /// Decides which readings are sent to one sink, and when. Pure: no clock, no randomness, no I/O.
 ///
-/// - A send is one contiguous run of one log. ``RequestSize`` limits its length. At most ``UploadSettings/chunksInFlight``
-///   run in parallel.
+/// - A send is one contiguous run of one log. ``RequestSize`` limits its length. ``SendWindow`` limits length and number
+///   to what the link carries, and at most ``UploadSettings/chunksInFlight`` run in parallel.
 /// - Fresh readings and back-fill are separate lanes. Each sends in order, except for parallel sends, for chunks that
 ///   are being split, and after chunks that the sink refuses whole, when the longest run is sent first. The lanes
 ///   alternate, and back-fill leaves one slot free for fresh readings.
-/// - After an outage the fresh lane starts at the newest readings, and the waiting ones become back-fill.
+/// - After an outage the fresh lane starts at the newest readings, and the waiting ones become back-fill. Alarms pass both.
 /// - A sink that needs order gets the oldest readings first; see `UploadMachine+Order.swift`.
 /// - Refused content is split in halves down to single readings, unless the sink names them. ``UploadJob`` describes when
 ///   such a reading counts as refused. A run that the sink seems to refuse whole waits until nothing else does.
@@ -30,6 +30,7 @@ package struct UploadMachine: Sendable {
     /// others.
     var toleratedRefusals = 0
     var size: RequestSize
+    var window: SendWindow
     /// `true` if one send of fresh readings need not wait for the end of the pause, as refusals of others began it.
     var mayProbeEarly = false
     /// `true` if a postponed run is the next that is sent because nothing else is pending. They alternate with short ones.
@@ -72,8 +73,12 @@ package struct UploadMachine: Sendable {
         self.settings = settings
         breaker = Breaker(settings: settings)
         size = RequestSize(settings)
+        window = SendWindow(settings)
         bucket = settings.readingsPerSecond.map { TokenBucket(readingsPerSecond: $0) }
     }
+
+    /// The most readings in the next request.
+    package var requestLimit: Int { min(size.limit, window.readings) }
 
     /// Processes one event and returns the directives to perform now, in order.
     package mutating func step(
@@ -98,6 +103,8 @@ package struct UploadMachine: Sendable {
             finish(id, outcome, first: first, now: now, using: &rng, &out)
         case .flush(let log, let end):
             logs[log]?.flush(upTo: end)
+        case .urgent(let log, let offsets):
+            logs[log]?.markUrgent(offsets)
         case .ended(let logs):
             endedLogs = logs
         case .sendAbandoned(let id):

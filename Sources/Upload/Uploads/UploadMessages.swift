@@ -93,6 +93,8 @@ package enum UploadEvent: Sendable {
     case sendFinished(SendID, SendOutcome, first: RefusalSubject? = nil)
     /// The readings of the log below this offset do not wait for more.
     case flush(LogID, upTo: Offset)
+    /// These readings of the current log pass any backlog, unless the sink needs order. Ascending.
+    case urgent(LogID, [Offset])
     /// The logs that get no more readings, as far as is known, in the order of their ends. Replaces the earlier ones. In
     /// ``UploadSettings/isOrdered`` mode, later logs wait for them.
     case ended([LogID])
@@ -159,10 +161,14 @@ package struct UploadSettings: Hashable, Sendable {
     package var isOrdered = false
     /// How long newer logs wait in ordered mode for an older one that makes no progress.
     package var orderPatience: Duration = .seconds(300)
-    /// `true` if each request costs money, so that none is made smaller as a precaution.
+    /// `true` if each request costs money, so that the first ones are not made smaller as a precaution.
     package var isMetered = false
     /// Number of parallel sends; at least 1.
     package var chunksInFlight = Limits.chunksInFlight
+    /// The readings that may be under way before the link is measured: 6 s of JSON at 20 kbit/s.
+    package var initialWindow = 128
+    /// Smaller requests would mostly consist of headers.
+    package var smallestWindow = 16
     /// How long a partial chunk waits for more readings.
     package var linger: Duration = .seconds(1)
     /// Maximum number of readings sent per second, averaged over one second; `nil` for no limit.
@@ -178,7 +184,7 @@ package struct UploadSettings: Hashable, Sendable {
     package var retryAfterCap: Duration = .seconds(3600)
     /// Number of failures in a row that open the breaker. Parallel sends that fail together count as one failure.
     package var failuresToOpen = 5
-    /// If the oldest fresh reading is older than this, and there are more than ``freshBacklogChunks`` requests of them,
+    /// If the oldest fresh reading is overdue by this, and there are more than ``freshBacklogChunks`` requests of them,
     /// the older ones become back-fill, so that the newest are sent at once.
     package var freshLag: Duration = .seconds(3)
     package var freshBacklogChunks = 4

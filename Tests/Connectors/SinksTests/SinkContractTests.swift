@@ -101,6 +101,16 @@ import Uploads
         }
     }
 
+    @Test(arguments: names) func `a captive portal gets no readings given up`(name: String) async throws {
+        let portal = HTTPReceiver()
+        portal.mode = .captivePortal
+        let subject = try Subject(name, port: try await portal.start())
+        subject.example.makeFolders()
+        let outcome = try await subject.send(batch())
+        await portal.stop()
+        #expect(subject.connector.place.hasPrefix("/") || outcome.failure != nil && outcome.refusal == nil, "\(outcome)")
+    }
+
     @Test(arguments: names) func `its probe does not say ok while the receiver is away`(name: String) async throws {
         let subject = try Subject(name, port: RawSocket.closedPort())
         let probe = SinkProbe(

@@ -186,10 +186,10 @@ struct LoneRules {
     /// Delivers what waits for a notifier.
     mutating func messages(_ notifier: String = "phone") -> [[String: String]] {
         var messages: [[String: String]] = []
-        while let (id, notification) = machine.nextNotification(for: Duty(notifier).id) {
-            step(.sending(id, ticket: 0))
-            step(.finished(id))
-            messages.append(notification.members)
+        while let delivery = machine.nextDelivery(for: Duty(notifier).id, at: stamp) {
+            step(.sending(delivery, ticket: 0))
+            step(.finished(delivery, isDelivered: true))
+            messages.append(delivery.members)
         }
         return messages
     }

@@ -97,6 +97,8 @@ final class ClusterBench {
         let box = boxes[index]
         let ring = try RingLog.open(disk: box.disk, options: options, using: &random).ring
         var upload = UploadSettings()
+        // One receipt for each chunk.
+        upload.smallestWindow = 32
         upload.chunkReadings = 32
         upload.backOffCap = .seconds(4)
         var setup = ClusterSetup(

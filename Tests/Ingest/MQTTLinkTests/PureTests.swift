@@ -31,7 +31,7 @@ import Testing
 
     private func at(_ seconds: Int64) -> MonotonicInstant { MonotonicInstant(nanoseconds: seconds * 1_000_000_000) }
 
-    @Test("Publishes over the window are queued, over the queue they are refused, and late ones time out")
+    @Test("Publishes over the window are queued, over the queue they are refused, and the oldest one is watched")
     func publishQueue() {
         var limits = PublishLimits()
         limits.window = 2
@@ -40,21 +40,20 @@ import Testing
         var tickets: [PublishQueue.Ticket] = []
         for number in 0..<3 {
             let ticket = queue.makeTicket()
-            let isAdded = queue.add(ticket, topic: "\(number)", payload: [], retain: false, now: at(Int64(number)))
+            let isAdded = queue.add(ticket, topic: "\(number)", payload: [], retain: false)
             #expect(isAdded)
             tickets.append(ticket)
         }
         let surplus = queue.makeTicket()
-        let isSurplusAdded = queue.add(surplus, topic: "x", payload: [], retain: false, now: at(2))
+        let isSurplusAdded = queue.add(surplus, topic: "x", payload: [], retain: false)
         #expect(!isSurplusAdded)
         for id in 1...2 { queue.sent(queue.next(now: at(0))!, messageID: Int32(id)) }
         #expect(queue.next(now: at(0)) == nil, "the window is full")
-        #expect(queue.acknowledged(messageID: 1) == tickets[0])
-        #expect(queue.acknowledged(messageID: 1) == nil)
-        #expect(queue.expired(now: at(31)) == [tickets[1]])
-        #expect(queue.acknowledged(messageID: 2) == nil, "its caller has timed out")
-        #expect(queue.nextDeadline == at(32))
-        #expect(queue.disconnected() == [tickets[2]])
+        #expect(queue.oldestInFlight?.hasArrived == false)
+        #expect(queue.acknowledged(messageID: 2) == tickets[1])
+        #expect(queue.acknowledged(messageID: 2) == nil)
+        #expect(queue.oldestInFlight?.number == 1 && queue.oldestInFlight?.hasArrived == true)
+        #expect(queue.disconnected() == [tickets[0], tickets[2]])
         #expect(queue.next(now: at(0)) == nil)
     }
 

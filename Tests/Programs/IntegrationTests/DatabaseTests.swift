@@ -76,7 +76,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
     @Test func `a row keeps its first time, and a server that hangs or lacks the key gets nothing`() async throws {
         let server = try await DatabaseServer(.postgres)
         func sink(_ table: String, _ timeout: Duration = hangLimit) throws -> PostgresSink {
-            try PostgresSink(url: server.url, table: table, passwordFile: nil, timeout: timeout)
+            try PostgresSink(url: server.url, table: table, passwordFile: nil, timeout: .total(timeout))
         }
         #expect(try await sink("readings").send(batch([])) == .accepted)
         #expect(try await server.query("SELECT to_regclass('readings') IS NULL") == "t")

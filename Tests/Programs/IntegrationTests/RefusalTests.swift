@@ -133,8 +133,10 @@ extension Site {
         let server = try await DatabaseServer(.postgres)
         try await server.query("CREATE TABLE readings \(Self.columns) PARTITION BY RANGE (t)")
         let probe = NativeBatch(node: NodeID(high: 1, low: 2), gateway: "g", log: LogID(0), base: .zero, items: [])
-        let outcome = try await PostgresSink(url: server.url, table: "readings", passwordFile: nil, timeout: hangLimit)
-            .send(probe)
+        let outcome = try await PostgresSink(
+            url: server.url, table: "readings", passwordFile: nil, timeout: .total(hangLimit)
+        )
+        .send(probe)
         #expect(outcome.failure?.hasPrefix("no partition") == true)
         try await server.query(
             "CREATE TABLE recent PARTITION OF readings FOR VALUES FROM (now() - interval '1 h') TO (MAXVALUE)")

@@ -49,10 +49,22 @@ import Testing
         #expect(reason(outcome(200, #"{"log":"\#(testLog)"}"#, confirmation: .echo)).contains("echoes another batch"))
     }
 
-    @Test func webPagesAreRecognizedByTypeOrFirstCharacter() {
-        #expect(reason(outcome(200, "hello", ["Content-Type": "TEXT/HTML"])).contains("captive portal"))
-        #expect(reason(outcome(200, "", ["Content-Type": "text/html"])).contains("captive portal"))
-        #expect(reason(outcome(200, "\r\n <html>")).contains("captive portal"))
+    @Test func theBodyDecidesWhatAWebPageIs() {
+        let html: HTTPHeaders = ["Content-Type": "text/html; charset=utf-8"]
+        for body in [
+            "\r\n <html>", "\u{FEFF}<!DOCTYPE HTML>", "<b>Top up</b>", "OK<br>Top up", "<?xml version='1.0'?><html>",
+        ] {
+            #expect(reason(outcome(200, body, confirmation: .text("OK"))).contains("captive portal"), "\(body)")
+        }
+        #expect(reason(outcome(200, "", ["Refresh": "0; url=/login"])).contains("captive portal"))
+        // Express calls any text HTML.
+        #expect(outcome(200, "stored", html, confirmation: .text("stored")) == .accepted)
+        #expect(outcome(200, #"{"text":"<html>"}"#, html) == .accepted)
+        #expect(
+            outcome(201, "<Response><Status>queued</Status></Response>", ["Content-Type": "application/xml"])
+                == .accepted)
+        #expect(outcome(200, "<p>queued</p>", html, confirmation: .text("<p>queued")) == .accepted)
+        #expect(reason(outcome(200, "<p>Top up</p>", html, confirmation: .text("<p>queued"))).contains("`confirm`"))
     }
 
     @Test func quotedAnswersAreShortAndPrintable() {

@@ -148,7 +148,7 @@ import Testing
     @Test func aSinkWithoutAnAnswerTimesOut() async throws {
         try await withReceiver { receiver, port, transport in
             receiver.mode = .hang
-            let sink = try sink(port, transport) { $0.timeout = .milliseconds(200) }
+            let sink = try sink(port, transport) { $0.timeout = .total(.milliseconds(200)) }
             #expect(reason(await sink.send(batch(1))) == "no answer within 200 ms")
         }
     }

@@ -74,7 +74,7 @@ import Testing
         driver.advanceToWake()
         driver.answer(.accepted)
         #expect(driver.machine.snapshot(now: driver.now).breaker == .closed)
-        #expect(driver.open.count == 4)
+        #expect(driver.open.count == 2, "the window grows again")
         #expect(driver.alarms.count == 1 && driver.recoveries.count == 1)
     }
 
@@ -96,7 +96,7 @@ import Testing
         #expect(driver.open.isEmpty)
         driver.advanceToWake()
         driver.answer(.accepted)
-        #expect(driver.open.count == 4)
+        #expect(driver.open.count == 2, "the window grows again")
     }
 
     @Test func aPeersSuccessDoesNotShortenAPauseThatTheSinkRequested() {

@@ -22,6 +22,8 @@ struct MachineDriver {
     init(_ change: (inout UploadSettings) -> Void = { _ in }) {
         var settings = UploadSettings()
         settings.chunkReadings = 8
+        // As on a link that has proved to be fast.
+        settings.initialWindow = .max
         change(&settings)
         machine = UploadMachine(settings: settings)
     }

@@ -40,8 +40,11 @@ private func partial(_ range: Range<Offset>, isLate: Bool = false, refusing isBa
         #expect(driver.refused.count == 8 && driver.machine.counts(logB).uploaded == 1)
     }
 
-    @Test(arguments: [1, 4]) func `fresh readings pass a backlog that is refused without a reason`(inFlight: Int) {
+    @Test(arguments: [1, 4], [128, 2048]) func `fresh readings pass a backlog that is refused without a reason`(
+        inFlight: Int, window: Int
+    ) {
         var driver = MachineDriver {
+            $0.initialWindow = window
             $0.chunkReadings = 512
             $0.chunksInFlight = inFlight
         }
@@ -55,7 +58,8 @@ private func partial(_ range: Range<Offset>, isLate: Bool = false, refusing isBa
                 driver.advance(.milliseconds(50))
                 driver.drain(poison: expired, limit: 1)
             }
-            #expect(driver.machine.counts(logB).pending <= 4, "in second \(second)")
+            // More and shorter runs are refused at first, each with a pause.
+            #expect(driver.machine.counts(logB).pending <= (window < 512 ? 5 : 4), "in second \(second)")
             if second == 30 { #expect(driver.machine.counts(logA).uploaded >= 952) }
         }
         #expect(Set(driver.refused.map(\.rawValue)) == expired && driver.machine.counts(logA).uploaded == 1000)
@@ -128,12 +132,14 @@ private func partial(_ range: Range<Offset>, isLate: Bool = false, refusing isBa
         var driver = MachineDriver {
             $0.chunksPerRequest = 10
             $0.chunksInFlight = 1
+            $0.initialWindow = 8
+            $0.smallestWindow = 4
         }
         driver.openOld(logA, 1000)
         driver.drain(limit: 5)
         driver.answer(down)
         driver.advanceToWake()
-        #expect(driver.sent.map(\.range.count) == [8, 16, 32, 64, 80, 80, 40])
+        #expect(driver.sent.map(\.range.count) == [8, 16, 32, 64, 80, 80, 8])
     }
 
     @Test func `a limit of size is learned`() {

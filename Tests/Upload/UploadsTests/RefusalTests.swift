@@ -168,7 +168,7 @@ import Testing
         driver.answer(down)
         driver.advanceToWake()
         #expect(driver.sent.count == sent + 1)
-        #expect(driver.sent[sent].range == driver.sent[sent - 1].range)
+        #expect(driver.sent[sent].range.lowerBound == driver.sent[sent - 1].range.lowerBound)
         driver.runUntilIdle(poison: [0])
         #expect(driver.refused == [.zero])
     }

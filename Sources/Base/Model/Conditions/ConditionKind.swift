@@ -66,6 +66,11 @@ package struct ConditionKind: Hashable, Sendable {
     package static let sinkUnavailable = ConditionKind(
         "sink-unavailable", .degraded, "A receiver does not accept batches.",
         remedy: "check the receiver and the uplink: readings are kept, and sent when it is back")
+    package static let backlogGrowing = ConditionKind(
+        "backlog-growing", .degraded, "An upload works, but its backlog has not shrunk for five minutes.",
+        remedy:
+            "send less with `gzip`, `format`, `every` or `only` in its [[upload]], or check its `max_rate` and the link"
+    )
     package static let readingsRefused = ConditionKind(
         "readings-refused", .degraded,
         "A receiver has refused readings. They stay in the ring until their space is needed.",
@@ -94,7 +99,7 @@ package struct ConditionKind: Hashable, Sendable {
         "protocol-mismatch", .degraded, "Another gateway speaks an incompatible protocol.",
         remedy: "upgrade the older gateway")
     package static let certificateExpiring = ConditionKind(
-        "certificate-expiring", .degraded, "The gateway's certificate for the cluster has expired, or will soon.",
+        "certificate-expiring", .degraded, "A certificate that the configuration names has expired, or will soon.",
         remedy: "replace the certificate, and run sudo systemctl reload covey")
     package static let keyRotationStalled = ConditionKind(
         "key-rotation-stalled", .degraded, "A change of the cluster's key does not progress.",
@@ -117,6 +122,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let notifierFailing = ConditionKind(
         "notifier-failing", .degraded, "Notifications cannot be delivered.",
         remedy: "check the receiver, and its [[notify]] in the configuration")
+    package static let notifierBudgetUsed = ConditionKind(
+        "notifier-budget-used", .degraded, "Notifications wait, as their notifier has used up its `budget`.",
+        remedy: "give alarms that change often a `hysteresis` or a `hold`, or raise `budget`")
     package static let alarmLimit = ConditionKind(
         "alarm-limit", .degraded, "Alarms match more series than can be watched.",
         remedy: "make the patterns of the alarms narrower")
@@ -284,11 +292,13 @@ package struct ConditionKind: Hashable, Sendable {
         diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
         subscriptionRefused,
         brokerSilent,
-        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, readingsRefused, readingsEvicted,
+        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, backlogGrowing, readingsRefused,
+        readingsEvicted,
         readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
-        notifierFailing, alarmLimit, partQuarantined, configurationRefused, restartNeeded, ledgerUnbalanced,
+        notifierFailing, notifierBudgetUsed, alarmLimit, partQuarantined, configurationRefused, restartNeeded,
+        ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
         brokerRepaired,

@@ -5,5 +5,6 @@
 #include "kernel_clock.h"
 #include "network_namespace.h"
 #include "process_memory.h"
+#include "socket_progress.h"
 #include "spawn_files.h"
 #include "stamp_check.h"

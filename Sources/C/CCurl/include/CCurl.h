@@ -36,6 +36,11 @@ typedef struct {
 /* Adds the bytes of HTTP and of the TLS handshake to `counts`, which must live as long as the transfer. */
 void covey_curl_count_bytes(CURL *transfer, covey_curl_counts *counts);
 
+/* Call it for each transfer before it starts, so that covey_curl_socket finds its connection. */
+void covey_curl_note_sockets(CURL *transfer);
+/* Returns the socket of a running transfer; -1 while it has no connection. */
+int covey_curl_socket(CURL *transfer);
+
 /* Returns a numeric CURLINFO value, or 0 if there is none. */
 long covey_curl_number(CURL *transfer, CURLINFO info);
 /* Returns a time in seconds, or 0 if the transfer did not reach this phase. */

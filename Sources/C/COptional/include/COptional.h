@@ -7,6 +7,7 @@
 #include <qrencode.h>
 
 #include "bluez.h"
+#include "modem.h"
 
 #define COVEY_DECLARE(name) __typeof__(&name) name;
 

@@ -24,6 +24,7 @@ package struct NotifierConfiguration: Hashable, Sendable {
     package var heartbeat: Duration?
     /// How long a fault of the site must last before it is told; `nil` if none is.
     package var faultDelay: Duration?
+    package var policy: NotifierPolicy
 
     init?(_ table: TableReader) {
         name = table.required("name", .name, example: #""phone""#, "The name by which alarms refer to it.") ?? ""
@@ -37,8 +38,10 @@ package struct NotifierConfiguration: Hashable, Sendable {
         table.checkForSite(target)
         heartbeat = table.optional(
             "heartbeat", .ruleTime, "Sends the gateway's health at this interval, for a monitor that notices silence.")
+        policy = NotifierPolicy(table, audience: target?.audience ?? .people)
         let tellsFaults = table.value(
-            "faults", .flag, default: heartbeat == nil, shown: "`true`, unless it has a heartbeat",
+            "faults", .flag, default: policy.fallback == nil && (heartbeat == nil || target?.audience == .monitor),
+            shown: "`true`, except for a fallback, and with a heartbeat to anything but healthchecks.io or Uptime Kuma",
             "Tells of faults of the site itself, such as a dead gateway or a stuck upload.")
         faultDelay = table.when(tellsFaults, "with faults") {
             table.value(

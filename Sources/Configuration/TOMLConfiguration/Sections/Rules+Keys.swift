@@ -59,9 +59,12 @@ extension AlarmRule {
         // A monitor of heartbeats would take an alarm for a sign of health.
         notify = table.value(
             "notify", Self.notifierNames,
-            default: notifiers.filter { [escalation] in $0.heartbeat == nil && !escalation.contains($0.name) }.map(
+            default: notifiers.filter { [escalation] in
+                $0.heartbeat == nil && $0.policy.fallback == nil && !escalation.contains($0.name)
+            }.map(
                 \.name),
-            shown: "all without a heartbeat, except those of `escalate`", "The `[[notify]]` elements that are told.")
+            shown: "all without a heartbeat, except fallbacks and those of `escalate`",
+            "The `[[notify]]` elements that are told.")
         command =
             table.optional(
                 "command", Self.commandWords,

@@ -46,7 +46,8 @@ package enum SiteKeys {
         "state": ["name", "model", "store", "voters"],
         "notify": http + [
             "name", "heartbeat", "topic", "broker", "to", "from", "faults", "fault_delay", "service", "url_file",
-            "chat", "user", "method", "body", "content_type",
+            "chat", "user", "method", "body", "content_type", "require_subscriber", "sms", "modem", "time_zone",
+            "budget", "reserve", "fallback_for", "fallback_after",
         ],
         "alarm": [
             "name", "series", "above", "below", "hysteresis", "hold", "silent", "window", "aggregate", "notify",

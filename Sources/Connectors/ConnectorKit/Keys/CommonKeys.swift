@@ -1,5 +1,6 @@
 package import Model
 package import Settings
+package import Uploads
 
 // Keys that several connectors have.
 extension TableReader {
@@ -25,8 +26,11 @@ extension TableReader {
     }
 
     /// The key `timeout` of a sink.
-    package func timeout() -> Duration {
-        value("timeout", .duration(Bounds.timeout), default: .seconds(30), "The limit for one request.")
+    package func timeout() -> RequestTimeout {
+        optional(
+            "timeout", .duration(Bounds.timeout), unset: "\(RequestTimeout.standard.patience.text) without progress",
+            "The limit for one whole request."
+        ).map(RequestTimeout.total) ?? .standard
     }
 
     /// The key `interval` of a driver that polls.

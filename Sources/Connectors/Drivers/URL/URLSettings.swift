@@ -3,6 +3,7 @@ import Devices
 import HTTPClient
 import Model
 import Settings
+import Uploads
 
 struct URLSettings: DriverConnector {
     static let name = "url"
@@ -25,6 +26,8 @@ struct URLSettings: DriverConnector {
         isShared = table.isShared()
         guard let request else { return nil }
         self.request = request
+        // A device that trickles would delay the next reading.
+        self.request.timeout = .total(request.timeout.patience)
     }
 
     /// The rest of the URL may have a key, and so is never part of a message.

@@ -51,7 +51,15 @@ struct MailNotifier: NotifierConnector {
 
     func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
         let text = notification.members.map { "\($0.key): \($0.value)\r\n" }.joined()
-        return await account.send(subject: notification.text, text: text, id: notification["id"], by: context.transport)
+        let id = notification["id"]
+        func send(to recipients: [String]) async -> MailAccount.Attempt {
+            await account.send(subject: notification.text, text: text, id: id, to: recipients, by: context.transport)
+        }
+        if !context.memory.has(id) {
+            let result = await send(to: account.to)
+            guard result.isOfRecipient else { return result.outcome }
+        }
+        return await context.memory.send(id, to: account.to) { await send(to: [$0]).outcome }
     }
 
     var url: String? { account.url }

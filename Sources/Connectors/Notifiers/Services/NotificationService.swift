@@ -15,11 +15,13 @@ enum NotificationService: String, CaseIterable {
         let url: String
         let token: String
         /// Telegram's chat, or Pushover's user.
-        let recipient: String
+        var recipient: String
     }
 
     /// Below the limit of every service, also after escaping.
     private static let textLimit = 900
+    /// Pushover blocks an address that repeats refused requests.
+    private static let pushoverPause = Duration.seconds(900)
 
     var defaultURL: String? {
         switch self {
@@ -31,6 +33,9 @@ enum NotificationService: String, CaseIterable {
 
     /// `true` if the token is part of the request, and not of the header `Authorization`.
     var embedsToken: Bool { self == .telegram || self == .pushover }
+
+    /// `true` if it shows a state, and not messages.
+    var isMonitor: Bool { self == .healthchecks || self == .uptimeKuma }
 
     var needsToken: Bool { embedsToken || self == .gotify }
 
@@ -127,6 +132,11 @@ enum NotificationService: String, CaseIterable {
     func outcome(of answer: HTTPCall.Answer) -> SendOutcome {
         let json = JSONValue(answer.body)
         let text = String(decoding: answer.body.prefix(160), as: UTF8.self).filter { !$0.isNewline }
+        if self == .pushover, (400..<500).contains(answer.status), answer.status != 429, json != nil,
+            let reason = answer.outcome.failure
+        {
+            return .unavailable(reason: reason, retryAfter: Self.pushoverPause)
+        }
         switch answer.outcome {
         case .accepted, .omitted, .partial:
             let isReceipt =
@@ -147,6 +157,12 @@ enum NotificationService: String, CaseIterable {
             return .unavailable(
                 reason: reason, retryAfter: .seconds(seconds.isFinite ? min(max(seconds, 1), 86_400) : 5))
         }
+    }
+
+    /// The new id of a group of Telegram that has become a supergroup.
+    func newRecipient(in answer: HTTPCall.Answer) -> String? {
+        guard self == .telegram, answer.status == 400 else { return nil }
+        return JSONValue(answer.body)?["parameters"]?["migrate_to_chat_id"]?.integer.map { String($0) }
     }
 
     // MARK: Texts

@@ -20,6 +20,7 @@ struct ServiceNotifier: NotifierConnector {
     private let recipient: String
 
     var url: String? { settings.url }
+    var audience: Audience { service.isMonitor ? .monitor : .people }
 
     static func isMeant(by table: TableReader) -> Bool { table.has("service") }
 
@@ -63,9 +64,16 @@ struct ServiceNotifier: NotifierConnector {
 
     func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
         do {
-            let (account, settings) = try resolve()
-            let answer = await HTTPSink.perform(
+            var (account, settings) = try resolve()
+            account.recipient = context.memory.movedTo ?? account.recipient
+            var answer = await HTTPSink.perform(
                 service.request(notification, account), with: settings, by: context.transport)
+            if let recipient = service.newRecipient(in: answer) {
+                context.memory.movedTo = recipient
+                account.recipient = recipient
+                answer = await HTTPSink.perform(
+                    service.request(notification, account), with: settings, by: context.transport)
+            }
             return Self.hiding(account, in: service.outcome(of: answer))
         } catch {
             return .unavailable(reason: error.message, retryAfter: nil)

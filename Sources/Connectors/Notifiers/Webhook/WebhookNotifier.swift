@@ -22,6 +22,7 @@ struct WebhookNotifier: NotifierConnector {
     private let contentType: String
 
     var url: String? { settings.url }
+    var audience: Audience { .program }
 
     static func isMeant(by table: TableReader) -> Bool { true }
 

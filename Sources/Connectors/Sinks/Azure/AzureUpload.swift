@@ -67,6 +67,8 @@ private struct AzureSink: Sink {
     let device: String
     let format: MessageFormat
 
+    var mustBeRemade: Bool { link.isLoginRefused }
+
     func send(_ batch: NativeBatch) async -> SendOutcome {
         // Routes can read a body only with this type and encoding.
         let properties =

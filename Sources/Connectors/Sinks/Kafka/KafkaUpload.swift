@@ -26,7 +26,8 @@ struct KafkaUpload: SinkConnector {
             table.optional("properties", Self.propertyTable, "Properties of librdkafka, such as `security.protocol`.")
             ?? [:]
         passwordFile = table.optional("password_file", .secretFile, "The value of `sasl.password`.")
-        timeout = table.timeout()
+        // librdkafka does not show the progress of a request.
+        timeout = table.value("timeout", .duration(Bounds.timeout), default: .seconds(30), "The limit for one request.")
         if !Names.isName(topic, of: "._-", limit: 249) {
             table.fault("topic", "must be up to 249 letters, digits, '.', '_' and '-'")
         }

@@ -1,8 +1,10 @@
+import CCovey
 import COptional
 import ConnectorKit
 import Glibc
 import Model
 import Posix
+import Uploads
 
 /// A connection of libpq. It blocks its thread, but never beyond the timeout, also if the server hangs.
 final class PostgresConnection {
@@ -14,13 +16,16 @@ final class PostgresConnection {
 
     private let library: covey_pq
     private let connection: OpaquePointer?
-    private let timeout: Duration
+    private let timeout: RequestTimeout
+    /// Those of the running statements.
+    private var startedAt = ContinuousClock.now
+    private var watch = ProgressWatch(.standard)
 
-    init(url: String, passwordFile: String?, timeout: Duration) throws(Failure) {
+    init(url: String, passwordFile: String?, timeout: RequestTimeout) throws(Failure) {
         guard let library = covey_load_pq()?.pointee else { throw Failure(message: "install the package libpq5") }
         // The URL overrides the settings before it.
         var settings = [
-            ("connect_timeout", "\(max(2, timeout.components.seconds))"), ("application_name", "covey"),
+            ("connect_timeout", "\(max(2, timeout.patience.components.seconds))"), ("application_name", "covey"),
             ("keepalives_idle", "60"), ("dbname", url), ("client_encoding", "UTF8"),
         ]
         do { if let passwordFile { settings.append(("password", try password(in: passwordFile))) } } catch {
@@ -41,10 +46,11 @@ final class PostgresConnection {
     /// Runs statements as one transaction, and gives `rows` to a `COPY` among them. Returns the first value of a query.
     @discardableResult
     func run(_ statements: String, rows: [UInt8] = []) throws(Failure) -> String? {
-        let deadline = ContinuousClock.now + timeout
+        startedAt = .now
+        watch = ProgressWatch(timeout)
         guard library.PQsendQuery(connection, statements) == 1 else { throw lastFailure }
         var (value, failure): (String?, Failure?)
-        while let result = try nextResult(before: deadline) {
+        while let result = try nextResult() {
             defer { library.PQclear(result) }
             switch library.PQresultStatus(result) {
             case PGRES_COMMAND_OK: break
@@ -67,16 +73,18 @@ final class PostgresConnection {
         return value
     }
 
-    private func nextResult(before deadline: ContinuousClock.Instant) throws(Failure) -> OpaquePointer? {
+    private func nextResult() throws(Failure) -> OpaquePointer? {
         while true {
             let unsent = library.PQflush(connection)
             guard unsent >= 0 else { throw lastFailure }
             if unsent == 0, library.PQisBusy(connection) == 0 { return library.PQgetResult(connection) }
-            guard !Task.isCancelled, ContinuousClock.now < deadline else {
-                throw Failure(message: "no answer within \(timeout.text)")
+            let descriptor = library.PQsocket(connection)
+            if Task.isCancelled || watch.isOver(after: .now - startedAt, bytes: covey_socket_progress(descriptor)) {
+                covey_discard_on_close(descriptor)
+                throw Failure(message: "no answer within \(timeout.patience.text)")
             }
             let events = unsent == 0 ? POLLIN : POLLIN | POLLOUT
-            var socket = pollfd(fd: library.PQsocket(connection), events: Int16(events), revents: 0)
+            var socket = pollfd(fd: descriptor, events: Int16(events), revents: 0)
             poll(&socket, 1, 200)
             guard library.PQconsumeInput(connection) == 1 else { throw lastFailure }
         }

@@ -21,11 +21,23 @@ package actor PostgresSink: Sink {
     /// Bad data, a constraint, an index row that is too large, or an exception that a trigger raised.
     private static let rowErrors = ["22", "23", "54", "P0"]
     private static let notPermitted = "42501"
+    /// `true` if over half of the connections that the server, the database or the user may have are in use.
+    private static let crowdingQuery = """
+        SELECT count(*) * 2 > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+            OR count(*) FILTER (WHERE datname = current_database()) * 2
+                > (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database())
+            OR count(*) FILTER (WHERE usename = session_user) * 2
+                > (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user)
+        FROM pg_stat_activity WHERE datname IS NOT NULL
+        """
+    /// At a crowded server, a connection is closed when it has been idle for this long. Elsewhere it stays, as a new one costs
+    /// some kilobytes.
+    private static let crowdedIdleTime = Duration.seconds(3)
 
     private let url: String
     private let table: String
     private let passwordFile: String?
-    private let timeout: Duration
+    private let timeout: RequestTimeout
     private let thread: ThreadExecutor
     private let meter: TrafficMeter
     private var connection: PostgresConnection?
@@ -33,12 +45,14 @@ package actor PostgresSink: Sink {
     private var hasRowSecurity = false
     /// `true` if the last batch had refused rows, as the next probably has.
     private var expectsRefusals = false
+    private var isServerCrowded = false
+    private var idleTimer: Task<Void, any Error>?
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { thread.asUnownedSerialExecutor() }
 
     /// `table`: `NAME` or `SCHEMA.NAME`, of letters, digits and `_`.
     package init(
-        url: String, table: String, passwordFile: String?, timeout: Duration, meter: TrafficMeter = TrafficMeter()
+        url: String, table: String, passwordFile: String?, timeout: RequestTimeout, meter: TrafficMeter = TrafficMeter()
     ) throws(ThreadError) {
         self.meter = meter
         self.url = url
@@ -57,6 +71,8 @@ package actor PostgresSink: Sink {
 
     private func write(_ rows: [UInt8], _ batch: NativeBatch) -> SendOutcome {
         if Task.isCancelled { return .unavailable(reason: "stopped", retryAfter: nil) }
+        idleTimer?.cancel()
+        defer { if isServerCrowded { startIdleTimer() } }
         do throws(PostgresConnection.Failure) {
             if connection == nil { try connect(isProbe: batch.count == 0) }
             guard batch.count > 0 else { return try test(batch) }
@@ -83,6 +99,13 @@ package actor PostgresSink: Sink {
                 default: ""
                 }
             return .unavailable(reason: error.message + advice, retryAfter: nil)
+        }
+    }
+
+    private func startIdleTimer() {
+        idleTimer = Task {
+            try await Task.sleep(for: Self.crowdedIdleTime)
+            if !Task.isCancelled { connection = nil }
         }
     }
 
@@ -159,7 +182,8 @@ package actor PostgresSink: Sink {
 
     /// The gateway may overwrite what the server has confirmed. A statement that waits for a lock ends with its client.
     private var settings: String {
-        "SET LOCAL synchronous_commit = on; SET LOCAL statement_timeout = \(timeout.nanoseconds / 1_000_000); "
+        "SET LOCAL synchronous_commit = on; SET LOCAL statement_timeout = \(timeout.longest.nanoseconds / 1_000_000); "
+            + "SET LOCAL lock_timeout = \(timeout.patience.nanoseconds / 1_000_000); "
     }
 
     private func connect(isProbe: Bool) throws(PostgresConnection.Failure) {
@@ -175,6 +199,10 @@ package actor PostgresSink: Sink {
         try new.run(isProbe ? "BEGIN; \(check); ROLLBACK" : check)
         guard exists || !isProbe else { return }
         hasRowSecurity = try new.run("SELECT row_security_active('\(table)')") == "t"
+        do { isServerCrowded = try new.run(Self.crowdingQuery) == "t" } catch {
+            // A server may hide these tables.
+            guard !error.code.isEmpty else { throw error }
+        }
         connection = new
     }
 

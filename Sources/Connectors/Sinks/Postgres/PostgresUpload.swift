@@ -14,7 +14,7 @@ struct PostgresUpload: SinkConnector {
 
     let tableName: String
     let passwordFile: String?
-    let timeout: Duration
+    let timeout: RequestTimeout
 
     init?(_ table: TableReader) {
         let url = table.required(

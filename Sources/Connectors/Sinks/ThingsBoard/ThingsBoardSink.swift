@@ -28,6 +28,8 @@ final class ThingsBoardSink: Sink {
 
     init(link: CloudLink) { self.link = link }
 
+    var mustBeRemade: Bool { link.isLoginRefused }
+
     func send(_ batch: NativeBatch) async -> SendOutcome { await finder.send(batch, by: answer) }
 
     private func answer(to batch: NativeBatch) async -> ReceiverAnswer {
@@ -47,6 +49,11 @@ final class ThingsBoardSink: Sink {
         case .overQuota: return await overQuota()
         case .timedOut:
             let reason = "no acknowledgement came in time: set \"Is gateway\" for the token's device"
+            return .outcome(.unavailable(reason: reason, retryAfter: nil))
+        case .disconnected where link.isClosedRepeatedly:
+            let reason =
+                "ThingsBoard closes the connection, as it allows one for each token: "
+                + "write a line `GATEWAY TOKEN` for each gateway to `token_file`"
             return .outcome(.unavailable(reason: reason, retryAfter: nil))
         case let outcome: return .outcome(outcome.outcome(of: Self.topic, needsSubscriber: false))
         }

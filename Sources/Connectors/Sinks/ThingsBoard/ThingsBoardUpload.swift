@@ -21,7 +21,8 @@ struct ThingsBoardUpload: SinkConnector {
         let url = table.cloudURL(example: Self.exampleURL)
         let token = table.required(
             "token_file", .secretFile, example: #""/etc/covey/thingsboard.token""#,
-            "The access token of a device that has \"Is gateway\" set.")
+            "The access token of a device that has \"Is gateway\" set. Each gateway of a site needs its own, as a line `GATEWAY TOKEN`."
+        )
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         // The server's default limit of 64 KiB includes the topic.
         maxRequest = table.value(
@@ -42,10 +43,22 @@ struct ThingsBoardUpload: SinkConnector {
         await probe.sendEmptyBatch(to: self, proves: "accepts the login")
     }
 
+    private struct MissingToken: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    private func token(of gateway: String) throws -> String {
+        let lines = (SavedText.decode(try File.read(tokenFile, limit: 65_536)) ?? "").split(whereSeparator: \.isNewline)
+        let pairs = lines.map { $0.split(whereSeparator: \.isWhitespace) }.filter { $0.count == 2 }
+        if let pair = pairs.first(where: { $0[0] == gateway }) { return String(pair[1]) }
+        guard pairs.count < 2 else { throw MissingToken(description: "\(tokenFile) has no line `\(gateway) TOKEN`") }
+        return try password(in: tokenFile)
+    }
+
     func makeSink(_ context: SinkContext) throws -> any Sink {
         var settings = BrokerSettings(
             name: Self.name, host: address.host, port: address.port, tls: tls, clientID: context.cloudClientID)
-        settings.username = try password(in: tokenFile)
+        settings.username = try token(of: context.gateway)
         settings.keepAlive = keepAlive
         // With 3.1.1, ThingsBoard acknowledges messages that it refuses.
         settings.version = .version5

@@ -99,7 +99,9 @@ struct AlarmAnnouncer: Sendable {
         guard let alarm = step.index.alarm(key) else { return }
         let waiting = step.index.pending.filter { $0.content.alarm == key }
         let unsent = waiting.reversed().prefix(while: \.content.saysActive)
-        guard !unsent.isEmpty, unsent.count >= alarm.notifiers.count else { return }
+        guard !unsent.isEmpty, unsent.count(where: { $0.content.primary == nil }) >= alarm.notifiers.count else {
+            return
+        }
         step.remove(unsent.map(\.entry))
         step.add(.mark(AlarmMark(key: key, kind: .withheld)))
         step.ledger.commit()

@@ -19,8 +19,12 @@ package struct RuleSet: Sendable {
         let duty: DutyID
         /// How long a fault must last before it is told; `nil` if none is.
         let faultDelay: Duration?
+        package var policy: NotifierPolicy
 
-        package init(_ name: String, duty: DutyID, faultDelay: Duration? = nil) {
+        package init(
+            _ name: String, duty: DutyID, faultDelay: Duration? = nil, policy: NotifierPolicy = NotifierPolicy()
+        ) {
+            self.policy = policy
             self.name = name
             self.duty = duty
             self.faultDelay = faultDelay

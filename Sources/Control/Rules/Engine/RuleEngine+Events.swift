@@ -19,10 +19,10 @@ extension RuleEngine {
         case commanded(RuleLedger.EntryID)
         case order(RuleOrder, ticket: UInt64)
         case message([UInt8], from: String)
-        /// An attempt to deliver the notification begins once the ticket is answered.
-        case sending(RuleLedger.EntryID, ticket: UInt64)
-        /// A notification was delivered, or is given up.
-        case finished(RuleLedger.EntryID)
+        /// An attempt to deliver the message begins once the ticket is answered.
+        case sending(Delivery, ticket: UInt64)
+        /// A message was delivered, or is given up.
+        case finished(Delivery, isDelivered: Bool)
         /// A connected sensor, or the receiver of a notification or a heartbeat, has answered.
         case answered
         /// The state of ``Directive/save(_:revision:)`` is on the disk, or cannot be written.

@@ -53,6 +53,7 @@ extension RuleEngine {
 
     package var conditions: [Condition] {
         var conditions = relays.conditions + alarms.conditions + derivation.conditions + clockConditions
+        conditions += outbox.conditions
         conditions += silences.map {
             Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
         }
@@ -94,13 +95,16 @@ extension RuleEngine {
     /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
     package var lostNotifications: UInt64 { outbox.lost }
 
-    /// The notification to deliver next; `nil` if there is none, or while a peer may know that it was delivered.
-    package func nextNotification(for notifier: DutyID) -> (id: RuleLedger.EntryID, content: SiteNotification)? {
-        guard !exchange.isWaiting else { return nil }
-        let index = ledger.index
-        return index.pending.first { $0.content.notifier == notifier && !Outbox.isOvertaken($0, index) }.map {
-            ($0.entry.id, $0.content)
+    /// The message to deliver next; `nil` if none is due, or while a peer may know that it was delivered.
+    ///
+    /// - Parameter postponed: The ids of messages that must not delay the others.
+    package func nextDelivery(for notifier: DutyID, except postponed: Set<String> = [], at stamp: Stamp) -> Delivery? {
+        guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
+        let time = siteTime(stamp)
+        let queue = NotificationQueue(notifier, rules: rules, index: ledger.index, siteTime: time) {
+            ledger.age(of: $0, run: run, siteTime: time, now: stamp.sinceBoot)
         }
+        return queue.next(except: postponed)
     }
 
     /// `true` if the notifier has got an alarm or a fault that has not ended.

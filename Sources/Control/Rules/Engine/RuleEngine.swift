@@ -8,7 +8,7 @@ package import Model
 ///     Intake ─▶ CurrentValues ─┬▶ AlarmMachine ─▶ Demands ─▶ RelayMachine
 ///                     ▲        ├▶ DerivationMachine             ▲
 ///      peers ─────────┘        └────────────────────────────────┘
-///     AlarmMachine, FaultMachine ─▶ Outbox, LastWords
+///     AlarmMachine, FaultMachine ─▶ Outbox ─▶ NotificationQueue ─▶ LastWords
 ///
 /// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a site, each gateway
 /// decides for the series that it stores, and gets those of others from the copies of their logs.
@@ -76,7 +76,7 @@ package struct RuleEngine: Sendable {
         }
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
-            name: name, run: run, duties: duties, stamp: stamp, siteTime: rules.isSite ? clock.corrected(stamp) : stamp,
+            name: name, run: run, duties: duties, stamp: stamp, siteTime: siteTime(stamp),
             now: now, rules: rules, setpoints: setpoints, formerDuties: formerDuties,
             contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
         alarms.reviewGuesses(&step)
@@ -103,6 +103,8 @@ package struct RuleEngine: Sendable {
         return directives + stateMessages(at: stamp) + save(after: event, for: step.durableDirectives, now: now)
     }
 
+    func siteTime(_ stamp: Stamp) -> Stamp { rules.isSite ? clock.corrected(stamp) : stamp }
+
     private mutating func handle(_ event: Event, _ step: inout Step) {
         switch event {
         case .rules(let new, let ring): setRules(new, ring, &step)
@@ -120,15 +122,17 @@ package struct RuleEngine: Sendable {
                 step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
             }
         case .message(let bytes, let peer): receive(bytes, from: peer, &step)
-        case .sending(let id, let ticket):
-            lastWords.recordSending(id, &step)
+        case .sending(let delivery, let ticket):
+            lastWords.recordSending(delivery.ids, &step)
             // Its alarm must get its `cleared` after any power cut.
             if saving.maySaveAtOnce(now: step.now) {
                 step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
             } else {
                 step.directives.append(.answer(ticket: ticket, refusal: nil))
             }
-        case .finished(let id): lastWords.recordFinished(id, &step)
+        case .finished(let delivery, let isDelivered):
+            let notifications = lastWords.recordFinished(delivery.ids, &step)
+            if isDelivered { Outbox.recordDelivered(notifications, &step) }
         case .answered: step.contact.answered(at: step.now, now: step.now)
         case .saved(let revision): saving.saved(revision: revision)
         case .tick: tick(&step)

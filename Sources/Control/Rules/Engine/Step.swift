@@ -41,13 +41,7 @@ struct Step {
 
     mutating func remove(_ entries: [RuleLedger.Entry]) { ledger.remove(entries.map(\.id)) }
 
-    /// The time since an entry was added. Where clocks are not trusted, it lacks the times in which no gateway was running.
-    func age(of entry: RuleLedger.Entry) -> Duration {
-        let seen = now - (ledger.arrival(of: entry.id) ?? now)
-        guard entry.id.origin != run else { return seen }
-        guard entry.isTimeTrusted, siteTime.isTrusted else { return ledger.watchedAge(of: entry.id, now: now) }
-        return max(seen, .milliseconds(wall.rawValue &- entry.time.rawValue))
-    }
+    func age(of entry: RuleLedger.Entry) -> Duration { ledger.age(of: entry, run: run, siteTime: siteTime, now: now) }
 
     /// `true` while a series that has not been seen is no fault yet. A restart does not end one that it was before.
     func awaitsFirstReading(

@@ -68,7 +68,15 @@ package struct SiteNotification: Hashable, Sendable {
     /// Those that have begun or ended.
     var faults: [Fault] = []
 
+    /// Marks a change of an alarm that has begun again and again.
+    static let flappingKey = "flapping"
+    /// Marks the copy for a fallback, and has the name of its primary.
+    static let primaryKey = "fallback_for"
+
     var saysActive: Bool { members["state"] == "active" }
+    var isFlapping: Bool { members[Self.flappingKey] != nil }
+    var isReminder: Bool { members["since"] != nil }
+    var primary: String? { members[Self.primaryKey] }
 
     /// `true` if both go to one notifier, and have an alarm or a fault in common.
     func concernsSame(as other: SiteNotification) -> Bool {

@@ -29,6 +29,14 @@ struct LedgerReplica: Sendable {
         now - (firstSeen[id] ?? now) + agesAtArrival[id, default: .zero]
     }
 
+    /// The time since an entry was added. Where clocks are not trusted, it lacks the times in which no gateway was running.
+    func age(of entry: RuleLedger.Entry, run: UInt64, siteTime: Stamp, now: Duration) -> Duration {
+        let seen = now - (arrival(of: entry.id) ?? now)
+        guard entry.id.origin != run else { return seen }
+        guard entry.isTimeTrusted, siteTime.isTrusted else { return watchedAge(of: entry.id, now: now) }
+        return max(seen, .milliseconds(siteTime.wall.rawValue &- entry.time.rawValue))
+    }
+
     /// Those of runs, overrides and silences, each with `margin` added.
     func ages(now: Duration, margin: Duration = .zero) -> [EntryAge] {
         let runs = index.phases.filter { $0.content.state == .running }.map(\.entry)

@@ -7,7 +7,7 @@ struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
         .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
-        .alarmUnable, .inputMissing, .messageSetAside,
+        .alarmUnable, .inputMissing, .messageSetAside, .backlogGrowing, .certificateExpiring,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
@@ -19,6 +19,8 @@ struct FaultMachine: Sendable {
     private static let relayKinds: [ConditionKind] = [
         .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun, .relayUnproven, .requirementUnknown,
     ]
+    /// In place of an alarm's name.
+    static let name = "(faults)"
     static let codes = (commonKinds + ownKinds + relayKinds).map(\.code)
 
     /// For each gateway.
@@ -135,7 +137,8 @@ struct FaultMachine: Sendable {
 
     private static func delayFactor(of fault: Fault) -> Int {
         switch fault.code {
-        case ConditionKind.sinkUnavailable.code, ConditionKind.notifierFailing.code: uploadFactor
+        case ConditionKind.sinkUnavailable.code, ConditionKind.backlogGrowing.code, ConditionKind.notifierFailing.code:
+            uploadFactor
         // The next crash may come before any delay has passed.
         case ConditionKind.gatewayCrashing.code: 0
         default: 1
@@ -160,7 +163,7 @@ struct FaultMachine: Sendable {
         let listed = faults.prefix(Self.listedFaults)
         let more = faults.count > listed.count ? "; and \(faults.count - listed.count) more" : ""
         let members = [
-            "alarm": "(faults)", "state": isActive ? "active" : "cleared",
+            "alarm": name, "state": isActive ? "active" : "cleared",
             "severity": AlarmRule.Severity.warning.rawValue,
             "series": listed.map { $0.subject.isEmpty ? $0.code : "\($0.code) \($0.subject)" }.joined(separator: ", "),
             "text": (isActive ? "FAULT: " : "fault ended: ") + listed.map(\.text).joined(separator: "; ") + more,

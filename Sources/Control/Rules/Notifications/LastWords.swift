@@ -6,8 +6,9 @@ import Model
 /// last word of each part about each fault and each alarm of a site, and the holder of the notifier corrects it.
 struct LastWords: Sendable {
     private struct Attempt: Sendable {
-        let id: RuleLedger.EntryID
-        let notification: SiteNotification
+        let ids: [RuleLedger.EntryID]
+        /// At least one, the oldest first.
+        let notifications: [SiteNotification]
         /// Those that were present when it began.
         let peers: [String]
     }
@@ -15,34 +16,48 @@ struct LastWords: Sendable {
     /// A sent `cleared` is kept for a partition of this length.
     private static let memory = Duration.seconds(86_400)
 
-    /// For each notifier, the notification that this gateway is delivering.
+    /// For each notifier, the message that this gateway is delivering.
     private var attempts: [DutyID: Attempt] = [:]
 
-    mutating func recordSending(_ id: RuleLedger.EntryID, _ step: inout Step) {
-        guard let notification = step.index.pending.first(where: { $0.entry.id == id })?.content else { return }
+    mutating func recordSending(_ ids: [RuleLedger.EntryID], _ step: inout Step) {
+        let wanted = Set(ids)
+        let notifications = step.index.pending.filter { wanted.contains($0.entry.id) }.map(\.content)
+        guard let notifier = notifications.first?.notifier else { return }
         let peers = step.duties.presentPeers
         let former = attempts.updateValue(
-            Attempt(id: id, notification: notification, peers: peers), forKey: notification.notifier)
-        let earlier = step.index.sent.filter { $0.content.concernsSame(as: notification) }
+            Attempt(ids: ids, notifications: notifications, peers: peers), forKey: notifier)
+        let earlier = step.index.sent.filter { notifications.contains(where: $0.content.concernsSame) }
+        let words = Self.lastWords(of: notifications)
         // Further attempts behind a dead uplink must not wear the card. But a peer that has left may replace the records.
-        let isRecorded = former?.id == id && former?.peers == peers && earlier.map(\.content) == notification.lastWords
-        if !isRecorded { replace(earlier, by: notification, &step) }
+        let isRecorded = former?.ids == ids && former?.peers == peers && earlier.map(\.content) == words
+        if !isRecorded { replace(earlier, by: words, &step) }
     }
 
-    mutating func recordFinished(_ id: RuleLedger.EntryID, _ step: inout Step) {
-        step.ledger.remove([id])
-        guard let notification = attempts.values.first(where: { $0.id == id })?.notification else { return }
-        attempts[notification.notifier] = nil
+    /// Returns the notifications of the message.
+    mutating func recordFinished(_ ids: [RuleLedger.EntryID], _ step: inout Step) -> [SiteNotification] {
+        step.ledger.remove(ids)
+        guard let (notifier, attempt) = attempts.first(where: { $0.value.ids == ids }) else { return [] }
+        attempts[notifier] = nil
         // It may have arrived before or after what others have sent during the attempt, so their records stay.
-        let own = step.index.sent.filter { $0.entry.id.origin == step.run && $0.content.concernsSame(as: notification) }
-        replace(own, by: notification, &step)
+        let own = step.index.sent.filter {
+            $0.entry.id.origin == step.run && attempt.notifications.contains(where: $0.content.concernsSame)
+        }
+        replace(own, by: Self.lastWords(of: attempt.notifications), &step)
+        return attempt.notifications
+    }
+
+    private static func lastWords(of notifications: [SiteNotification]) -> [SiteNotification] {
+        notifications.flatMap(\.lastWords).reduce(into: []) { words, word in
+            words.removeAll(where: word.concernsSame)
+            words.append(word)
+        }
     }
 
     private func replace(
-        _ records: [LedgerIndex.Item<SiteNotification>], by notification: SiteNotification, _ step: inout Step
+        _ records: [LedgerIndex.Item<SiteNotification>], by words: [SiteNotification], _ step: inout Step
     ) {
         step.remove((records + step.index.sent.dropLast(Outbox.totalLimit)).map(\.entry))
-        for word in notification.lastWords { step.add(.sent(word)) }
+        for word in words { step.add(.sent(word)) }
     }
 
     func correct(_ step: inout Step) {
@@ -50,7 +65,8 @@ struct LastWords: Sendable {
         for (entry, sent) in step.index.sent {
             let isActive = isActive(subjectOf: sent, step)
             if !isActive, !sent.saysActive, step.age(of: entry) > Self.memory { step.remove([entry]) }
-            guard sent.saysActive != isActive, step.duties.holds(sent.notifier),
+            // A fallback does not learn of the alarms that its primary delivers.
+            guard sent.saysActive != isActive, sent.saysActive || sent.primary == nil, step.duties.holds(sent.notifier),
                 !step.index.pending.contains(where: { $0.content.concernsSame(as: sent) })
             else { continue }
             guard let key = sent.alarm else {
@@ -72,22 +88,23 @@ struct LastWords: Sendable {
 
     /// `true` if the notifier should have the alarm or the fault of this record as active.
     private func isActive(subjectOf sent: SiteNotification, _ step: Step) -> Bool {
+        let notifier = step.rules.notifiers.first { $0.name == sent.primary }?.duty ?? sent.notifier
         if let key = sent.alarm {
-            return step.index.alarm(key).map { Outbox.isNotified(sent.notifier, of: $0, step.index, step.rules) }
+            return step.index.alarm(key).map { Outbox.isNotified(notifier, of: $0, step.index, step.rules) }
                 ?? false
         }
         return step.index.toldFaults.contains { _, told in
-            told.notifier == sent.notifier && sent.faults.contains(where: told.fault.isSame)
+            told.notifier == notifier && sent.faults.contains(where: told.fault.isSame)
         }
     }
 }
 
 extension SiteNotification {
-    /// What the ledger keeps of it: a record for its alarm if that is of a site, or one for each of its faults.
+    /// What the ledger keeps of it: a record for its alarm if that is of a site or for a fallback, or one for each of its faults.
     fileprivate var lastWords: [SiteNotification] {
-        let kept = members.filter { ["alarm", "state", "severity", "id", "time"].contains($0.key) }
+        let kept = members.filter { ["alarm", "state", "severity", "id", "time", Self.primaryKey].contains($0.key) }
         let record = SiteNotification(notifier: notifier, notifierName: notifierName, alarm: alarm, members: kept)
-        if let alarm { return alarm.owner == nil ? [record] : [] }
+        if let alarm { return alarm.owner == nil || primary != nil ? [record] : [] }
         return faults.map { fault in
             var word = record
             word.faults = [fault]

@@ -9,9 +9,13 @@ struct Outbox: Sendable {
     private static let notificationLimit = 256
     /// Of those that wait for any notifier, and of those that were sent, so that the ledger fits a message.
     static let totalLimit = 1024
+    /// An alarm flaps if it has begun so often within that time.
+    private static let flappingCount = 3
+    private static let flappingTime = Duration.seconds(1800)
 
     /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
     private(set) var lost: UInt64 = 0
+    private(set) var conditions: [Condition] = []
 
     /// `true` if the notifier has got the alarm, or will get it.
     static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: LedgerIndex, _ rules: RuleSet) -> Bool {
@@ -33,17 +37,55 @@ struct Outbox: Sendable {
         members["time"] = step.wall.iso8601
         members["text"] = "\(step.rules.siteName ?? step.name): \(content["text"] ?? "")"
         members["id"] = step.ledger.set.nextID(origin: step.run).description
-        for duty in notifiers {
-            let name = step.rules.notifiers.first { $0.duty == duty }?.name ?? ""
+        let isFlapping = alarm != nil && isFlapping(members, step)
+        func add(for duty: DutyID, _ notifier: RuleSet.Notifier?, primary: String? = nil) {
+            var own = members
+            own[SiteNotification.primaryKey] = primary
+            if isFlapping, notifier?.policy.summarizes == true { own[SiteNotification.flappingKey] = "true" }
             step.add(
                 .notification(
-                    SiteNotification(notifier: duty, notifierName: name, alarm: alarm, members: members, faults: faults)
-                ))
+                    SiteNotification(
+                        notifier: duty, notifierName: notifier?.name ?? "", alarm: alarm, members: own, faults: faults))
+            )
+        }
+        let known = step.rules.notifiers
+        for duty in notifiers {
+            let notifier = known.first { $0.duty == duty }
+            add(for: duty, notifier)
+            guard let name = notifier?.name else { continue }
+            for fallback in known where fallback.policy.fallback?.primary == name && !notifiers.contains(fallback.duty)
+            {
+                add(for: fallback.duty, fallback, primary: name)
+            }
         }
     }
 
+    private static func isFlapping(_ members: [String: String], _ step: Step) -> Bool {
+        let beginnings = step.index.events.count { entry, event in
+            event.state == "active" && event.alarm == members["alarm"] && event.series == members["series"]
+                && step.age(of: entry) < flappingTime
+        }
+        return beginnings >= flappingCount && members["since"] == nil
+    }
+
+    /// Counts a delivered message for the budget, and removes its copies from the fallbacks.
+    static func recordDelivered(_ notifications: [SiteNotification], _ step: inout Step) {
+        guard let first = notifications.first else { return }
+        if step.rules.notifiers.contains(where: { $0.duty == first.notifier && $0.policy.budget != nil }) {
+            step.add(.sent(SiteNotification(notifier: first.notifier, notifierName: "", alarm: nil, members: [:])))
+        }
+        let ids = Set(notifications.compactMap { $0.members["id"] })
+        let copies = step.index.pending.filter { _, copy in
+            guard copy.primary == first.notifierName, ids.contains(copy.members["id"] ?? "") else { return false }
+            // Whoever has got an alarm from the fallback also gets its end there.
+            return copy.isReminder
+                || !step.index.sent.contains { $0.content.saysActive && $0.content.concernsSame(as: copy) }
+        }
+        step.remove(copies.map(\.entry))
+    }
+
     /// `true` if people have got later news of its alarm already. That happens when the parts of a partition meet again. The
-    /// notifications of one part are sent in their order, so their records are never later than one that waits.
+    /// notifications of one part about one alarm are sent in their order, so their records are never later than one that waits.
     static func isOvertaken(_ item: LedgerIndex.Item<SiteNotification>, _ index: LedgerIndex) -> Bool {
         guard item.content.alarm != nil, item.content.saysActive, item.entry.isTimeTrusted else { return false }
         return index.sent.contains { entry, sent in
@@ -89,5 +131,19 @@ struct Outbox: Sendable {
         }
         for notification in moved.reversed() { step.add(.notification(notification)) }
         step.remove(step.index.sent.filter(isGone).map(\.entry))
+        conditions = step.rules.notifiers.compactMap { notifier in
+            guard let budget = notifier.policy.budget, step.duties.holds(notifier.duty) else { return nil }
+            let waiting = NotificationQueue(
+                notifier.duty, rules: step.rules, index: step.index, siteTime: step.siteTime, age: step.age
+            ).overBudget
+            let text =
+                "notifier \(notifier.name) has used its budget of \(budget.messages) in \(budget.period.text); waiting: \(waiting)"
+            return waiting == 0 ? nil : Condition(.notifierBudgetUsed, notifier.name, text)
+        }
     }
+}
+
+extension SiteNotification {
+    /// `true` for the record that counts one sent message. Earlier versions keep and remove it like that of an ended alarm.
+    var isTally: Bool { members.isEmpty }
 }

@@ -53,7 +53,10 @@ extension GatewayCore {
         let stored = intake.removeDurable(upTo: end, in: log)
         guard !stored.isEmpty else { return }
         forEachRun(of: stored.lazy.map { $0.reading.series.device }) { ledger.store($1, from: $0) }
-        if stored.contains(where: { $0.reading.series.device == .alarms }) { uploadable.isUrgent = true }
+        // Without a disk they are uploaded already.
+        for alarm in stored where alarm.reading.series.device == .alarms && !isMemoryOnly {
+            uploadable.urgent.append(alarm.offset)
+        }
         commits.countStored(stored.count, now: now)
         cluster?.statusPublisher.note(stored, now: now)
         let hasWindows = maintenance.downsampling != nil || stored.contains(where: \.reading.series.isUploadWindow)

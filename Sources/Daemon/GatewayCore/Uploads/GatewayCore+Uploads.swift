@@ -66,8 +66,10 @@ extension GatewayCore {
         let end = isMemoryOnly ? intake.pending.end ?? ring.durableEnd : ring.durableEnd
         guard let event = uploadable.extend(log, to: end, firstHeld: holds.first) else { return }
         for index in sinks.indices { stepUpload(index, event, now: now) }
+        let urgent = exchange(&uploadable.urgent, with: [])
+        for index in sinks.indices where !urgent.isEmpty { stepUpload(index, .urgent(log, urgent), now: now) }
         // Without a disk, sources wait for the upload.
-        if uploadable.resetUrgency() || isMemoryOnly { flushUploads(now: now) }
+        if !urgent.isEmpty || isMemoryOnly { flushUploads(now: now) }
         if sinks.allSatisfy({ !$0.isRequired }) { release(log) }
     }
 

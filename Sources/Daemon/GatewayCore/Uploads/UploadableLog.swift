@@ -5,10 +5,8 @@ import Uploads
 struct UploadableLog: Sendable {
     private var last: (log: LogID, end: Offset, ready: Offset)?
 
-    /// `true` if a reading that must not wait for others has become durable, and the sinks have not been told.
-    var isUrgent = false
-
-    mutating func resetUrgency() -> Bool { exchange(&isUrgent, with: false) }
+    /// The durable readings that must not wait for others, until the sinks have been told.
+    var urgent: [Offset] = []
 
     /// `nil` until the sinks get the current log.
     var end: Offset? { last?.end }
@@ -31,5 +29,8 @@ struct UploadableLog: Sendable {
     }
 
     /// The log has ended. The next one begins at offset 0.
-    mutating func endLog() { last = nil }
+    mutating func endLog() {
+        last = nil
+        urgent = []
+    }
 }

@@ -28,6 +28,8 @@ package struct ConditionHistory: Sendable {
         let subject: String
     }
 
+    /// By upload.
+    var backlogs: [String: BacklogTrend] = [:]
     private var counters: [String: Counter] = [:]
     private var beginnings: [Key: MonotonicInstant] = [:]
     /// Counters are stored with the ring. Their values at the first look are those of earlier processes.

@@ -17,6 +17,7 @@ package final class ConditionMonitor: Sendable {
     private static let referenceInterval = Duration.seconds(60)
 
     package let differences = DifferenceMonitor()
+    package let certificates = CertificateMonitor()
     let history = Mutex(ConditionHistory())
     private let checked = Mutex<CheckedReferences?>(nil)
 

@@ -14,7 +14,14 @@ extension ConditionHistory {
         reported: Set<DeviceID>, now: MonotonicInstant
     ) -> [Condition] {
         var conditions: [Condition] = []
-        for sink in core.sinks { conditions += losses(of: sink, now: now) }
+        backlogs = backlogs.filter { name, _ in core.sinks.contains { $0.name == name } }
+        for sink in core.sinks {
+            conditions += losses(of: sink, now: now)
+            guard let text = backlogs[sink.name, default: BacklogTrend()].update(sink.machine, now: now) else {
+                continue
+            }
+            conditions.append(Condition(.backlogGrowing, sink.name, "upload \(sink.name) does not catch up: \(text)"))
+        }
         for broker in brokers {
             conditions += lasting(.messagesLost, broker.name, broker.stamps.missing, savedWithRing: false, now: now) {
                 "broker \(broker.name): \(counted($0, "message")) lost on the way to a gateway's disk"

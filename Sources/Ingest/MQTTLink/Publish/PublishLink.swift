@@ -105,7 +105,7 @@ package final class PublishLink: Sendable {
                     if Task.isCancelled { return .cancelled }
                     if let absence = shared.unavailableReason { return .disconnected(absence) }
                     guard
-                        shared.queue.add(ticket, topic: topic, payload: payload, retain: retain, now: monotonicNow())
+                        shared.queue.add(ticket, topic: topic, payload: payload, retain: retain)
                     else {
                         shared.status.queueFull += 1
                         return .queueFull

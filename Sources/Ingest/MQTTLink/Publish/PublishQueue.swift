@@ -1,5 +1,6 @@
 import Environment
 package import Model
+package import Uploads
 
 /// Limits of a ``PublishLink``.
 package struct PublishLimits: Hashable, Sendable {
@@ -11,8 +12,8 @@ package struct PublishLimits: Hashable, Sendable {
     package var queuedBytes = ByteCount.mebibytes(8)
     /// Topics with a latest value to be sent. Each has only one value.
     package var latestTopics = Limits.series
-    /// Time from ``PublishLink/publish(topic:payload:retain:)`` to the broker's acknowledgement.
-    package var timeout = Duration.seconds(30)
+    /// For the acknowledgement of the oldest message. Without it the connection is replaced, as a router may have forgotten it.
+    package var timeout = RequestTimeout.standard
 
     package init() {}
 }
@@ -57,11 +58,6 @@ struct PublishQueue: Sendable {
         var expiry: MonotonicInstant?
     }
 
-    private struct Deadline: Sendable {
-        let ticket: Ticket
-        let at: MonotonicInstant
-    }
-
     let limits: PublishLimits
     private var nextTicket: UInt64 = 0
     private var waiting = FirstInFirstOut<Item>()
@@ -70,11 +66,12 @@ struct PublishQueue: Sendable {
     /// The topics whose latest values have expired.
     private var overdue: Set<String> = []
     private var latestOrder = FirstInFirstOut<String>()
-    private var inFlight: [Int32: Item] = [:]
+    /// Numbers count the messages that were sent.
+    private var inFlight: [Int32: (number: UInt64, item: Item)] = [:]
+    private var lastSent: UInt64 = 0
+    private var lastAcknowledged: UInt64 = 0
     /// Tickets without a result yet. Cancelled ones are removed.
     private var open: Set<Ticket> = []
-    /// In the order of creation, which is also the order of the deadlines.
-    private var deadlines = FirstInFirstOut<Deadline>()
     /// `true` if the last message was a latest value. The two kinds alternate, so that neither starves.
     private var wasLatest = false
 
@@ -88,7 +85,11 @@ struct PublishQueue: Sendable {
     var waitingCount: Int { waiting.count }
     var latestCount: Int { latest.count }
     var inFlightCount: Int { inFlight.count }
-    var nextDeadline: MonotonicInstant? { deadlines.first?.at }
+
+    /// The message that has waited longest for its acknowledgement. It has arrived whole if a later one is acknowledged.
+    var oldestInFlight: (number: UInt64, hasArrived: Bool)? {
+        inFlight.values.map(\.number).min().map { ($0, $0 < lastAcknowledged) }
+    }
 
     mutating func makeTicket() -> Ticket {
         nextTicket += 1
@@ -97,7 +98,7 @@ struct PublishQueue: Sendable {
 
     /// Adds a publish; `false` if the queue is full.
     mutating func add(
-        _ ticket: Ticket, topic: String, payload: [UInt8], retain: Bool, now: MonotonicInstant
+        _ ticket: Ticket, topic: String, payload: [UInt8], retain: Bool
     ) -> Bool {
         guard open.count < limits.queued + limits.window, waiting.count < limits.queued,
             waitingBytes + payload.count <= limits.queuedBytes.rawValue
@@ -105,7 +106,6 @@ struct PublishQueue: Sendable {
         waiting.append(Item(topic: topic, payload: payload, retain: retain, ticket: ticket))
         waitingBytes += payload.count
         open.insert(ticket)
-        deadlines.append(Deadline(ticket: ticket, at: now.advanced(by: limits.timeout)))
         return true
     }
 
@@ -144,47 +144,32 @@ struct PublishQueue: Sendable {
     }
 
     mutating func sent(_ item: Item, messageID: Int32) {
-        inFlight[messageID] = item
+        lastSent += 1
+        inFlight[messageID] = (lastSent, item)
     }
 
     /// Handles the broker's acknowledgement. Returns the ticket of the caller, if it still waits.
     mutating func acknowledged(messageID: Int32) -> Ticket? {
-        guard let ticket = inFlight.removeValue(forKey: messageID)?.ticket else { return nil }
+        guard let (number, item) = inFlight.removeValue(forKey: messageID) else { return nil }
+        lastAcknowledged = max(lastAcknowledged, number)
+        guard let ticket = item.ticket else { return nil }
         return answered(ticket) ? ticket : nil
     }
 
     /// Closes a ticket; `false` if it was closed already.
-    mutating func answered(_ ticket: Ticket) -> Bool {
-        defer { trimDeadlines() }
-        return open.remove(ticket) != nil
-    }
-
-    /// Closes and returns the tickets that timed out.
-    mutating func expired(now: MonotonicInstant) -> [Ticket] {
-        var result: [Ticket] = []
-        while let head = deadlines.first, head.at <= now {
-            _ = deadlines.popFirst()
-            if open.remove(head.ticket) != nil { result.append(head.ticket) }
-        }
-        return result
-    }
+    mutating func answered(_ ticket: Ticket) -> Bool { open.remove(ticket) != nil }
 
     /// Handles a lost connection: closes and returns all tickets. Latest values that were not acknowledged are queued
     /// again, unless there is a newer one.
     mutating func disconnected() -> [Ticket] {
-        for (_, item) in inFlight.sorted(by: { $0.key < $1.key }) where item.ticket == nil {
+        for (_, item) in inFlight.values.sorted(by: { $0.number < $1.number }) where item.ticket == nil {
             if latest[item.topic] == nil { offer(topic: item.topic, payload: item.payload, expiry: item.expiry) }
         }
         inFlight = [:]
         waiting = FirstInFirstOut()
         waitingBytes = 0
-        deadlines = FirstInFirstOut()
         defer { open = [] }
         return open.sorted { $0.number < $1.number }
-    }
-
-    private mutating func trimDeadlines() {
-        while let head = deadlines.first, !open.contains(head.ticket) { _ = deadlines.popFirst() }
     }
 }
 

@@ -1,3 +1,4 @@
+import CCovey
 import CMosquitto
 import Devices
 import Environment
@@ -5,6 +6,7 @@ import Glibc
 import Model
 import Synchronization
 import Threads
+import Uploads
 
 /// The part of a ``PublishLink`` that runs on its thread. All members belong to this thread.
 final class PublishSession: ConnectionOwner {
@@ -19,6 +21,8 @@ final class PublishSession: ConnectionOwner {
     /// Id of the offline message whose acknowledgement a stop waits for.
     private var offlineMessageID: Int32?
     private var will: Connection.Will?
+    /// Of the oldest message without an acknowledgement.
+    private var awaited: (number: UInt64, since: MonotonicInstant, watch: ProgressWatch)?
     private let listener: PublishLink.Listener?
     /// The filters that the broker has not answered yet, by packet id.
     private var subscribing: [Int32: String] = [:]
@@ -106,7 +110,9 @@ final class PublishSession: ConnectionOwner {
             }
             pump(connection)
             if connection.wantsWrite { try connection.write() }
-            try turn(connection, until: expire())
+            let tickedAt = lastTick
+            try turn(connection, until: monotonicNow().advanced(by: .seconds(1)))
+            if lastTick != tickedAt { try checkProgress(connection) }
         }
     }
 
@@ -153,16 +159,27 @@ final class PublishSession: ConnectionOwner {
         }
     }
 
-    /// Ends publishes that timed out. Returns the next deadline.
-    private func expire() -> MonotonicInstant {
+    /// Ends a connection that carries nothing any more. With a long keep-alive it would seem open for many minutes.
+    private func checkProgress(_ connection: Connection) throws(LinkEnd) {
         let now = monotonicNow()
-        let (late, next) = link.shared.withLock { shared in
-            let late = shared.queue.expired(now: now)
-            shared.status.timedOut += UInt64(late.count)
-            return (late, shared.queue.nextDeadline)
+        let (oldest, timeout) = link.shared.withLock { ($0.queue.oldestInFlight, $0.queue.limits.timeout) }
+        guard let oldest else { return }
+        var current =
+            awaited.flatMap { $0.number == oldest.number ? $0 : nil } ?? (number: oldest.number, since: now, watch: ProgressWatch(timeout))
+        let bytes = oldest.hasArrived ? nil : covey_socket_progress(connection.socket)
+        let isOver = current.watch.isOver(after: current.since.duration(to: now), bytes: bytes)
+        awaited = current
+        guard isOver else { return }
+        let failure = LinkFailure(.timeout, "no acknowledgement came within \(timeout.patience.text)")
+        let tickets = link.shared.withLock { shared in
+            shared.unavailableReason = failure.message
+            let tickets = shared.queue.disconnected()
+            shared.status.timedOut += UInt64(tickets.count)
+            return tickets
         }
-        link.answer(late, .timedOut)
-        return next ?? now.advanced(by: .seconds(1))
+        link.answer(tickets, .timedOut)
+        covey_discard_on_close(connection.socket)
+        throw .failure(failure)
     }
 
     private func wait(after failure: LinkFailure, connectedAt: MonotonicInstant?) {

@@ -5,6 +5,7 @@ import Gateway
 import GatewayAPI
 import GatewayPeers
 import GatewaySite
+import HTTPClient
 import Model
 import RingLog
 import Settings
@@ -57,6 +58,9 @@ struct CheckCommand: ParsableCommand {
             } else {
                 try output.line("\(config): no faults")
                 for sentence in configuration.advice + configuration.installationAdvice { try output.line(sentence) }
+                for condition in configuration.expiringCertificates(at: wallNow()) {
+                    try output.line(printable(condition.text))
+                }
                 for line in Self.capacity(configuration.storage.ringSize) + configuration.trafficEstimates {
                     try output.line(line)
                 }

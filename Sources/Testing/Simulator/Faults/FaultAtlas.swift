@@ -35,7 +35,7 @@ enum FaultAtlas {
         case .poison, .readOnlyDisk, .fullDisk, .lyingSync, .bitRot, .misdirectedWrite, .unreadableSectors, .wipedDisk,
             .oldImage, .clonedCard, .massRestart, .smallMTU:
             4
-        case .sinkRetention, .sinkOrder, .sinkLimits: 8
+        case .sinkRetention, .sinkOrder, .sinkLimits, .slowUplink, .forgottenConnection: 8
         case .rejectNew, .downsample: 12
         default: 3
         }
@@ -88,7 +88,7 @@ enum FaultAtlas {
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
             .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
-            .stamps, .sharedQueueLimit:
+            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection:
             nil
         }
     }

@@ -25,6 +25,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case sinkRetention, sinkOrder, sinkLimits
     // That broker has Covey's plugin, which is no fault. Only then does it restart, return to a snapshot or drop messages, and do gateways stay away for long.
     case stamps, sharedBrokerRestart, sharedQueueLimit, longAbsence
+    // The way to all sinks has little bandwidth, or its router forgets idle connections.
+    case slowUplink, forgottenConnection
 
     /// The name on the command line and in the coverage table.
     package var name: String { "\(self)" }

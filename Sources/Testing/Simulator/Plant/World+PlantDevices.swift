@@ -128,16 +128,17 @@ extension World {
         let ticket = notifier.rawValue
         guard process.duties.holds(notifier), process.deliveries[ticket] == nil,
             process.retries[notifier]?.at ?? 0 <= time,
-            let (id, notification) = process.engine.nextNotification(for: notifier)
+            let delivery = process.engine.nextDelivery(for: notifier, at: stamp(gateway))
         else { return }
-        process.deliveries[ticket] = (notifier, id, notification.members)
-        step(gateway, rules: .sending(id, ticket: ticket))
+        process.deliveries[ticket] = (notifier, delivery)
+        step(gateway, rules: .sending(delivery, ticket: ticket))
     }
 
     func deliver(_ ticket: UInt64, from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
-        guard let (notifier, id, members) = process.deliveries.removeValue(forKey: ticket) else { return }
+        guard let (notifier, delivery) = process.deliveries.removeValue(forKey: ticket) else { return }
+        let members = delivery.members
         guard reachesReceiver(for: notifier, from: gateway, site) else {
-            if site.bug == .finishedWithoutDelivery { step(gateway, rules: .finished(id)) }
+            if site.bug == .finishedWithoutDelivery { step(gateway, rules: .finished(delivery, isDelivered: true)) }
             let failures = process.retries[notifier]?.failures ?? 0
             process.retries[notifier] = (failures + 1, time + min(1 << min(failures, 8), 60) * SimulatedTime.second)
             return
@@ -148,7 +149,7 @@ extension World {
         if let sighting = Sighting(notification: members, boards: gateways.map { "g\($0.index)" }) {
             site.see(sighting)
         }
-        step(gateway, rules: .finished(id))
+        step(gateway, rules: .finished(delivery, isDelivered: true))
     }
 
     private func reachesReceiver(for duty: DutyID, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {

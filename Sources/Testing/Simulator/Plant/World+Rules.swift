@@ -38,7 +38,7 @@ final class RuleProcess {
     var drain: Bool?
     var failedPolls: [PlantDevice: Int] = [:]
     /// The notifications that wait for the engine's answer, by ticket.
-    var deliveries: [UInt64: (notifier: DutyID, id: RuleLedger.EntryID, members: [String: String])] = [:]
+    var deliveries: [UInt64: (notifier: DutyID, delivery: Delivery)] = [:]
     /// For each notifier that has failed: how often, and when it tries again.
     var retries: [DutyID: (failures: Int, at: Int64)] = [:]
 

@@ -51,7 +51,7 @@ extension World {
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
             .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
-            .stamps, .sharedQueueLimit:
+            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection:
             return
         case .brokenConnection, .brokerCrash, .brokerSetBack: disturbBroker(kind, of: victim)
         case .routeChange: changeRoutes(of: victim)

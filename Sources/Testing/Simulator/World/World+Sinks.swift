@@ -28,9 +28,22 @@ extension World {
                 .unreadable(sink: sink, request.id, request.log, missing: result.gaps, damage: result.damage))
         }
         checkRead(request, readings, of: gateway)
-        let health = gateway.reaches[sink] && !(sink == 0 && isInFirstOutage) ? sinks[sink].health : .gone
+        var health = gateway.reaches[sink] && !(sink == 0 && isInFirstOutage) ? sinks[sink].health : .gone
         let isSlow = health == .late || health == .storesAndTimesOut
         var delay = isSlow ? streams.sinks.draw(5000, 30_000) : streams.sinks.draw(1, 300)
+        if !isHealed, health != .gone, scenario.faults.contains(.forgottenConnection),
+            uplink.hasForgotten(gateway: gateway.index, sink: sink, at: time)
+        {
+            countFault(.forgottenConnection)
+            health = .gone
+            delay = RequestTimeout.standard.patience.nanoseconds / SimulatedTime.millisecond
+        }
+        if !isHealed, health != .gone, scenario.faults.contains(.slowUplink) {
+            countFault(.slowUplink)
+            // 20 kbit/s carry 20 readings of JSON in a second.
+            let rate = 20 * Int64(1 + scenario.seed % 8)
+            delay += uplink.carry(readings: count, perSecond: rate, at: time) / SimulatedTime.millisecond
+        }
         if has(.slowSurvivor), gateways.contains(where: \.isGone) { delay = 50_000 }
         var shipment = Shipment(
             gateway: gateway.index, run: gateway.run, sink: sink, request: request, readings: readings, health: health

@@ -28,6 +28,7 @@ package final class World {
 
     var gateways: [SimulatedGateway] = []
     var sinks: [SharedSink]
+    var uplink = Uplink()
     var network: Network
     /// `nil` unless the gateways read a common broker.
     var site: SharedSite?

@@ -2,6 +2,7 @@ import Devices
 import MQTTLink
 import TestKit
 import Testing
+import Uploads
 
 @Suite struct PublishTests {
     private static let presence = PublishLink.Presence(
@@ -72,7 +73,7 @@ import Testing
     func failures() async throws {
         let broker = FakeBroker()
         var limits = PublishLimits()
-        limits.timeout = .milliseconds(100)
+        limits.timeout = .withoutProgress(.milliseconds(100))
         let running = RunningPublisher(.test(port: broker.port), limits: limits)
         if case .disconnected = await running.link.publish(topic: "t", payload: []) {
         } else {
@@ -81,10 +82,11 @@ import Testing
         let connection = await accept(broker)
         await running.events.waitForConnection()
         #expect(await running.link.publish(topic: "t", payload: []) == .timedOut)
+        let replacement = await accept(broker, number: 2)
         try await running.stop()
 
         let patient = RunningPublisher(.test(port: broker.port))
-        let second = await accept(broker, number: 2)
+        let second = await accept(broker, number: 3)
         await patient.events.waitForConnection()
         let lost = Task { await patient.link.publish(topic: "t", payload: []) }
         let cancelled = Task { await patient.link.publish(topic: "t", payload: []) }
@@ -95,6 +97,7 @@ import Testing
         #expect(await lost.value == .disconnected("the broker closed the connection"))
         try await patient.stop()
         connection.cut()
+        replacement.cut()
     }
 
     @Test(

@@ -1,0 +1,92 @@
+import Model
+
+/// Makes one message for people of several notifications, with the times that they need to understand it.
+///
+///     farm: ALARM frost: air/t is 1 °C, below 2 (at 03:10)
+///     farm: cleared door: shed/contact is 0 (it began 20 times from 03:10 to 04:12)
+///     farm: 2 earlier events: cleared frost: air/t is 5 °C (active from 03:10 to 03:40); fault ended: … (at 03:55)
+struct Digest {
+    typealias Topic = NotificationQueue.Topic
+    typealias Item = NotificationQueue.Item
+
+    /// A message that is older says when it was made.
+    private static let lateness = Duration.seconds(120)
+    private static let listedEvents = 8
+
+    let zone: TimeZoneRules
+    let siteTime: Stamp
+
+    /// Returns the notifications that the message covers. It concerns the first topic, or all if they are late.
+    ///
+    /// - Parameter topics: At least one. Several must all be past.
+    func message(about topics: [Topic]) -> (items: [Item], members: [String: String]) {
+        let isBacklog = topics.count > 1 && topics.contains { $0.first.age > Self.lateness }
+        // People still take an alarm for active whose end is the first that waits.
+        let ends = topics.filter { $0.subject != .history && !$0.first.content.saysActive }
+        let others = topics.filter { topic in !ends.contains { $0.subject == topic.subject } }
+        let covered = isBacklog ? ends + others : [topics[0]]
+        let items = covered.flatMap(\.items)
+        let lines = covered.flatMap { self.lines(about: $0, isDated: isBacklog) }
+        var members = (covered[0].current.last ?? covered[0].last).content.members
+        let more = lines.count > Self.listedEvents ? "; and \(lines.count - Self.listedEvents) more" : ""
+        var text = lines.prefix(Self.listedEvents).joined(separator: "; ") + more
+        if isBacklog {
+            text = "\(lines.count) earlier events: " + text
+            members = members.filter { ["gateway", "site", "time", "id"].contains($0.key) }
+            members.merge(["alarm": "(summary)", "series": "", "state": "history", "severity": "info"]) { $1 }
+        }
+        if items.count > 1 { members["id"] = "\(members["id"] ?? "")-\(items.count)" }
+        members["text"] = Self.prefix(of: items[0]) + text
+        return (items, members)
+    }
+
+    private func lines(about topic: Topic, isDated: Bool) -> [String] {
+        switch topic.subject {
+        case .alarm: return [line(topic.last, remark: remark(about: topic, isDated: isDated))]
+        case .history: return topic.items.reversed().map { line($0, remark: nil) }
+        case .faults:
+            let current = topic.current
+            let past = topic.items.reversed().filter { item in !current.contains { $0.id == item.id } }
+            return (current + past).map { line($0, remark: date(of: $0, isNeeded: isDated || topic.items.count > 1)) }
+        }
+    }
+
+    private func remark(about topic: Topic, isDated: Bool) -> String? {
+        let beginnings = topic.items.count { $0.content.saysActive && !$0.content.isReminder }
+        let last = topic.last.content
+        let span = "from \(time(of: topic.first)) to \(time(of: topic.last))"
+        if beginnings > 1 { return "it began \(beginnings) times \(span)" }
+        if beginnings == 1, !last.saysActive {
+            return topic.first.content.saysActive ? "active \(span)" : "it began once more \(span)"
+        }
+        if last.isFlapping, last.saysActive, topic.last.age <= Self.lateness {
+            return "it keeps changing; its end is told after \(NotificationQueue.calmTime.text) of calm"
+        }
+        return date(of: topic.last, isNeeded: isDated)
+    }
+
+    private func date(of item: Item, isNeeded: Bool) -> String? {
+        guard isNeeded || item.age > Self.lateness else { return nil }
+        return (siteTime.isTrusted ? "at " : "") + time(of: item)
+    }
+
+    /// `03:10`, with the date if that was on another day. `12 min ago` without a trusted clock.
+    private func time(of item: Item) -> String {
+        guard siteTime.isTrusted else { return "\(item.age.wholeUnits.text) ago" }
+        func local(_ time: Milliseconds) -> String {
+            Milliseconds(time.rawValue + Int64(zone.offset(at: time.rawValue / 1000)) * 1000).iso8601
+        }
+        let text = local(siteTime.wall.earlier(by: item.age))
+        let clock = String(text.dropFirst(11).prefix(5))
+        return text.prefix(10) == local(siteTime.wall).prefix(10) ? clock : "\(text.prefix(10)) \(clock)"
+    }
+
+    private func line(_ item: Item, remark: String?) -> String {
+        (item.content.members["text"] ?? "").trimmingPrefix(Self.prefix(of: item)) + (remark.map { " (\($0))" } ?? "")
+    }
+
+    /// The sender, with which each text begins.
+    private static func prefix(of item: Item) -> String {
+        "\(item.content.members["site"] ?? item.content.members["gateway"] ?? ""): "
+    }
+}

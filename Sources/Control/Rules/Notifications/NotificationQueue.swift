@@ -1,0 +1,145 @@
+import Duties
+import Model
+
+/// One message of a notifier, for one or more notifications.
+package struct Delivery: Sendable {
+    package let ids: [RuleLedger.EntryID]
+    package let members: [String: String]
+    /// `true` if it concerns a critical alarm that is active.
+    package let isCritical: Bool
+
+    /// It is the same in all attempts.
+    package var id: String { members["id"] ?? "" }
+}
+
+/// The notifications that wait for one notifier, by urgency. Those about one alarm keep their order.
+///
+/// | order | notifications about |
+/// |---|---|
+/// | first | active alarms, by their severity. Faults that last count as warnings |
+/// | then | what has ended, and history |
+///
+/// | they wait | until |
+/// |---|---|
+/// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile |
+/// | the copies of a fallback | its primary has had its time |
+/// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve |
+struct NotificationQueue {
+    typealias Item = (id: RuleLedger.EntryID, content: SiteNotification, age: Duration)
+
+    /// The notifications about one alarm, or all about faults, or all history. The oldest is first, and there is at least one.
+    struct Topic {
+        enum Subject: Hashable {
+            case alarm(AlarmKey)
+            case faults
+            case history
+        }
+
+        let subject: Subject
+        var items: [Item]
+
+        var first: Item { items[0] }
+        var last: Item { items[items.count - 1] }
+
+        /// Those that say what is active now.
+        var current: [Item] {
+            guard subject == .faults else { return last.content.saysActive ? [last] : [] }
+            return items.indices.filter { place in
+                let later = items[(place + 1)...].flatMap(\.content.faults)
+                let content = items[place].content
+                return content.saysActive
+                    && (content.faults.isEmpty || content.faults.contains { !later.contains(where: $0.isSame) })
+            }.map { items[$0] }
+        }
+
+        fileprivate var urgency: Urgency {
+            guard let item = current.first else { return .past }
+            switch AlarmRule(members: item.content.members).severity {
+            case .critical: return .critical
+            case .warning: return .warning
+            case .info: return .info
+            }
+        }
+    }
+
+    fileprivate enum Urgency: Comparable {
+        case critical, warning, info, past
+    }
+
+    static let calmTime = Duration.seconds(300)
+    private static let longestHold = Duration.seconds(3600)
+    /// ``Outbox`` would drop some soon.
+    private static let mostHeld = 200
+
+    private let policy: NotifierPolicy
+    private let siteTime: Stamp
+    /// Those that are due, the most urgent first.
+    private let topics: [(topic: Topic, urgency: Urgency)]
+    /// The messages within the period of the budget.
+    private let used: Int
+
+    init(
+        _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, age: (RuleLedger.Entry) -> Duration
+    ) {
+        let policy = rules.notifiers.first { $0.duty == notifier }?.policy ?? NotifierPolicy()
+        var all: [Topic] = []
+        var places: [Topic.Subject: Int] = [:]
+        for item in index.pending where item.content.notifier == notifier && !Outbox.isOvertaken(item, index) {
+            let isFault = item.content.members["alarm"] == FaultMachine.name
+            let subject = item.content.alarm.map(Topic.Subject.alarm) ?? (isFault ? .faults : .history)
+            if places[subject] == nil {
+                places[subject] = all.count
+                all.append(Topic(subject: subject, items: []))
+            }
+            all[places[subject] ?? 0].items.append((item.entry.id, item.content, age(item.entry)))
+        }
+        self.policy = policy
+        self.siteTime = siteTime
+        // A program gets each event of a long series, and that must not delay a single one.
+        func place(_ entry: (topic: Topic, urgency: Urgency)) -> (Urgency, Int) {
+            (entry.urgency, !policy.summarizes && entry.topic.items.count > 2 ? 1 : 0)
+        }
+        topics = all.filter { Self.isDue($0, policy) }.map { (topic: $0, urgency: $0.urgency) }.sorted {
+            place($0) < place($1)
+        }
+        used =
+            policy.budget.map { budget in
+                index.sent.count {
+                    $0.content.notifier == notifier && $0.content.isTally && age($0.entry) < budget.period
+                }
+            } ?? 0
+    }
+
+    private static func isDue(_ topic: Topic, _ policy: NotifierPolicy) -> Bool {
+        let delay = topic.items.allSatisfy { $0.content.primary != nil } ? policy.fallback?.delay ?? .zero : .zero
+        guard topic.first.content.isFlapping, !topic.first.content.saysActive, topic.items.count < mostHeld else {
+            return topic.first.age >= delay
+        }
+        return topic.last.age >= calmTime + delay || topic.first.age >= longestHold + delay
+    }
+
+    private func isWithinBudget(_ urgency: Urgency) -> Bool {
+        policy.budget.map { used < $0.messages - (urgency == .critical ? 0 : $0.reserve) } ?? true
+    }
+
+    /// The notifications that would be sent but for the budget.
+    var overBudget: Int { topics.filter { !isWithinBudget($0.urgency) }.reduce(0) { $0 + $1.topic.items.count } }
+
+    /// - Parameter postponed: The ids of messages that must not delay the others.
+    func next(except postponed: Set<String>) -> Delivery? {
+        let allowed = topics.filter { isWithinBudget($0.urgency) }
+        for (place, (topic, urgency)) in allowed.enumerated() {
+            var items = [topic.first]
+            var members = topic.first.content.members
+            if let zone = policy.readerZone {
+                // All that follow are past too.
+                let covered = urgency == .past ? allowed[place...].map(\.topic) : [topic]
+                (items, members) = Digest(zone: zone, siteTime: siteTime).message(about: covered)
+            }
+            members[SiteNotification.flappingKey] = nil
+            let delivery = Delivery(ids: items.map(\.id), members: members, isCritical: urgency == .critical)
+            if !postponed.contains(delivery.id) { return delivery }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,154 @@
+import Model
+import Rules
+import Testing
+
+@Suite struct UrgencyTests {
+    private static func alarm(_ name: String, _ severity: AlarmRule.Severity) -> AlarmRule {
+        var rule = AlarmRule(name: name, series: "\(name)/t")
+        rule.below = 2
+        rule.severity = severity
+        rule.notify = ["phone"]
+        return rule
+    }
+
+    /// `boss` is the fallback of `phone`.
+    private func site(forPeople: Bool = true, budget: NotifierPolicy.Budget? = nil, isSite: Bool = true) -> LoneRules {
+        var site = LoneRules(
+            alarms: [Self.alarm("door", .info), Self.alarm("tank", .warning), Self.alarm("air", .critical)],
+            isSite: isSite)
+        site.reload { rules in
+            rules.notifiers[0].policy.readerZone = forPeople ? TimeZoneRules(name: "+02:00", offset: 7200) : nil
+            rules.notifiers[0].policy.budget = budget
+            rules.notifiers[1].policy.readerZone = .utc
+            rules.notifiers[1].policy.fallback = NotifierPolicy.Fallback(for: "phone", delay: .seconds(60))
+        }
+        return site
+    }
+
+    private func flap(_ site: inout LoneRules, times: Int, delivering: Bool = false) -> [String] {
+        (0..<times * 2).flatMap { turn in
+            site.run(5, ["door": Double(turn % 2 * 5)])
+            return delivering ? texts(&site) : []
+        }
+    }
+
+    private func texts(_ site: inout LoneRules, _ notifier: String = "phone") -> [String] {
+        site.messages(notifier).compactMap { $0["text"] }
+    }
+
+    @Test func `after an outage the frost goes first, and what has flapped is one message`() {
+        var site = site()
+        _ = flap(&site, times: 60)
+        site.run(1, ["tank": 0, "air": 0])
+        #expect(
+            texts(&site) == [
+                "north: ALARM air: air/t is 0 °C, below 2", "north: ALARM tank: tank/t is 0 °C, below 2",
+                "north: cleared door: door/t is 5 °C (it began 60 times from 02:00 to 02:09)",
+            ])
+    }
+
+    @Test func `a program gets the frost first, and then each event in its order`() {
+        var site = site(forPeople: false)
+        _ = flap(&site, times: 60)
+        site.run(1, ["air": 0])
+        let messages = site.messages()
+        #expect(messages.first?["alarm"] == "air" && messages.allSatisfy { $0["flapping"] == nil })
+        #expect(messages.dropFirst().map { $0["state"] } == (0..<120).map { $0 % 2 == 0 ? "active" : "cleared" })
+    }
+
+    @Test func `late events have their times, and those that have ended are one message`() {
+        var site = site()
+        site.run(120, ["tank": 0, "door": 0, "air": 0])
+        site.run(600, ["tank": 5, "door": 5])
+        #expect(
+            texts(&site) == [
+                "north: ALARM air: air/t is 0 °C, below 2 (at 02:00)",
+                "north: 2 earlier events: cleared tank: tank/t is 5 °C (active from 02:00 to 02:02); "
+                    + "cleared door: door/t is 5 °C (active from 02:00 to 02:02)",
+            ])
+        site.run(5, ["air": 0])
+        #expect(texts(&site).isEmpty)
+    }
+
+    @Test func `an alarm that flaps counts as active until it is calm`() {
+        var site = site()
+        let early = flap(&site, times: 20, delivering: true)
+        #expect(early.count == 5 && early.last?.hasSuffix("its end is told after 5 min of calm)") == true)
+        site.run(290, ["door": 5])
+        #expect(texts(&site).isEmpty)
+        site.run(10, ["door": 5])
+        #expect(texts(&site, "boss").isEmpty)
+        #expect(texts(&site) == ["north: cleared door: door/t is 5 °C (it began 17 times from 02:00 to 02:03)"])
+        site.run(100, ["door": 5])
+        #expect(texts(&site, "boss").isEmpty)
+    }
+
+    @Test func `the reserve of a budget is for critical alarms, also after a restart`() {
+        var budget = NotifierPolicy.Budget(messages: 3, period: .seconds(3600))
+        budget.reserve = 1
+        var site = site(budget: budget)
+        #expect(flap(&site, times: 2, delivering: true).count == 2)
+        site.restart()
+        site.run(5, ["tank": 0, "air": 0])
+        #expect(texts(&site) == ["north: ALARM air: air/t is 0 °C, below 2"])
+        #expect(site.conditions == ["notifier-budget-used"])
+        site.run(3600, ["tank": 0, "air": 0])
+        #expect(site.messages().map { $0["alarm"] } == ["tank", "door"])
+        site.run(1, ["tank": 0, "air": 0])
+        #expect(site.conditions.isEmpty)
+    }
+
+    @Test(arguments: [false, true]) func `a fallback gets only what is not delivered, and the end of that`(isSite: Bool)
+    {
+        var site = site(isSite: isSite)
+        site.run(5, ["tank": 0])
+        #expect(texts(&site).count == 1)
+        site.run(55, ["air": 0])
+        #expect(texts(&site, "boss").isEmpty)
+        site.run(10, ["air": 0])
+        #expect(
+            site.messages("boss").map { [$0["alarm"], $0["state"], $0["fallback_for"]] } == [
+                ["air", "active", "phone"]
+            ])
+        site.run(5, ["air": 0])
+        #expect(site.states() == ["active"] && texts(&site, "boss").isEmpty)
+        site.run(5, ["air": 5, "tank": 5])
+        #expect(site.states() == ["cleared", "cleared"])
+        site.run(60, ["air": 5])
+        #expect(site.messages("boss").map { [$0["alarm"], $0["state"]] } == [["air", "cleared"]])
+        site.run(5, ["air": 0])
+        #expect(site.states() == ["active"])
+        site.run(100, ["air": 0])
+        #expect(texts(&site, "boss").isEmpty)
+    }
+
+    @Test func `a new critical alarm ends the pause after a failure, but not one that the receiver has asked for`()
+        throws
+    {
+        var site = site()
+        var schedule = RetrySchedule()
+        func next() throws -> Delivery {
+            try #require(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp))
+        }
+        site.run(1, ["tank": 0])
+        for _ in 0..<10 { schedule.failed(try next(), retryAfter: .seconds(5), now: .zero) }
+        #expect(try !schedule.permits(next(), now: .seconds(59)))
+        site.run(1, ["air": 0])
+        #expect(try !schedule.permits(next(), now: .seconds(4)) && schedule.permits(next(), now: .seconds(5)))
+        schedule.failed(try next(), retryAfter: nil, now: .seconds(5))
+        #expect(try !schedule.permits(next(), now: .seconds(6)))
+    }
+
+    @Test func `a message that one recipient lacks lets others pass, and is given up after an hour`() throws {
+        var site = site()
+        var schedule = RetrySchedule()
+        site.run(1, ["tank": 0, "air": 0])
+        let first = try #require(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp))
+        let results = [0, 3599, 3600].map { schedule.deliveredPartly(first, now: .seconds($0)) }
+        #expect(results == [true, true, false])
+        _ = schedule.deliveredPartly(first, now: .zero)
+        let second = site.machine.nextDelivery(
+            for: LoneRules.duty("phone"), except: schedule.postponed(now: .zero), at: site.stamp)
+        #expect(second?.members["alarm"] == "tank")
+    }
+}
