@@ -48,7 +48,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     python3-jsonschema python3-aiosmtpd keepalived modemmanager shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
+.PHONY: slow-link many-sites stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
@@ -71,6 +71,8 @@ help:
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
 	@echo "make stamp-events  restarts, kills, power cuts and a partition on a broker with stamps: SHARE=0.1 of a processor (root)"
+	@echo "make slow-link  each sink at 20 kbit/s for ten minutes, beside the program EARLIER if that is given (root)"
+	@echo "make many-sites  forty sites at one broker and one PostgreSQL (root)"
 	@echo "make modbus-soak  an hour on a Modbus line with late, damaged and missing answers"
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make test-statistics  compares averages and consumption with Home Assistant's; needs micromamba"
@@ -243,6 +245,13 @@ sim-plant: setup-build
 SHARE ?= 1
 stamp-events: release setup-test
 	$(SUDO) env PYTHONPATH="$(PYTHONPATH)" Tests/Runner/isolate.sh python3 -Bu Tests/Scripts/Tools/stamp_events.py $(BUILD)/covey $(SHARE)
+
+# Each sink behind a link of 20 kbit/s and 600 ms, for ten minutes. EARLIER may be another program, which runs beside it.
+slow-link: test-program lab-python
+	$(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/slow_link.py "$(TESTED)/covey" 10 $(EARLIER)
+
+many-sites: test-program lab-python
+	$(SUDO) $(LAB) SITES=40 Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Uploads/many_sites.py "$(TESTED)/covey"
 
 # An hour on a Modbus line with late, damaged and missing answers.
 modbus-soak: test-program lab-python

@@ -291,7 +291,8 @@ addFolder(
         tests(
             "SinksTests",
             [
-                "Catalogue", "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Notifiers", "Settings", "Sinks",
+                "Catalogue", "ConnectorKit", "Decoders", "HTTPClient", "MQTTLink", "Model", "Notifiers", "Settings",
+                "Sinks",
                 "TOMLConfiguration",
                 "TestKit", "Uploads",
             ]),

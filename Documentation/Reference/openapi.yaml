@@ -854,6 +854,8 @@ components:
         resend: { type: [object, 'null'], description: 'The last order: state, sent, refused, missing, reason, last_error' }
         bytes: { type: [integer, 'null'] }
         bytes_per_month: { type: [integer, 'null'] }
+        bytes_this_month: { type: [integer, 'null'], description: Only with a monthly_budget. }
+        request_limit: { type: integer, description: The most readings in the next request. }
     Peer:
       type: object
       required: [name, node, address, state, since_s, protocol]

@@ -45,4 +45,12 @@ package struct ResendOrder: Hashable, Sendable {
     package let globs: [Glob]
     /// `true` if the refused readings are given up instead.
     package let discards: Bool
+
+    package init(upload: String, since: Milliseconds?, until: Milliseconds?, globs: [Glob], discards: Bool) {
+        self.upload = upload
+        self.since = since
+        self.until = until
+        self.globs = globs
+        self.discards = discards
+    }
 }

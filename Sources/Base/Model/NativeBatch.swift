@@ -35,6 +35,7 @@ package struct NativeBatch: Sendable {
     package var repetition: UInt32?
     /// The name of the site, and the devices of this batch whose series carry it; `nil` without `[site] name`.
     package var site: (name: String, devices: Set<DeviceID>)?
+    package var tags = UploadTags()
 
     package init(node: NodeID, gateway: String, log: LogID, base: Offset, items: [Item]) {
         self.node = node
@@ -96,6 +97,7 @@ package struct NativeBatch: Sendable {
         writer.integer(base.rawValue)
         writer.key("count")
         writer.integer(items.count)
+        tags.write(to: &writer)
     }
 }
 

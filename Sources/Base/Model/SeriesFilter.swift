@@ -15,7 +15,7 @@ package struct SeriesFilter: Hashable, Sendable {
     package var includesAll: Bool { only.isEmpty && except.isEmpty && windows.isEmpty }
 
     package func includes(_ series: Series) -> Bool {
-        guard series.isUploadWindow else { return (windows.isEmpty || series.device == .alarms) && selects(series) }
+        guard series.isUploadWindow else { return (windows.isEmpty || series.device.isReport) && selects(series) }
         guard let ending = windows.first(where: series.metric.hasSuffix) else { return false }
         let metric = series.asUploaded.metric.dropLast(ending.count)
         return selects(Series(device: series.device, metric: String(metric)))

@@ -84,7 +84,9 @@ extension GatewayConfiguration {
     /// Adopts the elements, and runs the checks that need all sections.
     mutating func adopt(_ elements: Elements, _ findings: Findings) {
         site = elements.site?.value
-        brokers = elements.brokers.map(\.value)
+        brokers = elements.brokers.map { [backendName, gateway] in
+            $0.value.shared(by: backendName, gateway: gateway.name)
+        }
         devices = elements.devices.map(\.value)
         uploads = elements.uploads.map(\.value)
         buckets = elements.buckets.map(\.value)

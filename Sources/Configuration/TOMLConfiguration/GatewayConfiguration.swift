@@ -86,7 +86,7 @@ extension GatewayConfiguration {
     /// `true` if the gateway uses the topics of shared state and commands at this broker.
     package func hasControlTopics(at broker: BrokerConfiguration) -> Bool {
         broker.control
-            ?? (broker.publish
+            ?? (broker.publish && (broker.siteName == nil || !sources(at: broker.name).isEmpty)
                 && (broker.siteAddress != nil || !buckets.isEmpty || devices.contains(where: \.acceptsCommands)))
     }
 

@@ -96,5 +96,5 @@ package final class CloudLink: Sendable {
 
 extension SinkContext {
     /// A probe has its own, so that it does not end the connection of the running gateway.
-    package var cloudClientID: String { "covey-\(gateway)" + (probeLimit == nil ? "" : "-doctor") }
+    package var cloudClientID: String { "covey-\(clientName)" + (probeLimit == nil ? "" : "-doctor") }
 }

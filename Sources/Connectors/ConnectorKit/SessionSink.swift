@@ -31,6 +31,8 @@ package struct SessionContext: Sendable {
     }
 
     package let gateway: String
+    /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
+    package var publicName: String
 
     package let broker: BrokerSettings
     package let events: @Sendable (LinkEvent) -> Void
@@ -47,6 +49,7 @@ package struct SessionContext: Sendable {
         traits: Traits = Traits(), silent: @escaping Silent = { _, _ in [] }, latest: @escaping Latest
     ) {
         self.gateway = gateway
+        publicName = gateway
         self.broker = broker
         self.events = events
         self.now = now

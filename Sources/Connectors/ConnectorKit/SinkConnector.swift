@@ -13,6 +13,8 @@ package protocol SinkConnector: Connector {
     var brokerUse: BrokerUse? { get }
     /// What its requests cost on a network; `nil` if that is not known, or if it needs none.
     var cost: TrafficCost? { get }
+    /// `false` if its format has no place for the tags of a batch.
+    var takesTags: Bool { get }
     /// `true` if a reload makes the sink anew although its settings are the same, as their files may have changed.
     var isRemadeByReload: Bool { get }
 
@@ -31,6 +33,7 @@ extension SinkConnector {
     package static var defaults: UploadDefaults { UploadDefaults() }
     package var brokerUse: BrokerUse? { nil }
     package var cost: TrafficCost? { nil }
+    package var takesTags: Bool { sessionBroker == nil }
     package var isRemadeByReload: Bool { sessionBroker == nil }
 
     /// The broker to which the sink has a connection of its own, if any.
@@ -84,6 +87,8 @@ package struct SinkContext: Sendable {
     package let transport: HTTPTransport
     /// The name of this gateway.
     package var gateway = ""
+    /// The name of the site, if it shares its backend with others.
+    package var site: String?
     /// Counts the bytes of the upload.
     package var meter = TrafficMeter()
     package var memory = NotifierMemory()
@@ -95,6 +100,9 @@ package struct SinkContext: Sendable {
     package var session: SessionContext?
 
     package init(transport: HTTPTransport) { self.transport = transport }
+
+    /// The name under which this gateway logs in.
+    package var clientName: String { qualifiedName(of: gateway, site: site) }
 
     /// The configured timeout, or the shorter one of a probe.
     package func limited(_ timeout: Duration) -> Duration { min(timeout, probeLimit ?? timeout) }

@@ -20,9 +20,9 @@ package struct LocalTopics: Sendable {
     /// The prefix of all topics that the gateway publishes.
     package static func prefix(_ gateway: String) -> String { "covey/\(gateway.asTopicLevel)/" }
 
-    package static func presence(_ gateway: String) -> PublishLink.Presence {
+    package static func presence(_ gateway: String, root: String = "") -> PublishLink.Presence {
         PublishLink.Presence(
-            topic: prefix(gateway) + "status", online: Array("online".utf8), offline: Array("offline".utf8))
+            root: root, topic: prefix(gateway) + "status", online: Array("online".utf8), offline: Array("offline".utf8))
     }
 
     /// Publishes the newest value of each series. Older ones of the same batch would be overwritten at once.
@@ -39,7 +39,9 @@ package struct LocalTopics: Sendable {
             let topic = topic(of: series, isOfSite: isOfSite)
             let lifetime =
                 isOfSite ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow, at: stamp) : nil
-            for link in links { link.offerLatest(topic: topic, payload: reading.value.plainText, lifetime: lifetime) }
+            for link in links {
+                link.offerLatest(topic: link.topicRoot + topic, payload: reading.value.plainText, lifetime: lifetime)
+            }
         }
     }
 
@@ -51,7 +53,7 @@ package struct LocalTopics: Sendable {
     /// - Parameter topics: `nil` for all.
     package func publish(_ values: [NewestValue], to link: PublishLink, topics: Set<String>?) {
         for value in values {
-            let topic = topic(of: value.reading.series, isOfSite: value.isOfSite)
+            let topic = link.topicRoot + topic(of: value.reading.series, isOfSite: value.isOfSite)
             guard topics?.contains(topic) != false else { continue }
             link.offerLatest(
                 topic: topic, payload: value.reading.value.plainText,

@@ -26,7 +26,7 @@ extension Gateway {
             publishers[name] = nil
         }
         for broker in new.publishingBrokers {
-            if let link = old[broker.name], (link.presence != nil) == broker.publish {
+            if let link = old[broker.name], link.presence == broker.presence(of: new.gateway.name) {
                 if link.replace(new.settings(of: broker, commitWindow: new.storage.commitWindow, publishes: true)) {
                     changed.insert(broker.name)
                 }
@@ -118,8 +118,14 @@ extension PublishLink {
         self.init(
             settings: configuration.settings(
                 of: broker, commitWindow: configuration.storage.commitWindow, publishes: true),
-            presence: broker.publish ? LocalTopics.presence(configuration.gateway.name) : nil,
+            presence: broker.presence(of: configuration.gateway.name),
             seed: .random(in: .min ... .max),
             events: log.linkEvents(broker.name + "/publish"))
+    }
+}
+
+extension BrokerConfiguration {
+    fileprivate func presence(of gateway: String) -> PublishLink.Presence? {
+        publish ? LocalTopics.presence(gateway, root: topicRoot) : nil
     }
 }

@@ -69,6 +69,10 @@ extension Gateway {
             },
             taskChild("catalogue") { [parts] _ in try await CatalogueTask(parts: parts).run() },
             taskChild("windows") { [parts] _ in try await UploadWindows(parts: parts).run() },
+            taskChild("upload-records") { [parts] _ in
+                var task = UploadRecordTask(parts: parts)
+                try await task.run()
+            },
             ChildSpec("discovery") { [parts] context in
                 async let _ = self.followAnnouncements()
                 try await parts.discovery.run(context) { device in

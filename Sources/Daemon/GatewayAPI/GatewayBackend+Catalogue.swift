@@ -21,7 +21,7 @@ extension GatewayBackend {
         let values = context.newestValues(of: core, among: entries, node: parts.node)
         return .json { json in
             json.array { json in
-                for value in values where value.reading.series.device != .alarms {
+                for value in values where !value.reading.series.device.isReport {
                     let series = value.reading.series
                     let isNumber = if case .number = value.reading.value { true } else { false }
                     let board = context.board(of: series.device, storedBy: value.owner)

@@ -10,7 +10,7 @@ import Supervision
 import Uploads
 
 /// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Tells them to the
-/// other gateways, and writes the status line of `systemctl status` if it has changed.
+/// other gateways, reports the health, and writes the status line of `systemctl status` if it has changed.
 package struct StatusLine: Sendable {
     package let backend: GatewayBackend
     package let manager: ServiceManager
@@ -25,6 +25,7 @@ package struct StatusLine: Sendable {
     package func run() async throws {
         let clock = backend.parts.clock
         var written = ""
+        var health = HealthReporter(parts: backend.parts)
         var received = await backend.document().core.ledger.total.received
         while true {
             let began = clock.now
@@ -32,6 +33,7 @@ package struct StatusLine: Sendable {
             let document = await backend.document()
             if document.cluster != nil { await backend.parts.gateway.handle(.conditions(document.publishedConditions)) }
             await backend.parts.rules.report(document.conditions)
+            await health.report(document)
             let total = document.core.ledger.total.received
             let rate = Double(total &- received) / began.duration(to: clock.now).inSeconds
             received = total

@@ -20,16 +20,26 @@ struct BrokerControl: Sendable {
     let orders: ControlService.OrderHandler
     let reject: @Sendable (_ topic: String, _ reason: String) -> Void
 
-    private var commandPrefix: BucketKey { "covey-set/\(gateway)/" }
+    private var commandPrefix: BucketKey { "\(link.topicRoot)covey-set/\(gateway)/" }
+    private var setPrefix: BucketKey { StateTopics.setPrefix(at: link) }
 
     var workers: [ControlService.Worker] { buckets.map { ("state/\($0.bucket.name)/\(broker)", $0.run) } }
+
+    /// - Parameter peers: The other gateways of the cluster.
+    func collision(peers: [String]) -> Condition? {
+        guard let other = buckets.first?.online.subtracting(peers + [gateway]).min() else { return nil }
+        return Condition(
+            .topicsCollide, broker,
+            "broker \(broker) also has gateway \(other.prefix(64)), which is not of this cluster: \(setPrefix)… reaches both"
+        )
+    }
 
     func listen() {
         var filters = Set(actuators.values.flatMap(\.output.topics)).sorted()
         var orders = acceptsOrders ? ["\(commandPrefix)#"] : []
         if !buckets.isEmpty {
-            filters += [StateTopics.presenceFilter] + buckets.map(\.filter)
-            orders.append("\(StateTopics.setPrefix)#")
+            filters += [StateTopics.presenceFilter(at: link)] + buckets.map(\.filter)
+            orders.append("\(setPrefix)#")
         }
         link.listen(
             PublishLink.Listener(
@@ -45,7 +55,7 @@ struct BrokerControl: Sendable {
 
     private func receive(_ message: Message) {
         let topic = BucketKey(message.topic)
-        guard acceptsOrders, topic.hasPrefix(commandPrefix) || topic.hasPrefix(StateTopics.setPrefix) else {
+        guard acceptsOrders, topic.hasPrefix(commandPrefix) || topic.hasPrefix(setPrefix) else {
             for bucket in buckets { bucket.observe(message) }
             for (device, actuator) in actuators {
                 for news in actuator.receive(message) { commands.receive(news, of: device) }
@@ -58,7 +68,7 @@ struct BrokerControl: Sendable {
         }
         if let device = topic.removingPrefix(commandPrefix) { return submit(message, to: device.description) }
         for topics in buckets {
-            if let key = topic.removingPrefix("\(StateTopics.setPrefix)\(topics.bucket.name)/") {
+            if let key = topic.removingPrefix("\(setPrefix)\(topics.bucket.name)/") {
                 return topics.write(key, message)
             }
         }
@@ -83,7 +93,7 @@ struct BrokerControl: Sendable {
             if case .invalid(let reason) = refusal { reject(topic, reason) }
             var json = JSONWriter()
             json.outcome(outcome, of: Command(id: "", device: device, verb: words.first ?? ""))
-            link.sendOnce(topic: "covey-result/\(gateway)/\(device)", payload: json.bytes)
+            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: json.bytes)
         }
     }
 
@@ -97,7 +107,7 @@ struct BrokerControl: Sendable {
             if outcome.state == .invalid { reject(message.topic, outcome.reason ?? "") }
             var json = JSONWriter()
             json.outcome(outcome, of: command)
-            link.sendOnce(topic: "covey-result/\(gateway)/\(device)", payload: json.bytes)
+            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: json.bytes)
         }
         do {
             let order = try CommandRequest(device: device, newID: .random(in: .min ... .max), payload: message.payload)

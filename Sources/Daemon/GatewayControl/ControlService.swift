@@ -247,13 +247,17 @@ package final class ControlService: Sendable {
                     .nameAmbiguous, $0,
                     "several gateways are named \($0), and take no part in shared state and commands: rename one")
             }
+        let collisions = parts.withLock { $0.topics }.sorted { $0.key < $1.key }.compactMap {
+            $0.value.collision(peers: link.names.known)
+        }
         return ControlDocument(
             buckets: buckets.map(\.document), commands: commands.outcomes,
             rejectedOrders: rejections.load(ordering: .relaxed),
             ignoredMessages: buckets.reduce(link.ignoredFrames + commands.ignoredMessages) {
                 $0 + $1.bucket.ignoredMessages
             },
-            problems: drivers.isEmpty && parts.withLock { $0.buckets.isEmpty && $0.devices.isEmpty } ? [] : problems)
+            problems: drivers.isEmpty && parts.withLock { $0.buckets.isEmpty && $0.devices.isEmpty }
+                ? [] : problems + collisions)
     }
 }
 

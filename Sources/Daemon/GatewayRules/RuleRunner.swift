@@ -291,6 +291,6 @@ actor RuleRunner {
         let earlier = exchange(&published, with: (engine.revision, json.bytes, connects))
         guard earlier.json != json.bytes || earlier.connects != connects else { return }
         let topic = "covey/\((context.names.name ?? context.names.gateway).asTopicLevel)/alarms"
-        for link in links { link.offerLatest(topic: topic, payload: json.bytes) }
+        for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: json.bytes) }
     }
 }

@@ -19,6 +19,7 @@ extension GatewayContext {
         var context = SinkContext(transport: transport)
         context.publishers = publishers.all
         context.gateway = names.gateway
+        context.site = configuration.backendName
         return context
     }
 
@@ -39,7 +40,7 @@ extension GatewayContext {
         guard let broker = configuration.sessionSettings(of: upload) else { return nil }
         // Another sink has the series of the site.
         let isDuty = configuration.duty(of: upload) != nil
-        return SessionContext(
+        var session = SessionContext(
             gateway: configuration.gateway.name, broker: broker,
             events: events("\(broker.name)/\(upload.name)"), now: { [clock] in clock.stamp.wall },
             isShared: isShared, traits: traits,
@@ -53,12 +54,15 @@ extension GatewayContext {
                 }
                 let retirements = sharedCatalogue.retirements
                 return (series?.compactMap(own.reading) ?? own.all).map { NativeBatch.Item($0, clock: clock) }.filter {
-                    (directory[$0.series.device] != nil || [.alarms, .derived].contains($0.series.device))
+                    (directory[$0.series.device] != nil || [.alarms, .health, .derived].contains($0.series.device))
                         && !retirements.contains($0.series.device) && upload.filter.includes($0.series)
                         && !(isDuty && names.isOfSite($0.series.device))
                         && (newest[$0.series] ?? $0.time <= $0.time || !isShared($0.series.device))
                 }
             })
+        let site = configuration.brokers.first { $0.name == broker.name }?.siteName
+        session.publicName = qualifiedName(of: session.gateway, site: site)
+        return session
     }
 }
 

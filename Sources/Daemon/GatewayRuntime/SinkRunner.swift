@@ -82,7 +82,7 @@ package struct SinkRunner: Sendable {
         }
         let batch = await batch(of: readings, owner: order.source.owner)
         let began = self.clock.now
-        let outcome = await FilteredSink(sink, upload.filter).send(batch)
+        let outcome = await FilteredSink(sink, upload.filter, since: upload.since).send(batch)
         surroundings.instruments.answered(outcome, by: upload.name, in: began.duration(to: self.clock.now))
         surroundings.tracer?.record(
             "upload", began.duration(to: self.clock.now),
@@ -104,6 +104,7 @@ package struct SinkRunner: Sendable {
             base: readings[0].offset, items: readings.map { NativeBatch.Item($0, clock: clock) })
         batch.mayChangeTimes = readings.contains { !$0.reading.stamp.isTrusted }
         surroundings.context.names.label(&batch)
+        batch.tags = surroundings.context.configuration.tags(of: upload)
         return batch
     }
 

@@ -75,7 +75,9 @@ package final class SiteNames: Sendable {
         }
 
         func isOfSite(_ device: String) -> Bool {
-            guard !ownership.board.contains(device), !ownership.formerBoard.contains(device) else { return false }
+            guard device != DeviceID.health.rawValue, !ownership.board.contains(device),
+                !ownership.formerBoard.contains(device)
+            else { return false }
             return device == DeviceID.alarms.rawValue || device == DeviceID.derived.rawValue || shared.include(device)
                 || local.include(device)
         }

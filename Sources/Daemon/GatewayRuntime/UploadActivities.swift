@@ -11,6 +11,7 @@ package final class UploadActivities: Sendable {
         let meter = TrafficMeter()
         let since: MonotonicInstant
         var resend: UploadDocument.Resend?
+        var monthlyUse: MonthlyUse?
     }
 
     private static let month = Duration.seconds(30 * 86_400)
@@ -38,12 +39,17 @@ package final class UploadActivities: Sendable {
         activities.withLock { $0[upload]?.resend = resend }
     }
 
+    package func report(_ use: MonthlyUse, of upload: String) { activities.withLock { $0[upload]?.monthlyUse = use } }
+
+    package func monthlyUse(of upload: String) -> MonthlyUse? { activities.withLock { $0[upload]?.monthlyUse } }
+
     package func documents(of uploads: [UploadConfiguration], now: MonotonicInstant) -> [String: UploadDocument] {
         var documents: [String: UploadDocument] = [:]
         for upload in uploads {
             let activity = change(upload.name, now: now) { $0 }
             var document = UploadDocument()
             document.resend = activity.resend
+            if upload.monthlyBudget != nil { document.monthlyUse = activity.monthlyUse }
             let age = activity.since.duration(to: now)
             if upload.target.cost != nil { document.bytes = activity.meter.bytes }
             if age >= max(Self.shortestSample, upload.linger * 2) {

@@ -40,7 +40,7 @@ extension UploadConfiguration {
         for globs in [filter.only, filter.except] where !filter.includesAll {
             name += "\n" + globs.map(\.pattern).sorted().joined(separator: "\t")
         }
-        name += filter.windows.sorted().joined()
+        name += filter.windows.sorted().joined() + (since?.iso8601 ?? "")
         return SinkID(name.stableHash)
     }
 

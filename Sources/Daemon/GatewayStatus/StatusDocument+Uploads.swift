@@ -34,6 +34,7 @@ extension StatusDocument {
             let document = uploads[sink.name]
             json.member("bytes", document?.bytes)
             json.member("bytes_per_month", document?.bytesPerMonth)
+            json.member("bytes_this_month", document?.monthlyUse?.bytes)
             json.member("resent", sink.refusals.resent)
             json.key("resend")
             if let resend = document?.resend { resend.write(to: &json) } else { json.null() }

@@ -4,6 +4,7 @@ import GatewayCore
 package import GatewayRuntime
 import GatewaySetup
 import GatewayStatus
+import KeyValue
 import Model
 import Posix
 import RingLog
@@ -13,6 +14,8 @@ import Uploads
 
 /// Sends readings of this gateway's ring to one sink again, beside the regular upload: its refused ones, or those of a
 /// time range. Readings that are still pending are left to the regular upload.
+///
+/// The store has the rest of the order until it has ended, so that a restart goes on with it.
 package struct ResendTask: Sendable {
     private struct Failure: Error {
         let reason: String
@@ -25,6 +28,9 @@ package struct ResendTask: Sendable {
     private var progress = UploadDocument.Resend()
     private var resolution = RefusalResolution([])
     private var window: SendWindow
+    /// `true` after a restart. Nobody waits for the result then, so an outage does not end it.
+    private var isResumed = false
+    private var savedAt: MonotonicInstant?
     /// Requests that were refused since the last accepted one.
     private var refusalsInRow = 0
 
@@ -32,12 +38,48 @@ package struct ResendTask: Sendable {
     private static let maxRefusalsInRow = 64
     /// Attempts for one request. The pauses between them add up to half a minute.
     private static let attempts = 6
+    private static let saveInterval = Duration.seconds(10)
 
     package init(_ order: ResendOrder, to runner: SinkRunner, parts: GatewayParts) {
         self.parts = parts
         self.runner = runner
         self.order = order
         window = SendWindow(runner.upload.setup.settings)
+    }
+
+    private static func key(of upload: String) -> String { "resend/" + upload }
+
+    /// Goes on with an order of an earlier process, if there is one.
+    static func resume(for runner: SinkRunner, parts: GatewayParts) async throws {
+        let name = runner.upload.name
+        guard let json = try await parts.store.get(key(of: name), in: .identity).flatMap({ JSONValue($0) }),
+            parts.context.uploads.beginResend(to: name, now: parts.clock.now)
+        else { return }
+        let order = ResendOrder(
+            upload: name, since: json["since"]?.integer.map { Milliseconds($0) },
+            until: json["until"]?.integer.map { Milliseconds($0) },
+            globs: (json["globs"]?.elements ?? []).compactMap(\.string).map(Glob.init), discards: false)
+        Task {
+            var task = ResendTask(order, to: runner, parts: parts)
+            task.isResumed = true
+            task.progress.sent = UInt64(clamping: json["sent"]?.integer ?? 0)
+            await task.run()
+        }
+    }
+
+    /// Refused readings are few, and are all sent again.
+    private mutating func save(rest: Milliseconds?, until: Milliseconds) {
+        guard savedAt.map({ $0.duration(to: parts.clock.now) >= Self.saveInterval }) ?? true else { return }
+        savedAt = parts.clock.now
+        var json = JSONWriter()
+        json.object { json in
+            json.list("globs", order.globs.map(\.pattern))
+            guard order.since != nil else { return }
+            json.member("since", rest?.rawValue)
+            json.member("until", until.rawValue)
+            json.member("sent", progress.sent)
+        }
+        parts.deferred.write([.put(.identity, key: Self.key(of: order.upload), value: json.bytes)])
     }
 
     package mutating func run() async {
@@ -60,6 +102,7 @@ package struct ResendTask: Sendable {
             progress.state = .failed
             progress.reason = error.reason
         }
+        parts.deferred.write([.delete(.identity, key: Self.key(of: name))])
         parts.context.uploads.report(progress, to: name)
     }
 
@@ -70,6 +113,7 @@ package struct ResendTask: Sendable {
         let until = last ?? order.until ?? Milliseconds(parts.clock.stamp.wall.rawValue + 1)
         var pager = QueryPager(from: since)
         while !pager.isDone {
+            save(rest: pager.from, until: until)
             let page = pager.accept(try await read(from: pager.from, to: until, limit: pager.limit)).filter { reading in
                 groups.isEmpty || groups.contains { $0.includes(reading.stored.reading.series, at: reading.time) }
             }
@@ -156,11 +200,13 @@ package struct ResendTask: Sendable {
             let outcome = await runner.sink.send(batch)
             window.record(outcome, of: mark, now: parts.clock.now)
             guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
-            guard attempt < Self.attempts, retryAfter ?? .zero <= .seconds(60) else { throw Failure(reason: reason) }
+            guard isResumed || attempt < Self.attempts && retryAfter ?? .zero <= .seconds(60) else {
+                throw Failure(reason: reason)
+            }
             var waiting = progress
             waiting.obstacle = reason
             parts.context.uploads.report(waiting, to: runner.upload.name)
-            try await pause(max(.seconds(1 << (attempt - 1)), retryAfter ?? .zero))
+            try await pause(max(.seconds(1 << min(attempt - 1, 6)), min(retryAfter ?? .zero, .seconds(3600))))
             attempt += 1
         }
     }

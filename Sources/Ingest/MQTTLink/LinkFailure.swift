@@ -113,7 +113,8 @@ extension LinkFailure {
         LinkFailure(
             .takenOver,
             "the broker ends each connection soon after accepting it: another client probably uses the client id \(clientID), such as a gateway "
-                + "from a copy of this card; give each gateway a name of its own in [gateway]" + oneClient)
+                + "from a copy of this card; give each gateway a name of its own in [gateway], or each site `shared_backend`"
+                + oneClient)
     }
 
     /// A gateway has two connections to a broker. Brokers that derive client ids from user names confuse them.

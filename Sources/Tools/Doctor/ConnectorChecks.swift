@@ -32,11 +32,14 @@ extension Check {
                 settings.host = broker.siteAddress ?? settings.host
                 return (broker.name, settings)
             }
-            let probe = SinkProbe(
+            var probe = SinkProbe(
                 check: "upload \(upload.name)", account: account, gateway: configuration.gateway.name,
                 node: configuration.gateway.node ?? NodeID(high: 0, low: 0),
                 brokers: Dictionary(uniqueKeysWithValues: brokers))
-            return Check(probe.check) { await upload.target.probe(probe) }
+            probe.site = configuration.backendName
+            probe.batch.tags = configuration.tags(of: upload)
+            probe.batch.site = configuration.site?.name.map { ($0, []) }
+            return Check(probe.check) { [probe] in await upload.target.probe(probe) }
         }
     }
 }

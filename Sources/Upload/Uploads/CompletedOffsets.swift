@@ -152,7 +152,7 @@ extension Range where Bound == Offset {
 }
 
 /// The longest prefix of whole characters that fits into `limit` bytes.
-func cut(_ text: String, toBytes limit: Int) -> String {
+package func cut(_ text: String, toBytes limit: Int) -> String {
     guard text.utf8.count > limit else { return text }
     var result = ""
     for character in text {

@@ -4,13 +4,18 @@ package import Model
 package struct FilteredSink: Sink {
     private let sink: any Sink
     private let filter: SeriesFilter
+    private let since: Milliseconds?
 
-    package init(_ sink: any Sink, _ filter: SeriesFilter) {
+    /// - Parameter since: Older readings are left out too, unless their time is not trusted.
+    package init(_ sink: any Sink, _ filter: SeriesFilter, since: Milliseconds? = nil) {
+        self.since = since
         self.sink = sink
         self.filter = filter
     }
 
-    package func send(_ batch: NativeBatch) async -> SendOutcome {
+    package func send(_ whole: NativeBatch) async -> SendOutcome {
+        let batch = since.map { since in whole.filter { $0.time >= since || $0.quality == .clockUnsynced } } ?? whole
+        guard batch.count > 0 || whole.count == 0 else { return .omitted }
         let hasWindows = batch.items.contains(where: \.series.isUploadWindow)
         guard !filter.includesAll || hasWindows else { return await sink.send(batch) }
         let included = Set(batch.items.map(\.series)).filter(filter.includes)

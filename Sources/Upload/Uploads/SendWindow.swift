@@ -42,7 +42,9 @@ package struct SendWindow: Hashable, Sendable {
     }
 
     /// - Parameter load: The readings that are under way, with those of this request.
-    package func mark(load: Int, now: MonotonicInstant) -> Mark { Mark(sentAt: now, used: min(load, readings), isSmallest: readings == smallest && load <= 2 * smallest) }
+    package func mark(load: Int, now: MonotonicInstant) -> Mark {
+        Mark(sentAt: now, used: min(load, readings), isSmallest: readings == smallest && load <= 2 * smallest)
+    }
 
     package mutating func record(_ outcome: SendOutcome, of mark: Mark, now: MonotonicInstant) {
         switch outcome {

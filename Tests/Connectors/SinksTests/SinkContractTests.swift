@@ -108,7 +108,8 @@ import Uploads
         subject.example.makeFolders()
         let outcome = try await subject.send(batch())
         await portal.stop()
-        #expect(subject.connector.place.hasPrefix("/") || outcome.failure != nil && outcome.refusal == nil, "\(outcome)")
+        #expect(
+            subject.connector.place.hasPrefix("/") || outcome.failure != nil && outcome.refusal == nil, "\(outcome)")
     }
 
     @Test(arguments: names) func `its probe does not say ok while the receiver is away`(name: String) async throws {

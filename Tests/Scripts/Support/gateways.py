@@ -119,16 +119,17 @@ class Broker:
 
 
 class Gateway:
-    """`more` continues the section [api]."""
+    """`more` continues the section [api]. `gateway` is its name if that differs from that of its files."""
 
-    def __init__(self, name, more=""):
+    def __init__(self, name, more="", gateway=None, path=program):
+        self.program = path
         self.name, self.port, self.inlet, self.is_secure = name, free_port(), free_port(), SECURE in more
         self.socket = str(folder / f"{name}.sock")
         if "web_listen" not in more:
             self.web = free_port()
             more = f'web_listen = "127.0.0.1:{self.web}"\n{more}'
         (folder / f"{name}.toml").write_text(f"""
-            gateway = {{ name = "{name}", data_dir = "{name}", clock = "always" }}
+            gateway = {{ name = "{gateway or name}", data_dir = "{name}", clock = "always" }}
             storage = {{ ring_size = "32 MiB", commit_window = "50 ms" }}
             log.level = "error"
             [[device]]
@@ -142,7 +143,7 @@ class Gateway:
         self.start()
 
     def start(self):
-        self.process = start(*gateway_prefix(), program, "run", "--config", f"{self.name}.toml")
+        self.process = start(*gateway_prefix(), self.program, "run", "--config", f"{self.name}.toml")
         until("it answers", lambda: self.process.poll() or self.request("GET", "/v1/version", is_local=True) and self.get("/v1/version"))
         assert self.process.poll() is None
 

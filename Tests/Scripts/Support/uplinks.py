@@ -25,16 +25,17 @@ def in_background(function, *arguments):
 class Link:
     """Forwards connections to a port. They share `rate`, in bytes per second, on the way there."""
 
-    def __init__(self, target):
+    def __init__(self, target, host="127.0.0.1"):
         self.target, self.rate, self.is_portal, self.sent, self.connections, self.forgotten = target, None, False, bytearray(), 0, 0
         self.lock = threading.Lock()
         self.listener = socket.socket()
-        # The sender's kernel must notice the progress.
-        self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
-        self.listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)
-        self.listener.bind(("127.0.0.1", 0))
+        if host == "127.0.0.1":
+            # The sender's kernel must notice the progress.
+            self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+            self.listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)
+        self.listener.bind((host, 0))
         self.listener.listen()
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        self.address = f"{host}:{self.listener.getsockname()[1]}"
         in_background(self.accept)
 
     def forget(self):

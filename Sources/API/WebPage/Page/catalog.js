@@ -91,7 +91,7 @@ function collectDevices(ids) {
   /** @type {Map<string, Reading[]>} */
   const byID = new Map(ids.map(id => [id, []]));
   for (const reading of latest.value?.values() ?? []) if (!isCommandLog(reading)) appendTo(byID, reading.device, reading);
-  for (const id of "(alarms) (unrouted) (unattributed)".split(" ")) byID.delete(id);
+  for (const id of "(alarms) (health) (unrouted) (unattributed)".split(" ")) byID.delete(id);
   return [...byID].flatMap(([id, readings]) => {
     const owners = [...new Set(readings.map(reading => reading.gateway))];
     if (owners.length < 2) return [makeDevice(id, "", readings)];

@@ -33,7 +33,7 @@ async function loadLatest() {
   /** @type {Reading[]} */
   const readings = await getJSON(`v1/latest?history=${hasTrends ? TREND_LENGTH : 1}`);
   // A driver declares a new series within a few seconds.
-  if (meanings.value && readings.some(reading => reading.device !== "(alarms)" && !reading.retained && !meaningOf(reading))) meanings.expire(2 * SECOND);
+  if (meanings.value && readings.some(reading => !["(alarms)", "(health)"].includes(reading.device) && !reading.retained && !meaningOf(reading))) meanings.expire(2 * SECOND);
   return new Map(readings.map(reading => {
     const key = seriesKey(reading, reading.gateway), known = latest.value?.get(key);
     const isOvertaken = known && (known.receivedAt ?? 0) > startedAt && known.t > reading.t;

@@ -71,6 +71,13 @@ package struct ConditionKind: Hashable, Sendable {
         remedy:
             "send less with `gzip`, `format`, `every` or `only` in its [[upload]], or check its `max_rate` and the link"
     )
+    package static let uploadBudgetLow = ConditionKind(
+        "upload-budget-low", .degraded, "An upload has used four fifths of its `monthly_budget`. It goes on.",
+        remedy: "top up the SIM card, or send less with `metered`, `every` or `only`")
+    package static let topicsCollide = ConditionKind(
+        "topics-collide", .warning,
+        "A gateway of another site is at a broker where this one accepts changes of shared state, so one message may change both.",
+        remedy: "set `shared_backend = true` in [site], or `control = false` in that [[broker]]")
     package static let readingsRefused = ConditionKind(
         "readings-refused", .degraded,
         "A receiver has refused readings. They stay in the ring until their space is needed.",
@@ -292,7 +299,8 @@ package struct ConditionKind: Hashable, Sendable {
         diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
         subscriptionRefused,
         brokerSilent,
-        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, backlogGrowing, readingsRefused,
+        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, backlogGrowing, uploadBudgetLow,
+        topicsCollide, readingsRefused,
         readingsEvicted,
         readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,

@@ -80,7 +80,9 @@ struct CrossChecks {
     /// names.
     private func noteClientID(_ broker: Located<BrokerConfiguration>) {
         let id = broker.value.clientID
-        guard broker.value.shared, id != "covey-\(gateway)" else { return }
+        guard broker.value.shared, id != "covey-" + qualifiedName(of: gateway, site: broker.value.siteName) else {
+            return
+        }
         findings.note(
             at: broker.position,
             "client_id \(quoted(id)) must be unique: if another gateway uses it at this broker, this gateway is disconnected",

@@ -34,6 +34,23 @@ package struct BrokerConfiguration: Hashable, Sendable {
     package var control: Bool?
     /// For a broker on a board of the site, the site's address; `nil` for others.
     package var siteAddress: String?
+    /// The site's name, if other sites may use this broker too.
+    package var siteName: String?
+
+    /// What precedes Covey's own topics here: `farm/`, or nothing.
+    package var topicRoot: String { siteName.map { $0.asTopicLevel + "/" } ?? "" }
+
+    /// The broker as a site with this name uses it. Client ids that the user has set stay.
+    func shared(by site: String?, gateway: String) -> BrokerConfiguration {
+        guard siteAddress == nil, site != siteName else { return self }
+        let old = "covey-" + qualifiedName(of: gateway, site: siteName)
+        let new = "covey-" + qualifiedName(of: gateway, site: site)
+        var broker = self
+        broker.siteName = site
+        if clientID == old { broker.clientID = new }
+        if publishClientID == old + "-publish" { broker.publishClientID = new + "-publish" }
+        return broker
+    }
 }
 
 extension BrokerConfiguration {
@@ -85,7 +102,9 @@ extension BrokerConfiguration {
         shared = table.value(
             "shared", .flag, default: true, "Gateways of one cluster share the messages of this broker.")
         control = table.optional(
-            "control", .flag, unset: "on, if the gateway publishes here and has shared state or commands",
+            "control", .flag,
+            unset:
+                "on, if the gateway publishes here and has shared state or commands; with `shared_backend` only where it reads devices",
             "Accepts commands, orders for alarms and changes of shared state from all who may publish at this broker. Needs `publish`."
         )
         table.suggest([

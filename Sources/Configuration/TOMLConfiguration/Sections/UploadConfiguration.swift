@@ -23,6 +23,11 @@ package struct UploadConfiguration: Hashable, Sendable {
     package var chunksPerRequest: Int
     /// `true` if the oldest readings are sent first.
     package var isOrdered: Bool
+    /// See ``GatewayConfiguration/tags(of:)``.
+    var tags: UploadTags
+    /// Older readings are left out; `nil` sends all.
+    package var since: Milliseconds?
+    package var monthlyBudget: ByteCount?
 
     /// What it sends in place of readings.
     package struct Windows: Hashable, Sendable {
@@ -65,6 +70,21 @@ package struct UploadConfiguration: Hashable, Sendable {
                 table.fault("every", "cannot be used with a sink that shows current values")
             }
         }
+        tags =
+            table.optional("tags", Self.tagTable, "Added to each reading, such as `{ customer = \"miller\" }`.")
+            ?? UploadTags()
+        if !tags.isEmpty, target?.takesTags == false {
+            table.fault("tags", "cannot be used with this sink, whose format has no place for them")
+        }
+        since = table.optional(
+            "since", Self.time, unset: "all that the ring holds",
+            "Older readings are left out. A date or a time, in UTC unless it has an offset.")
+        monthlyBudget = table.optional(
+            "monthly_budget", .size(.kibibytes(1) ... .mebibytes(1 << 20)), unset: "no warning",
+            "Each gateway warns when it has used four fifths of it in a calendar month.")
+        if monthlyBudget != nil, let target, target.cost == nil {
+            table.fault("monthly_budget", "cannot be used with this sink, whose bytes are not counted")
+        }
         required = table.value(
             "required", .flag, default: defaults.isRequired,
             shown: "`true`, except for \(exceptions { !$0.isRequired })",
@@ -91,6 +111,51 @@ package struct UploadConfiguration: Hashable, Sendable {
         guard let name, let target else { return nil }
         self.name = name
         self.target = target
+    }
+}
+
+extension UploadConfiguration {
+    private static let tagLimit = 8
+    /// Names that readings have in some database already.
+    private static let reservedTags = ["device", "gateway", "metric", "quality", "time", "unit"]
+
+    fileprivate static var tagTable: ValueType<UploadTags> {
+        ValueType(ValueForm("table of up to \(tagLimit) texts", .table(.text))) { item in
+            guard case .table(let table) = item.value, table.entries.count <= tagLimit else {
+                throw InvalidValue(
+                    "must be a table of up to \(tagLimit) texts", suggestion: #"tags = { customer = "miller" }"#)
+            }
+            var tags: [String: String] = [:]
+            for entry in table.entries {
+                guard Names.isName(entry.key, of: "_", limit: 32), entry.key.first?.isLetter == true,
+                    !reservedTags.contains(entry.key)
+                else {
+                    throw InvalidValue(
+                        "cannot have the name \(quoted(entry.key))",
+                        suggestion: "begin with a letter, use letters, digits and _, and none of "
+                            + reservedTags.joined(separator: ", "))
+                }
+                guard case .string(let text) = entry.item.value, (1...64).contains(text.utf8.count),
+                    text.utf8.allSatisfy({ $0 >= 0x20 })
+                else {
+                    throw InvalidValue(
+                        "must have a text of 1 to 64 bytes for \(entry.key), not \(entry.item.description)")
+                }
+                tags[entry.key] = text
+            }
+            return UploadTags(tags)
+        }
+    }
+
+    fileprivate static var time: ValueType<Milliseconds> {
+        ValueType(ValueForm(#"such as `"2026-03-01"` or `"2026-03-01T08:00+01:00"`"#)) { item in
+            guard case .string(let text) = item.value, let time = Milliseconds(iso8601: text) else {
+                throw InvalidValue(
+                    #"must be a date in quotes, such as "2026-03-01" or "2026-03-01T08:00+01:00", not \#(item.description)"#
+                )
+            }
+            return time
+        }
     }
 }
 

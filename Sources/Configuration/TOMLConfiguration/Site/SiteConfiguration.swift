@@ -1,4 +1,5 @@
 import ConnectorKit
+package import Model
 import Settings
 
 /// `[site]`.
@@ -32,6 +33,15 @@ package struct SiteConfiguration: Hashable, Sendable {
     /// `nil` if series keep the names of their gateways.
     package var name: String?
     package var address: Address?
+    /// `true` if other sites use the same brokers and databases, so that all names there carry that of the site.
+    var sharesBackend = false
+    /// `nil` if the gateways store no reports of their health.
+    package var health: HealthReports?
+
+    package struct HealthReports: Hashable, Sendable {
+        /// `nil` if it follows the uploads.
+        let interval: Duration?
+    }
 }
 
 extension SiteConfiguration {
@@ -59,6 +69,23 @@ extension SiteConfiguration {
             }
             return host.map { Address(host: $0, port: port, unicastPeers: peers ?? [], passwordFiles: files) }
         }
+        sharesBackend = table.value(
+            "shared_backend", .flag, default: false,
+            "Puts `name` into all client ids, topics, tags and rows outside the site's own broker. `covey init --site` sets it."
+        )
+        let reportsHealth = table.value(
+            "health", .flag, default: false,
+            "Stores the series `(health)` for uploads, and publishes the retained topic `covey/SITE/health`.")
+        health = table.when(reportsHealth, "with health") {
+            HealthReports(
+                interval: table.optional(
+                    "health_interval", .duration(.seconds(10) ... .seconds(86_400)),
+                    unset: "5 min, but 1 h with a `metered` upload",
+                    "The longest time between two reports. A change is reported within a minute."))
+        }
+        for (key, isSet) in [("shared_backend", sharesBackend), ("health", reportsHealth)] where isSet {
+            table.require("name", with: key)
+        }
         table.document.impliedNames["broker"] = table.has("address") ? [Self.brokerName] : []
     }
 
@@ -76,5 +103,22 @@ extension SiteConfiguration {
                     "must be an IPv4 address in the boards' network, such as \"192.168.1.50\", not \(quoted(text))")
             }
         }
+    }
+}
+
+extension GatewayConfiguration {
+    /// The name that client ids, topics and rows carry at other people's servers; `nil` without `shared_backend`.
+    package var backendName: String? { site?.sharesBackend == true ? site?.name : nil }
+
+    /// `nil` without `health`.
+    package var healthInterval: Duration? {
+        site?.health.map { $0.interval ?? .seconds(uploads.contains(where: \.isMetered) ? 3600 : 300) }
+    }
+
+    /// Those of the user, and the site's name.
+    package func tags(of upload: UploadConfiguration) -> UploadTags {
+        var tags = upload.tags
+        tags.site = tags.site ?? backendName
+        return tags
     }
 }

@@ -16,7 +16,7 @@ package enum SiteKeys {
     package static let keys: [String: [String]] = [
         "site": [
             "name", "address", "port", "unicast_peers", "gateway_password_file", "sensor_password_file",
-            "operator_password_file",
+            "operator_password_file", "shared_backend", "health", "health_interval",
         ],
         // Client ids must differ between gateways.
         "broker": tls + [
@@ -42,6 +42,7 @@ package enum SiteKeys {
             "name", "sink", "only", "except", "required", "linger", "max_rate", "chunks_in_flight", "broker", "topic",
             "require_subscriber", "table", "servers", "properties", "discovery_prefix", "group", "primary_host",
             "metered", "format", "max_request", "dialect", "retention", "classes", "client_id", "every", "aggregates",
+            "tags", "since", "monthly_budget",
         ],
         "state": ["name", "model", "store", "voters"],
         "notify": http + [

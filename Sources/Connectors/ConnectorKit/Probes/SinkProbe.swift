@@ -13,7 +13,9 @@ package struct SinkProbe: Sendable {
     /// The user that runs the gateway.
     package let account: Account
     /// It has no readings.
-    package let batch: NativeBatch
+    package var batch: NativeBatch
+    /// See ``SinkContext/site``.
+    package var site: String?
     /// Settings for a connection that leaves nothing at the broker, by the broker's name.
     package let brokers: [String: BrokerSettings]
 
@@ -33,6 +35,7 @@ package struct SinkProbe: Sendable {
         context.probeLimit = Self.timeout
         context.publishers = publishers
         context.gateway = batch.gateway
+        context.site = site
         let finding: Finding
         do {
             finding = self.finding(

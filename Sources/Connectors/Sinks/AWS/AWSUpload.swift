@@ -14,6 +14,8 @@ struct AWSUpload: SinkConnector {
         """
     private static let exampleURL = "mqtts://endpoint.example"
 
+    private static let defaultTopic = "covey/{gateway}/readings"
+
     let address: HostPort
     let tls: TLSFiles?
     let clientID: String
@@ -26,10 +28,12 @@ struct AWSUpload: SinkConnector {
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         clientID = table.value(
             "client_id", .text, default: "{gateway}",
-            "The policy must allow `iot:Connect` for it. Each gateway needs its own; `{gateway}` is replaced.")
+            "The policy must allow `iot:Connect` for it. Each gateway needs its own; `{gateway}` is replaced, by `SITE:GATEWAY` with `shared_backend`."
+        )
         topic = table.value(
-            "topic", MQTTUpload.topicType, default: "covey/{gateway}/readings",
-            "The policy must allow `iot:Publish` for it. `{gateway}`, `{node}` and `{log}` are replaced.")
+            "topic", MQTTUpload.topicType, default: Self.defaultTopic,
+            "The policy must allow `iot:Publish` for it. `{site}`, `{gateway}`, `{node}` and `{log}` are replaced. With `shared_backend`, `{site}/` precedes the default."
+        )
         format = MessageFormat(table, compressesIfMetered: false)
         keepAlive = CloudLink.keepAlive(isMetered: table.isMetered)
         if url?.isTLS == true, !table.has("cert_file") {
@@ -53,13 +57,14 @@ struct AWSUpload: SinkConnector {
     func makeSink(_ context: SinkContext) throws -> any Sink {
         var settings = BrokerSettings(
             name: Self.name, host: address.host, port: address.port, tls: tls,
-            clientID: clientID.replacing("{gateway}", with: context.gateway))
+            clientID: clientID.replacing("{gateway}", with: context.clientName))
         settings.keepAlive = keepAlive
         settings.alpn = address.port == 443 ? "x-amzn-mqtt-ca" : nil
         // The server announces a higher limit, but closes the connection beyond this one.
         let link = CloudLink(
             settings, limit: .kibibytes(128), context: context,
             loginAdvice: "check that the certificate is active, and its policy for client/\(settings.clientID)")
+        let topic = context.site != nil && topic == Self.defaultTopic ? "{site}/" + topic : topic
         return try MQTTSink(topic: topic, encode: format.encode) { topic, payload in
             await link.publish(payload, to: topic).outcome(of: topic, needsSubscriber: false)
         }

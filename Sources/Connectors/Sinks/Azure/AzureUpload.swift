@@ -44,9 +44,10 @@ struct AzureUpload: SinkConnector {
     func makeSink(_ context: SinkContext) throws -> any Sink {
         let login = try passwordFile.map { file in
             try AzureLogin(
-                String(decoding: File.read(file, limit: 65_536), as: UTF8.self), gateway: context.gateway, file: file)
+                String(decoding: File.read(file, limit: 65_536), as: UTF8.self), gateway: context.clientName, file: file
+            )
         }
-        let device = login?.device ?? context.gateway
+        let device = login?.device ?? context.clientName
         var settings = BrokerSettings(
             name: Self.name, host: address.host, port: address.port, tls: tls, clientID: device)
         settings.username = "\(login?.hub ?? address.host)/\(device)/?api-version=2021-04-12"

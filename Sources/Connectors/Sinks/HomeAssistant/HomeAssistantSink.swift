@@ -42,7 +42,7 @@ package actor HomeAssistantSink: SessionSink {
         self.context = context
         self.prefix = prefix
 
-        presence = "covey-values/\(context.gateway.asTopicLevel)/status"
+        presence = "covey-values/\(context.publicName.asTopicLevel)/status"
         link = PublishLink(
             settings: context.broker,
             presence: .init(topic: presence, online: Array("online".utf8), offline: Array("offline".utf8)),
@@ -131,7 +131,7 @@ package actor HomeAssistantSink: SessionSink {
     }
 
     /// A shared device keeps its entities when another gateway takes over, whereas each gateway's own `door` has its own.
-    private func owner(of device: DeviceID) -> String? { context.isShared(device) ? nil : context.gateway }
+    private func owner(of device: DeviceID) -> String? { context.isShared(device) ? nil : context.publicName }
 
     private func publish(device: DeviceID, isAvailable available: Bool) async -> SendOutcome {
         let topic = HomeAssistantEntity.availabilityTopic(of: device, gateway: owner(of: device))

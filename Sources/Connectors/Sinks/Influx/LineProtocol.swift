@@ -80,7 +80,10 @@ package enum LineProtocol {
         var head = (device.utf8.first == UInt8(ascii: "#") ? "\\" : "") + escaped(device, ", ")
         head += ",gateway=" + escaped(gateway, ",= ")
         if let unit = series.unit { head += ",unit=" + escaped(unit, ",= ") }
-        head += " " + escaped(metric, ",= ") + (reserved.contains(metric) ? "_=" : "=")
+        let tags = batch.tags.sorted
+        for (name, value) in tags { head += ",\(name)=" + escaped(value, ",= ") }
+        let isReserved = reserved.contains(metric) || tags.contains { $0.key == metric }
+        head += " " + escaped(metric, ",= ") + (isReserved ? "_=" : "=")
         return Array(head.utf8)
     }
 

@@ -51,7 +51,9 @@ package actor KafkaSink: Sink {
             if isNew || batch.items.isEmpty { try producer.checkTopic(within: timeout) }
             // The record has the reading's time in any case.
             let times = batch.items.map { takesTimes && $0.quality != .clockUnsynced ? max($0.time.rawValue, 0) : 0 }
-            try producer.produce(Self.records(of: batch), times: times, key: batch.gateway, within: timeout * 2)
+            try producer.produce(
+                Self.records(of: batch), times: times, key: qualifiedName(of: batch.gateway, site: batch.tags.site),
+                within: timeout * 2)
             return .accepted
         } catch {
             // After some errors an idempotent producer is of no further use.
@@ -78,6 +80,7 @@ package actor KafkaSink: Sink {
                     json.key(name)
                     json.string(text)
                 }
+                batch.tags.write(to: &json)
                 item.write(to: &json)
                 guard let site = batch.siteName(of: item.series) else { return }
                 json.key("site")

@@ -21,10 +21,10 @@ package struct MQTTSink: Sink {
 
     private enum Part: Hashable, Sendable {
         case text(String)
-        case gateway, node, log
+        case site, gateway, node, log
     }
 
-    /// - Parameter topic: A topic without wildcards. `{gateway}`, `{node}` and `{log}` are replaced by their values.
+    /// - Parameter topic: A topic without wildcards. `{site}`, `{gateway}`, `{node}` and `{log}` are replaced by their values.
     package init(
         topic: String, encode: @escaping @Sendable (NativeBatch) -> [UInt8] = \.json, publish: @escaping Publish
     ) throws(TopicTemplateError) {
@@ -42,6 +42,7 @@ package struct MQTTSink: Sink {
         parts.reduce(into: "") { topic, part in
             switch part {
             case .text(let text): topic += text
+            case .site: topic += (batch.site?.name ?? batch.gateway).asTopicLevel
             case .gateway: topic += batch.gateway.asTopicLevel
             case .node: topic += batch.node.description
             case .log: topic += batch.log.description
@@ -64,12 +65,13 @@ package struct MQTTSink: Sink {
             guard let close = rest[open...].firstIndex(of: "}") else { break }
             if open > rest.startIndex { parts.append(.text(String(rest[..<open]))) }
             switch rest[rest.index(after: open)..<close] {
+            case "site": parts.append(.site)
             case "gateway": parts.append(.gateway)
             case "node": parts.append(.node)
             case "log": parts.append(.log)
             case let name:
                 throw TopicTemplateError(
-                    message: "topic \"\(template)\": {\(name)} is unknown; use {gateway}, {node} or {log}")
+                    message: "topic \"\(template)\": {\(name)} is unknown; use {site}, {gateway}, {node} or {log}")
             }
             rest = rest[rest.index(after: close)...]
         }

@@ -19,7 +19,7 @@ struct MQTTUpload: SinkConnector {
         let broker = table.broker()
         let topic = table.required(
             "topic", Self.topicType, example: #""site/north/{gateway}/readings""#,
-            "`{gateway}`, `{node}` and `{log}` are replaced. No device may read it.")
+            "`{site}`, `{gateway}`, `{node}` and `{log}` are replaced. No device may read it.")
         needsSubscriber = table.needsSubscriber()
         format = MessageFormat(table, compressesIfMetered: true)
         maxRequest = table.maxRequest()
@@ -34,10 +34,11 @@ struct MQTTUpload: SinkConnector {
         guard !topic.contains("+"), !topic.contains("#"), topic.utf8.count <= 1024 else {
             throw InvalidValue("must be a topic without + and #, not \(quoted(topic))")
         }
-        let rest = ["{gateway}", "{node}", "{log}"].reduce(topic) { $0.replacing($1, with: "") }
+        let rest = ["{site}", "{gateway}", "{node}", "{log}"].reduce(topic) { $0.replacing($1, with: "") }
         guard !rest.contains("{"), !rest.contains("}") else {
             throw InvalidValue(
-                "contains an unknown name in braces: \(quoted(topic))", suggestion: "have: {gateway}, {node}, {log}")
+                "contains an unknown name in braces: \(quoted(topic))",
+                suggestion: "have: {site}, {gateway}, {node}, {log}")
         }
     }
 

@@ -2,12 +2,24 @@ package import Model
 
 // The rows of a batch in the text format of `COPY`.
 extension PostgresSink {
+    /// The further columns that the batch needs, with their value: `site`, and the other tags as JSON in `tags`.
+    static func tagColumns(of batch: NativeBatch) -> [(name: String, text: String)] {
+        var others = batch.tags
+        others.site = nil
+        var json = JSONWriter()
+        others.writeObject(to: &json)
+        return (batch.tags.site.map { [("site", $0)] } ?? [])
+            + (others.isEmpty ? [] : [("tags", String(decoding: json.bytes, as: UTF8.self))])
+    }
+
     /// One row for each reading.
     package static func rows(of batch: NativeBatch) -> [UInt8] {
         var rows = [UInt8]()
         var origin = [UInt8]()
         rows.reserveCapacity(batch.count * 160)
         for text in [batch.node.description, batch.log.description] { origin.append(column: text) }
+        var tags = [UInt8]()
+        for (_, text) in tagColumns(of: batch) { tags.append(column: text) }
         var time: (value: Milliseconds?, text: String) = (nil, "")
         for item in batch.items {
             if time.value != item.time { time = (item.time, item.time.iso8601) }
@@ -27,6 +39,7 @@ extension PostgresSink {
                 rows.append(column: nil)
                 rows.append(column: text)
             }
+            rows += tags
             rows.append(0x0A)
         }
         return rows
@@ -35,6 +48,8 @@ extension PostgresSink {
     /// For each reading its place in the batch, and its row as a JSON object in hexadecimal.
     static func documents(of batch: NativeBatch) -> [UInt8] {
         var rows: [UInt8] = []
+        var others = batch.tags
+        others.site = nil
         for (place, item) in batch.items.enumerated() {
             var text: String?
             if case .text(let value) = item.value { text = value }
@@ -42,11 +57,12 @@ extension PostgresSink {
                 ("t", item.time.iso8601), ("gateway", batch.siteName(of: item.series) ?? batch.gateway),
                 ("node", batch.node.description), ("log", batch.log.description), ("offset", item.offset.description),
                 ("device", item.series.device.rawValue), ("metric", item.series.metric), ("unit", item.series.unit),
-                ("quality", item.quality.jsonName), ("text", text),
+                ("quality", item.quality.jsonName), ("text", text), ("site", batch.tags.site),
                 ("value", item.value.asNumber.map { String(decoding: Value.number($0).plainText, as: UTF8.self) }),
             ]
             var json = JSONWriter(reserving: 256)
             json.object { json in
+                others.write(to: &json)
                 for case (let name, let value?) in members {
                     json.key(name)
                     json.string(value.utf8.contains(0) ? value.replacing("\0", with: "\u{FFFD}") : value)

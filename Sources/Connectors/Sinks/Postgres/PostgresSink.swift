@@ -14,7 +14,7 @@ package import Uploads
 /// | `COPY` into a staging table, and one `INSERT` of the new rows | the key refuses a repetition, or the table has row-level security |
 /// | one `INSERT` for each row, in a block that collects their errors | the server refuses some row |
 package actor PostgresSink: Sink {
-    private static let columns = #"t, gateway, node, log, "offset", device, metric, unit, quality, value, text"#
+    private static let fixedColumns = #"t, gateway, node, log, "offset", device, metric, unit, quality, value, text"#
     private static let key = #"node, log, "offset", t"#
     private static let uniqueViolation = "23505"
     private static let notSupported = "0A000"
@@ -45,6 +45,8 @@ package actor PostgresSink: Sink {
     private var hasRowSecurity = false
     /// `true` if the last batch had refused rows, as the next probably has.
     private var expectsRefusals = false
+    /// The columns for the tags of the last batch. The connection has made sure that the table has them.
+    private var tagColumns: [String] = []
     private var isServerCrowded = false
     private var idleTimer: Task<Void, any Error>?
 
@@ -74,6 +76,8 @@ package actor PostgresSink: Sink {
         idleTimer?.cancel()
         defer { if isServerCrowded { startIdleTimer() } }
         do throws(PostgresConnection.Failure) {
+            let needed = Self.tagColumns(of: batch).map(\.name)
+            if exchange(&tagColumns, with: needed) != needed { connection = nil }
             if connection == nil { try connect(isProbe: batch.count == 0) }
             guard batch.count > 0 else { return try test(batch) }
             if !expectsRefusals {
@@ -96,11 +100,15 @@ package actor PostgresSink: Sink {
                 case "42P10": "; \(table) needs a unique key (\(Self.key))"
                 case Self.notPermitted:
                     "; the user needs SELECT and INSERT on \(table) or CREATE on its schema, and TEMPORARY"
+                        + (tagColumns.isEmpty
+                            ? "" : "; only its owner can add the columns `site text` and `tags jsonb`")
                 default: ""
                 }
             return .unavailable(reason: error.message + advice, retryAfter: nil)
         }
     }
+
+    private var columns: String { ([Self.fixedColumns] + tagColumns).joined(separator: ", ") }
 
     private func startIdleTimer() {
         idleTimer = Task {
@@ -133,7 +141,7 @@ package actor PostgresSink: Sink {
     private func writeAll(_ rows: [UInt8], ignoringTime: Bool) throws(PostgresConnection.Failure) {
         if !ignoringTime, !hasRowSecurity {
             do {
-                try run(settings + "COPY \(table) (\(Self.columns)) FROM STDIN", rows: rows)
+                try run(settings + "COPY \(table) (\(columns)) FROM STDIN", rows: rows)
                 return
             } catch {
                 hasRowSecurity = error.code == Self.notSupported
@@ -195,9 +203,16 @@ package actor PostgresSink: Sink {
             """
         // The insert fails if the table lacks a column, or the key without which repetitions would be stored.
         let exists = try new.run("SELECT to_regclass('\(table)') IS NOT NULL") == "t"
-        let check = (exists ? "" : create + "; ") + stagedInsert(ignoringTime: false)
+        var changes = exists ? "" : create + "; "
+        for name in tagColumns {
+            // Even a change that is not needed would lock the table, and need its owner.
+            let query = "SELECT true FROM pg_attribute WHERE attrelid = to_regclass('\(table)') AND attname = '\(name)'"
+            guard try new.run(query) == nil else { continue }
+            changes += "ALTER TABLE \(table) ADD COLUMN IF NOT EXISTS \(name) \(name == "tags" ? "jsonb" : "text"); "
+        }
+        let check = settings + changes + stagedInsert(ignoringTime: false)
         try new.run(isProbe ? "BEGIN; \(check); ROLLBACK" : check)
-        guard exists || !isProbe else { return }
+        guard changes.isEmpty || !isProbe else { return }
         hasRowSecurity = try new.run("SELECT row_security_active('\(table)')") == "t"
         do { isServerCrowded = try new.run(Self.crowdingQuery) == "t" } catch {
             // A server may hide these tables.
@@ -208,7 +223,7 @@ package actor PostgresSink: Sink {
 
     private func stagedInsert(ignoringTime: Bool) -> String {
         settings + """
-            CREATE TEMPORARY TABLE covey_staging ON COMMIT DROP AS SELECT \(Self.columns) FROM \(table) WITH NO DATA;
+            CREATE TEMPORARY TABLE covey_staging ON COMMIT DROP AS SELECT \(columns) FROM \(table) WITH NO DATA;
             COPY covey_staging FROM STDIN;
             \(insert(from: "covey_staging", ignoringTime: ignoringTime))
             """
@@ -219,7 +234,7 @@ package actor PostgresSink: Sink {
     /// - Parameter ignoringTime: `true` if the rows may be there with another time, which they then keep.
     private func insert(from source: String, ignoringTime: Bool) -> String {
         """
-        INSERT INTO \(table) (\(Self.columns)) SELECT \(Self.columns) FROM \(source) s WHERE NOT EXISTS (
+        INSERT INTO \(table) (\(columns)) SELECT \(columns) FROM \(source) s WHERE NOT EXISTS (
             SELECT FROM \(table) r WHERE (r.node, r.log, r."offset") = (s.node, s.log, s."offset")
                 \(ignoringTime ? "" : "AND r.t = s.t") OFFSET 0)
             ON CONFLICT (\(Self.key)) DO NOTHING

@@ -11,12 +11,13 @@ package enum RemoteWrite {
         }
         var request = ProtobufWriter()
         for (series, samples) in samples.sorted(by: { $0.key < $1.key }) {
-            // Sorted by name, as the protocol requires.
-            let labels = [
+            let own = [
                 ("__name__", "sensor_" + series.metric.asIdentifier), ("device", series.device.rawValue),
                 ("gateway", batch.siteName(of: series) ?? batch.gateway), ("metric", series.metric),
                 ("unit", series.unit ?? ""),
             ]
+            // The protocol requires this order.
+            let labels = (own + batch.tags.sorted.map { ($0.key, $0.value) }).sorted(by: <)
             request.message(1) { series in
                 for (name, value) in labels where !value.isEmpty {
                     series.message(1) { label in

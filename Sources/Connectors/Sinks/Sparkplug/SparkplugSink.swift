@@ -51,7 +51,7 @@ package actor SparkplugSink: SessionSink {
         self.group = group
         self.host = host
         self.needsSubscriber = needsSubscriber
-        let node = context.gateway.asTopicLevel
+        let node = context.publicName.asTopicLevel
         // The will of the previous process should have another number.
         let first = UInt64(truncatingIfNeeded: context.now().rawValue / 1000)
         firstSession = first
@@ -222,7 +222,7 @@ package actor SparkplugSink: SessionSink {
     private func publish(_ kind: String, _ device: DeviceID?, _ metrics: [SparkplugPayload.Metric])
         async throws(Failure)
     {
-        let levels = ["spBv1.0", group, kind, context.gateway] + (device.map { [$0.rawValue] } ?? [])
+        let levels = ["spBv1.0", group, kind, context.publicName] + (device.map { [$0.rawValue] } ?? [])
         let topic = levels.map(\.asTopicLevel).joined(separator: "/")
         let payload = SparkplugPayload(time: context.now(), sequence: UInt64(sequence), metrics: metrics)
         sequence &+= 1

@@ -35,6 +35,7 @@ struct ThingsBoardUpload: SinkConnector {
     }
 
     var place: String { "\(address)" }
+    var takesTags: Bool { false }
     var cost: TrafficCost? {
         TrafficCost(perRequest: 270, plain: 52, keepAlive: keepAlive, probeBytes: TrafficCost.pingBytes)
     }

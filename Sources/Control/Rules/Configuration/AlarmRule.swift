@@ -85,7 +85,7 @@ package struct AlarmRule: Hashable, Sendable {
     package var switchesDevice: Bool { !command.isEmpty || !clearCommand.isEmpty }
 
     package func matches(_ candidate: Series) -> Bool {
-        guard candidate.device != .alarms, !retirements.contains(candidate.device),
+        guard !candidate.device.isReport, !retirements.contains(candidate.device),
             !except.contains(where: { $0.matches(candidate) })
         else { return false }
         return series.matches(candidate)

@@ -13,7 +13,7 @@ struct FaultMachine: Sendable {
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
         .segmentRetired,
         .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree, .protectionMissing,
-        .gatewayCrashing, .siteSetupNeeded,
+        .gatewayCrashing, .siteSetupNeeded, .uploadBudgetLow,
     ]
     /// These pass to the next holder, if their relay is shared.
     private static let relayKinds: [ConditionKind] = [

@@ -18,7 +18,7 @@ struct Interest: Hashable, Sendable {
     let text: String
 
     func matches(_ series: Series, named name: String) -> Bool {
-        kind == .input ? text == name : series.device != .alarms && Glob(text).matches(series)
+        kind == .input ? text == name : !series.device.isReport && Glob(text).matches(series)
     }
 }
 

@@ -156,7 +156,7 @@ package actor UploadWindows {
 
     private func readings(of row: WindowRow, for work: Work) -> [Reading] {
         let series = row.identity.series
-        guard series.device != .alarms, !series.isDownsampled else { return [] }
+        guard !series.device.isReport, !series.isDownsampled else { return [] }
         let now = parts.clock.stamp
         let stamp = now.earlier(
             by: Microseconds(now.uptime.rawValue + now.wallOffset.rawValue - row.window.lowerBound.rawValue * 1000))

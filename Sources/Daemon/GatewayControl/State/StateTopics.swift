@@ -11,8 +11,8 @@ import Synchronization
 /// Of the bucket's gateways whose `covey/GATEWAY/status` is online at this broker, the first by name serves them. If
 /// all did, each write would be applied several times, and subscribers would see old values return.
 final class StateTopics: Sendable {
-    static let setPrefix: BucketKey = "covey-state-set/"
-    static let presenceFilter = "covey/+/status"
+    static func setPrefix(at link: PublishLink) -> BucketKey { "\(link.topicRoot)covey-state-set/" }
+    static func presenceFilter(at link: PublishLink) -> String { link.topicRoot + "covey/+/status" }
 
     private struct State {
         var online: Set<String> = []
@@ -40,10 +40,13 @@ final class StateTopics: Sendable {
         self.gateway = gateway
         self.link = link
         self.reject = reject
-        prefix = "covey-state/\(bucket.name)/"
+        prefix = "\(link.topicRoot)covey-state/\(bucket.name)/"
     }
 
     var filter: String { "\(prefix)#" }
+
+    /// The gateways whose status is online at this broker.
+    var online: Set<String> { state.withLock { $0.online } }
 
     private var isServer: Bool {
         let earlier = state.withLock { $0.online.filter { $0 < gateway } }
@@ -55,7 +58,7 @@ final class StateTopics: Sendable {
 
     /// Follows the retained topics.
     func observe(_ message: Message) {
-        let levels = message.topic.split(separator: "/")
+        let levels = message.topic.trimmingPrefix(link.topicRoot).split(separator: "/")
         state.withLock { state in
             if let key = BucketKey(message.topic).removingPrefix(prefix) {
                 guard state.retained[key] != nil || state.retained.count < Self.rememberedLimit else { return }
@@ -101,7 +104,7 @@ final class StateTopics: Sendable {
     private func performWrites() async throws {
         while let request = try await writes.next(upTo: 1)?.first {
             if case .failure(let error) = await bucket.perform(request) {
-                reject("\(Self.setPrefix)\(bucket.name)/\(request.key)", "\(error)")
+                reject("\(Self.setPrefix(at: link))\(bucket.name)/\(request.key)", "\(error)")
             }
         }
     }

@@ -5,6 +5,7 @@ import Model
 import RingLog
 import Supervision
 import SupervisionCore
+import TOMLConfiguration
 import Uploads
 
 // The conditions that follow from the present state alone.
@@ -20,6 +21,14 @@ extension StatusDocument {
             guard snapshot.breaker != .closed else { continue }
             let error = snapshot.lastError.map { ": \($0)" } ?? ""
             conditions.append(Condition(.sinkUnavailable, sink.name, "sink \(sink.name) is unavailable\(error)"))
+        }
+        for upload in configuration.current.uploads {
+            guard let budget = upload.monthlyBudget, let use = uploads[upload.name]?.monthlyUse,
+                use.isLow(budget: budget)
+            else { continue }
+            let text =
+                "upload \(upload.name) has used \(ByteCount(Int64(use.bytes)).decimalText) of its \(budget.decimalText) for this month"
+            conditions.append(Condition(.uploadBudgetLow, upload.name, text))
         }
         conditions += (cluster?.conditions(now: now) ?? []) + control.conditions + monitoring.conditions
         conditions += Self.quarantined(tree) + configurationConditions

@@ -39,8 +39,12 @@ package final class PublishLink: Sendable {
         /// Published by the broker as last will if the connection is lost, and by the link when it is stopped.
         package let offline: [UInt8]
 
-        package init(topic: String, online: [UInt8], offline: [UInt8]) {
-            self.topic = topic
+        /// What precedes this topic, and all others of the gateway's own at this broker.
+        package let root: String
+
+        package init(root: String = "", topic: String, online: [UInt8], offline: [UInt8]) {
+            self.root = root
+            self.topic = root + topic
             self.online = online
             self.offline = offline
         }
@@ -84,6 +88,9 @@ package final class PublishLink: Sendable {
         self.events = events
         shared = Mutex(Shared(queue: PublishQueue(limits: limits), settings: settings))
     }
+
+    /// See ``Presence/root``.
+    package var topicRoot: String { presence?.root ?? "" }
 
     var settings: BrokerSettings { shared.withLock { $0.settings } }
 

@@ -165,7 +165,9 @@ final class PublishSession: ConnectionOwner {
         let (oldest, timeout) = link.shared.withLock { ($0.queue.oldestInFlight, $0.queue.limits.timeout) }
         guard let oldest else { return }
         var current =
-            awaited.flatMap { $0.number == oldest.number ? $0 : nil } ?? (number: oldest.number, since: now, watch: ProgressWatch(timeout))
+            awaited.flatMap { $0.number == oldest.number ? $0 : nil } ?? (
+                number: oldest.number, since: now, watch: ProgressWatch(timeout)
+            )
         let bytes = oldest.hasArrived ? nil : covey_socket_progress(connection.socket)
         let isOver = current.watch.isOver(after: current.since.duration(to: now), bytes: bytes)
         awaited = current

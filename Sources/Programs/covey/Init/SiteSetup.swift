@@ -35,8 +35,12 @@ struct SiteSetup {
                     + "keep one of the two")
         }
         let local = try board.planned
+        let sharing =
+            isNewSite(local, board)
+            ? (handover?.siteText ?? (try? File.readText(file, limit: 1 << 20))).flatMap(SiteBundle.sharingBackend)
+            : nil
         let bundle: SiteBundle
-        do { bundle = try SiteBundle(path: file, local: local, contents: handover?.siteText) } catch {
+        do { bundle = try SiteBundle(path: file, local: local, contents: sharing ?? handover?.siteText) } catch {
             if handover?.movedCount ?? 0 > 0 {
                 printMessage("lines after the end of \(file) are the devices of this board's broker in \(path)")
             }
@@ -56,6 +60,11 @@ struct SiteSetup {
             }
         }
         if let handover { try write(handover, to: file) }
+        if let sharing {
+            _ = try SetupFile(path: file).write(sharing)
+            try report.say(
+                "added shared_backend = true to \(file), so that other sites can use the same brokers and databases")
+        }
         // A start without the devices that have moved would end their alarms.
         let stored = canStart && handover != nil && !board.isInCluster ? StoredSite(local).begin(with: bundle) : nil
         try write(board, nil)
@@ -68,6 +77,12 @@ struct SiteSetup {
         }
         try setUpAddress(onlyIfAny: true)
         try report.say("next: sudo covey invite prints the command that adds a board")
+    }
+
+    /// `false` if other programs may rely on the present names, or gateways of an earlier version on the keys of the file.
+    private func isNewSite(_ local: GatewayConfiguration, _ board: SiteBoard) -> Bool {
+        !board.isInCluster && local.uploads.isEmpty && local.brokers.isEmpty
+            && SiteStore.open(of: local, \.headers).isEmpty
     }
 
     /// - Parameter code: `-` for standard input.

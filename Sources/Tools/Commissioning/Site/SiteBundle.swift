@@ -66,6 +66,16 @@ package struct SiteBundle {
         return file.text
     }
 
+    /// The text of a new site's file with `shared_backend`; `nil` if it has no name, or has decided that itself.
+    package static func sharingBackend(_ text: String) -> String? {
+        var file = ConfigurationText(text)
+        guard let position = file.positions(of: "site").first, file.tables[position].has("name"),
+            !file.tables[position].has("shared_backend")
+        else { return nil }
+        file.tables[position].set("shared_backend", to: "true")
+        return file.text
+    }
+
     /// The body of `POST /v1/site/apply`.
     package var request: String { Self.request(path: path, text: text, files: files) }
 

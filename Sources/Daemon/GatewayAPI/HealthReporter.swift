@@ -1,0 +1,56 @@
+import ConnectorKit
+import Duties
+import Environment
+import GatewayCore
+import GatewayRuntime
+import GatewaySite
+import GatewayStatus
+import GatewayTasks
+import MQTTLink
+import Model
+import Posix
+import RingLog
+import TOMLConfiguration
+
+/// Stores the ``HealthRecord`` of this gateway, and publishes that of the site: at its interval, and after a change.
+struct HealthReporter {
+    private struct Last {
+        let time: MonotonicInstant
+        let summary: [String]
+        let isClockTrusted: Bool
+    }
+
+    /// A condition that comes and goes must not fill a metered link.
+    private static let shortestPause = Duration.seconds(60)
+
+    private let parts: GatewayParts
+    private var last: Last?
+
+    init(parts: GatewayParts) { self.parts = parts }
+
+    mutating func report(_ document: StatusDocument) async {
+        let configuration = parts.live.current
+        guard let interval = configuration.healthInterval, let site = configuration.site?.name else { return }
+        let (stamp, now) = (parts.clock.stamp, parts.clock.now)
+        let patience = interval * 2 + (configuration.uploads.map(\.linger).max() ?? .zero)
+        let report = HealthRecord(document, due: Milliseconds(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
+        if let last {
+            let hasChanged = last.summary != report.summary || last.isClockTrusted != stamp.isTrusted
+            guard last.time.duration(to: now) >= (hasChanged ? min(Self.shortestPause, interval) : interval) else {
+                return
+            }
+        }
+        last = Last(time: now, summary: report.summary, isClockTrusted: stamp.isTrusted)
+        if parts.site.duties.machine.presentPeers.allSatisfy({ $0 > parts.name }) {
+            let payload = report.json(site: site, at: stamp.wall)
+            for broker in configuration.brokers {
+                parts.context.publishers[broker.name]?.offerLatest(
+                    topic: broker.topicRoot + "covey/\(site.asTopicLevel)/health", payload: payload)
+            }
+        }
+        // The faults of a gateway without a card and an uplink must still be notified, so this does not wait.
+        guard !document.core.isFull else { return }
+        await parts.gateway.submit(
+            Submission(entries: [Entry(report.readings(at: stamp))], window: configuration.storage.commitWindow))
+    }
+}

@@ -1,0 +1,48 @@
+import Environment
+import GatewayRuntime
+import KeyValue
+import Model
+import Posix
+import TOMLConfiguration
+import Uploads
+
+/// Carries what uploads must remember through restarts, besides their progress: the bytes of the month, and an order to resend.
+package struct UploadRecordTask: Sendable {
+    private static let interval = Duration.seconds(5)
+    /// The count is saved with each such part of the budget, so that a power cut loses little and the card is spared.
+    private static let savesPerBudget: UInt64 = 200
+
+    private let parts: GatewayParts
+    /// By upload: its use, and the bytes that were saved last.
+    private var uses: [String: (use: MonthlyUse, saved: UInt64)] = [:]
+
+    package init(parts: GatewayParts) { self.parts = parts }
+
+    package mutating func run() async throws {
+        for runner in parts.sinks.all { try await ResendTask.resume(for: runner, parts: parts) }
+        while true {
+            for upload in parts.live.current.uploads {
+                if let budget = upload.monthlyBudget { try await count(upload.name, budget: budget) }
+            }
+            try await parts.clock.sleep(for: Self.interval)
+        }
+    }
+
+    private mutating func count(_ name: String, budget: ByteCount) async throws {
+        let key = "upload-month/" + name
+        let (activities, stamp) = (parts.context.uploads, parts.clock.stamp)
+        let meter = activities.meter(of: name, now: parts.clock.now)
+        if uses[name] == nil {
+            let stored = MonthlyUse(saved: try await parts.store.text(for: key, in: .identity))
+            uses[name] = (activities.monthlyUse(of: name) ?? stored, stored.bytes)
+        }
+        guard var (use, saved) = uses[name] else { return }
+        use.update(meter: meter.bytes, at: stamp.isTrusted ? stamp.wall : nil)
+        if use.bytes < saved || use.bytes - saved > UInt64(budget.rawValue) / Self.savesPerBudget {
+            parts.deferred.write([.put(.identity, key: key, value: Array(use.text.utf8))])
+            saved = use.bytes
+        }
+        uses[name] = (use, saved)
+        activities.report(use, of: name)
+    }
+}
