@@ -133,7 +133,7 @@ Maintainer: $maintainer
 Installed-Size: $(find "$stage/usr" -type f -printf '%s\n' | awk '{ size += int(($1 + 1023) / 1024) } END { print size }')
 Depends: $(echo "$libraries" | sed 's/$/,/' | tr '\n' ' ')systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles
 Recommends: ca-certificates, libavahi-client3, libcurl4, libgpiod3 | libgpiod2, libqrencode4, tzdata
-Suggests: avahi-daemon, bluez, keepalived, libpq5, librdkafka1, mosquitto
+Suggests: avahi-daemon, bluez, keepalived, libpq5, librdkafka1, modemmanager, mosquitto, polkitd
 Section: net
 Priority: optional
 Description: sensor gateway that stores readings before it uploads them

@@ -26,7 +26,9 @@ ANSWERS = {
     "AT+CPMS=?": '+CPMS: ("SM"),("SM"),("SM")',
     "AT+CPMS?": '+CPMS: "SM",0,20,"SM",0,20,"SM",0,20',
 }
-ACCEPTED = ("ATE", "ATV", "ATZ", "ATX", "AT&", "AT+CMEE", "AT+CFUN=", "AT+CSCS=", "AT+CREG=", "AT+COPS=", "AT+CNMI=", "AT+CMGF=", "AT+CPMS=", "AT+CMGL")
+ACCEPTED = (
+    "ATE", "ATV", "ATZ", "ATX", "AT&", "AT+CMEE", "AT+CFUN=", "AT+CSCS=", "AT+CREG=", "AT+COPS=", "AT+CNMI=", "AT+CMGF=", "AT+CPMS=", "AT+CMGL",
+)
 
 
 def decode(pdu):

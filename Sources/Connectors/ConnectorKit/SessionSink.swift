@@ -33,6 +33,8 @@ package struct SessionContext: Sendable {
     package let gateway: String
     /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
     package var publicName: String
+    /// The name of the site, if other sites use the broker.
+    package var site: String?
 
     package let broker: BrokerSettings
     package let events: @Sendable (LinkEvent) -> Void

@@ -245,6 +245,7 @@ package struct GatewayBackend: ControlBackend {
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
             + parts.hours.conditions + parts.crashes.conditions
+        let idle = StatusDocument.idleUploads(among: configuration.current.uploads, at: parts.clock.stamp)
         let certificates = parts.conditions.certificates.conditions(
             of: configuration, now: now, wall: parts.clock.stamp.wall)
         return StatusDocument(
@@ -261,7 +262,7 @@ package struct GatewayBackend: ControlBackend {
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
             control: parts.control.document, monitoring: monitoring, recovery: parts.findings,
-            configuration: configuration, references: references + certificates, monitor: parts.conditions,
+            configuration: configuration, references: references + idle + certificates, monitor: parts.conditions,
             now: parts.clock.now,
             wall: parts.clock.stamp.wall)
     }

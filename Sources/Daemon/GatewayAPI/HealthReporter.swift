@@ -25,10 +25,13 @@ struct HealthReporter {
 
     private let parts: GatewayParts
     private var last: Last?
+    /// `true` after a report with news, which must not wait for the `linger` of an upload.
+    private var needsFlush = false
 
     init(parts: GatewayParts) { self.parts = parts }
 
     mutating func report(_ document: StatusDocument) async {
+        if exchange(&needsFlush, with: false) { await parts.gateway.handle(.flush) }
         let configuration = parts.live.current
         guard let interval = configuration.healthInterval, let site = configuration.site?.name else { return }
         let (stamp, now) = (parts.clock.stamp, parts.clock.now)
@@ -40,6 +43,7 @@ struct HealthReporter {
                 return
             }
         }
+        needsFlush = last?.summary != report.summary
         last = Last(time: now, summary: report.summary, isClockTrusted: stamp.isTrusted)
         if parts.site.duties.machine.presentPeers.allSatisfy({ $0 > parts.name }) {
             let payload = report.json(site: site, at: stamp.wall)
@@ -50,7 +54,7 @@ struct HealthReporter {
         }
         // The faults of a gateway without a card and an uplink must still be notified, so this does not wait.
         guard !document.core.isFull else { return }
-        await parts.gateway.submit(
-            Submission(entries: [Entry(report.readings(at: stamp))], window: configuration.storage.commitWindow))
+        let window = needsFlush ? .zero : configuration.storage.commitWindow
+        await parts.gateway.submit(Submission(entries: [Entry(report.readings(at: stamp))], window: window))
     }
 }

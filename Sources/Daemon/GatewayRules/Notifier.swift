@@ -57,7 +57,7 @@ package final class Notifier: Sendable {
         }
     }
 
-    /// Those that the receiver has refused.
+    /// Those that the receiver has refused, or that some recipients have not got.
     var lost: UInt64 { state.withLock { $0.givenUp } }
 
     /// `heartbeat` returns the content of one. They are never queued: a late one would hide an outage.
@@ -99,33 +99,45 @@ package final class Notifier: Sendable {
     private func deliver() async throws {
         var schedule = RetrySchedule()
         var checkAt = Duration.zero
+        defer { giveUp(schedule.partialCount) }
         for await _ in site.duties.updates() {
             if site.clock.uptime >= checkAt {
                 let isReady = await checkBoard()
                 checkAt = site.clock.uptime + (isReady ? Self.checkInterval : .seconds(1))
             }
-            while case let duty = duty, site.duties.mustPerform(duty),
-                let delivery = await outbox.nextDelivery(
-                    for: duty.id, except: schedule.postponed(now: site.clock.uptime)),
-                schedule.permits(delivery, now: site.clock.uptime)
-            {
-                await outbox.prepare(delivery)
-                let outcome = await send(delivery.members, for: duty)
-                if case .unavailable(_, let wait) = outcome {
-                    try Task.checkCancellation()
-                    guard hasReachedSome(with: delivery.id) else {
-                        schedule.failed(delivery, retryAfter: wait, now: site.clock.uptime)
-                        continue
-                    }
-                    if schedule.deliveredPartly(delivery, now: site.clock.uptime) { continue }
+            while case let duty = duty, site.duties.mustPerform(duty) {
+                let now = site.clock.uptime
+                if let delivery = await outbox.nextDelivery(for: duty.id), schedule.permits(delivery, now: now) {
+                    await outbox.prepare(delivery)
+                    guard let isDelivered = try await attempt(delivery, for: duty, &schedule) else { continue }
+                    await outbox.handle(.finished(delivery, isDelivered: isDelivered))
+                } else if let delivery = schedule.duePartial(now: now), schedule.permits(delivery, now: now) {
+                    _ = try await attempt(delivery, for: duty, &schedule)
+                } else {
+                    break
                 }
-                schedule.finished(delivery)
-                if outcome.failure != nil { state.withLock { $0.givenUp += 1 } }
-                let isDelivered = outcome.failure == nil || hasReachedSome(with: delivery.id)
-                await outbox.handle(.finished(delivery, isDelivered: isDelivered))
             }
         }
     }
+
+    /// Returns whether anybody has got the message; `nil` if it must go on waiting.
+    private func attempt(_ delivery: Delivery, for duty: Duty, _ schedule: inout RetrySchedule) async throws -> Bool? {
+        let outcome = await send(delivery.members, for: duty)
+        let isDelivered = outcome.failure == nil || hasReachedSome(with: delivery.id)
+        guard case .unavailable(_, let wait) = outcome else {
+            giveUp(schedule.finished(delivery) + (outcome.failure == nil ? 0 : 1))
+            return isDelivered
+        }
+        guard isDelivered else {
+            try Task.checkCancellation()
+            schedule.failed(delivery, retryAfter: wait, now: site.clock.uptime)
+            return nil
+        }
+        giveUp(schedule.deliveredPartly(delivery, now: site.clock.uptime))
+        return true
+    }
+
+    private func giveUp(_ count: Int) { state.withLock { $0.givenUp += UInt64(count) } }
 
     /// Passes the duty on before the first alarm, if this board lacks what the notifier needs.
     private func checkBoard() async -> Bool {

@@ -102,8 +102,8 @@ actor RuleRunner {
 
     var hasFaultOfPeer: Bool { engine.hasFaultOfPeer }
 
-    func nextDelivery(for notifier: DutyID, except postponed: Set<String>) -> Delivery? {
-        engine.nextDelivery(for: notifier, except: postponed, at: context.clock.stamp)
+    func nextDelivery(for notifier: DutyID) -> Delivery? {
+        engine.nextDelivery(for: notifier, at: context.clock.stamp)
     }
 
     /// Returns when the message may be sent.

@@ -60,8 +60,8 @@ extension GatewayContext {
                         && (newest[$0.series] ?? $0.time <= $0.time || !isShared($0.series.device))
                 }
             })
-        let site = configuration.brokers.first { $0.name == broker.name }?.siteName
-        session.publicName = qualifiedName(of: session.gateway, site: site)
+        session.site = configuration.backendName(at: broker.name)
+        session.publicName = qualifiedName(of: session.gateway, site: session.site)
         return session
     }
 }

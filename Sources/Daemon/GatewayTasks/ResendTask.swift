@@ -28,7 +28,7 @@ package struct ResendTask: Sendable {
     private var progress = UploadDocument.Resend()
     private var resolution = RefusalResolution([])
     private var window: SendWindow
-    /// `true` after a restart. Nobody waits for the result then, so an outage does not end it.
+    /// `true` after a restart. Nobody waits for the result then, so only an outage of a day ends it.
     private var isResumed = false
     private var savedAt: MonotonicInstant?
     /// Requests that were refused since the last accepted one.
@@ -38,6 +38,7 @@ package struct ResendTask: Sendable {
     private static let maxRefusalsInRow = 64
     /// Attempts for one request. The pauses between them add up to half a minute.
     private static let attempts = 6
+    private static let resumedAttempts = 1350
     private static let saveInterval = Duration.seconds(10)
 
     package init(_ order: ResendOrder, to runner: SinkRunner, parts: GatewayParts) {
@@ -200,7 +201,9 @@ package struct ResendTask: Sendable {
             let outcome = await runner.sink.send(batch)
             window.record(outcome, of: mark, now: parts.clock.now)
             guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
-            guard isResumed || attempt < Self.attempts && retryAfter ?? .zero <= .seconds(60) else {
+            guard attempt < (isResumed ? Self.resumedAttempts : Self.attempts),
+                isResumed || retryAfter ?? .zero <= .seconds(60)
+            else {
                 throw Failure(reason: reason)
             }
             var waiting = progress

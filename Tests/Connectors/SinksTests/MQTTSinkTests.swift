@@ -36,7 +36,7 @@ import Testing
         #expect(sink.topic(for: batch(gateway: "a/b+#")) == "a_b__/x")
     }
 
-    @Test(arguments: ["", "a/+/b", "a/#", "a/{site}", "a/{gateway", "a}b"])
+    @Test(arguments: ["", "a/+/b", "a/#", "a/{town}", "a/{gateway", "a}b"])
     func anInvalidTemplateIsReportedAtTheStart(_ template: String) {
         #expect(throws: TopicTemplateError.self) { try MQTTSink(topic: template) { _, _ in .accepted } }
     }

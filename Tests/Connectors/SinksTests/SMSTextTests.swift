@@ -11,8 +11,9 @@ import Testing
         #expect([true, false].map { SMSText.fit("мороз 1", keepsOtherScripts: $0) } == ["мороз 1", "????? 1"])
     }
 
-    @Test func `a long text keeps its times`() {
-        let text = SMSText.fit(String(repeating: "ü", count: 100) + " (at 03:10)", keepsOtherScripts: true)
-        #expect(text.count == 160 && text.hasSuffix("ue... (at 03:10)"))
+    @Test func `a long text keeps its value and its times`() {
+        let text = SMSText.fit(
+            String(repeating: "ü", count: 100) + " is 1 °C, below 2 (at 03:10)", keepsOtherScripts: true)
+        #expect(text.count == 160 && text.hasSuffix("ue is 1 C, below 2 (at 03:10)"))
     }
 }

@@ -139,16 +139,49 @@ import Testing
         #expect(try !schedule.permits(next(), now: .seconds(6)))
     }
 
-    @Test func `a message that one recipient lacks lets others pass, and is given up after an hour`() throws {
+    @Test func `a message that one recipient lacks is repeated for an hour, or until its alarm has ended`() throws {
         var site = site()
         var schedule = RetrySchedule()
+        func take() throws -> Delivery {
+            let delivery = try #require(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp))
+            site.step(.finished(delivery, isDelivered: true))
+            return delivery
+        }
         site.run(1, ["tank": 0, "air": 0])
-        let first = try #require(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp))
-        let results = [0, 3599, 3600].map { schedule.deliveredPartly(first, now: .seconds($0)) }
-        #expect(results == [true, true, false])
-        _ = schedule.deliveredPartly(first, now: .zero)
-        let second = site.machine.nextDelivery(
-            for: LoneRules.duty("phone"), except: schedule.postponed(now: .zero), at: site.stamp)
-        #expect(second?.members["alarm"] == "tank")
+        let (air, tank) = (try take(), try take())
+        #expect([0, 3599, 3600].map { schedule.deliveredPartly(air, now: .seconds($0)) } == [0, 0, 1])
+        #expect([air, tank].map { schedule.deliveredPartly($0, now: .zero) } == [0, 0])
+        #expect(schedule.duePartial(now: .zero) == nil && schedule.duePartial(now: .seconds(1))?.id == air.id)
+        site.run(1, ["air": 5])
+        let replaced = schedule.finished(try take())
+        #expect(replaced == 1 && schedule.duePartial(now: .seconds(1))?.id == tank.id)
+    }
+
+    @Test func `reminders leave the reserve to new critical alarms`() {
+        var budget = NotifierPolicy.Budget(messages: 2, period: .seconds(3600))
+        budget.reserve = 1
+        var (air, tank) = (Self.alarm("air", .critical), Self.alarm("tank", .critical))
+        air.repeatInterval = .seconds(10)
+        tank.repeatInterval = nil
+        var site = LoneRules(alarms: [air, tank])
+        site.reload { $0.notifiers[0].policy.budget = budget }
+        site.run(30, ["air": 0])
+        #expect(site.messages().map { $0["alarm"] } == ["air"])
+        site.run(1, ["tank": 0])
+        #expect(site.messages().map { $0["alarm"] } == ["tank"])
+    }
+
+    @Test func `an active alarm that waits follows its notifier to a new name`() {
+        var site = site()
+        site.run(1, ["air": 0])
+        var air = Self.alarm("air", .critical)
+        air.notify = ["mobile"]
+        site.offer(["air", "mobile"])
+        site.reload { rules in
+            rules.notifiers = [RuleSet.Notifier("mobile", duty: LoneRules.duty("mobile"))]
+            rules.alarms = [RuleSet.Alarm(air, duty: LoneRules.duty("air"))]
+        }
+        site.run(120, ["air": 0])
+        #expect(site.states("mobile") == ["active"])
     }
 }

@@ -123,4 +123,18 @@ is_open.set()
 broker.client.subscribe("alarms", 1)
 until("all have both", lambda: len(received) >= 12 and len([topic for topic, _ in broker.messages if topic == "alarms"]) == 2 and not failing())
 assert sorted(received) == expected(*early, ("lte1", "+2000"), ("3-1", "+3000"), ("mail", "late@example.org")), received
+
+
+def count(bed):
+    return len([text for _, number, text in received if number == "+1000" and bed in text])
+
+
+is_open.clear()
+for bed in ["bed-3", "bed-4", "bed-5"]:
+    if bed == "bed-5":
+        gateway.stop()
+        gateway.start()
+    gateway.send(bed, t=1)
+    until("the first number has it", lambda bed=bed: count(bed))
+assert count("bed-3") == 1, "a restart does not repeat a message for the sake of another recipient"
 print("passed")

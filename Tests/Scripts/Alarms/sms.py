@@ -25,7 +25,7 @@ def call(path, interface, *words):
 until("the modem is added", lambda: call("", "Test", "SetProfile", "ssas", "t", "generic", "1", f"abstract:modem-{os.getpid()}").returncode == 0)
 
 ports, gateways = [free_port() for _ in range(3)], {}
-for name, port in zip(["north", "south", "east"], ports):
+for name, port in zip(["north", "south", "east"], ports, strict=True):
     os.environ["DBUS_SYSTEM_BUS_ADDRESS"] = address if name == "east" else f"unix:path={folder}/none"
     gateways[name] = Gateway(name, f"""
         [cluster]

@@ -121,6 +121,8 @@ class Broker:
 class Gateway:
     """`more` continues the section [api]. `gateway` is its name if that differs from that of its files."""
 
+    program = program
+
     def __init__(self, name, more="", gateway=None, path=program):
         self.program = path
         self.name, self.port, self.inlet, self.is_secure = name, free_port(), free_port(), SECURE in more

@@ -122,7 +122,8 @@ def run(number, sink, version):
                 arrivals.setdefault(place, f"{now - alarm_at:.0f} s")
         time.sleep(1)
     upload = until("it answers", lambda: uploads(gateway))["u"]
-    results[sink, version] = [upload["uploaded"], cables[0].bytes // 1000, cables[0].bytes // max(upload["uploaded"], 1), *map(arrivals.get, ["phone", "sink"])]
+    count, sent = upload["uploaded"], cables[0].bytes
+    results[sink, version] = [count, sent // 1000, sent // count if count else "", *map(arrivals.get, ["phone", "sink"]), link.connections]
 
 
 threads = [threading.Thread(target=run, args=(number, *case), daemon=True) for number, case in enumerate(cases)]
@@ -130,6 +131,6 @@ for thread in threads:
     thread.start()
 for thread in threads:
     thread.join()
-print("| sink | program | readings | kB sent | bytes for a reading | alarm at the phone | at the sink |\n|" + "---|" * 7)
+print("| sink | program | readings | kB sent | bytes for a reading | alarm at the phone | at the sink | connections |\n|" + "---|" * 8)
 for case in cases:
     print("|", " | ".join(str("never" if cell is None else cell) for cell in [*case, *results[case]]), "|")

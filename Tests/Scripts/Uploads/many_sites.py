@@ -40,11 +40,16 @@ def keys(number):
         name = "db"
         sink = "postgres"
         url = "postgresql://postgres@127.0.0.1:{database}/postgres"
+        metered = true
+        linger = "{"15 min" if number == 3 else "1 s"}"
         tags = {{ customer = "o'\\\\{number}" }}
         [[upload]]
         name = "bus"
         sink = "mqtt"
         topic = "readings/{{site}}/{{gateway}}"
+        [[upload]]
+        name = "home"
+        sink = "homeassistant"
         [[alarm]]
         name = "frost"
         series = "*"
@@ -57,6 +62,8 @@ names = [f"site-{number}" for number in range(COUNT)]
 sites = [start_site(name, name, keys(number)) for number, name in enumerate(names)]
 for number, site in enumerate(sites):
     site.send("air", t=number)
+# An alarm ends the wait of this site's readings.
+sites[3].send("cellar", t=-10)
 until("the table has its columns", lambda: psql(database, "SELECT 1 FROM information_schema.columns WHERE column_name = 'tags'"))
 query = "SELECT site, gateway, tags->>'customer', value FROM readings WHERE device = 'air' ORDER BY value"
 until("each site has its row", lambda: psql(database, query) == [f"{name}|{name}|o'\\{number}|{number}" for number, name in enumerate(names)])
@@ -66,12 +73,12 @@ expected = {f"{name}/covey/{name}/air/t": str(number) for number, name in enumer
 until("each site has its topics", lambda: expected.items() <= dict(broker.messages).items())
 until("each site has its batch", lambda: all(f"readings/{name}/north" in dict(broker.messages) for name in names))
 assert json.loads(dict(broker.messages)["readings/site-2/north"])["tags"] == dict(site="site-2")
-assert not [topic for topic, _ in broker.messages if topic.startswith("covey")], broker.messages
+until("each site has its entity", lambda: len({topic for topic, _ in broker.messages if "/sensor/" in topic and "air_t_" in topic}) == COUNT)
+assert not [topic for topic, _ in broker.messages if topic.startswith(("covey/", "covey-state"))], broker.messages
 
 for topic in ["covey-state-set", "site-0/covey-state-set"]:
     broker.client.publish(f"{topic}/setpoints/cold-room", "5", qos=1).wait_for_publish()
 sites[2].kill()
-sites[3].send("air", t=-10)
 psql(database, (checkout / "Deploy/monitoring/sites.sql").read_text())
 sick = ["site-1|degraded", "site-2|silent", "site-3|alarm"]
 until("the view names the sick sites", lambda: psql(database, "SELECT site, state FROM covey_sites WHERE state <> 'ok' ORDER BY 1") == sick)
@@ -80,7 +87,7 @@ assert "north: sink lost is unavailable" in psql(database, "SELECT conditions FR
 health = json.loads(dict(broker.messages)["site-1/covey/site-1/health"])
 assert (health["health"], health["conditions"], health["boards"]) == ("degraded", ["sink-unavailable"], 1), health
 assert sites[0].request("GET", "/v1/state/setpoints/cold-room").status == 404, "a broker for uploads takes no orders"
-assert [text for topic, text in broker.messages if topic.endswith("/status") and text != "online"] == ["offline"]
+assert [text for topic, text in broker.messages if topic.endswith("/north/status") and text != "online"] == ["offline"]
 
 # Sites without the key keep their topics, and are told of each other.
 old = [start_site(name, name + "-farm") for name in ["east", "west"]]

@@ -62,4 +62,6 @@ until("the budget still warns", warns)
 is_open.set()
 until("the order has ended", lambda: (uploads(gateway)["cloud"]["resend"] or {}).get("state") == "done")
 assert values() == [2, 1, 2], batches
+late = Gateway("south", '[[upload]]\nname = "u"\nsink = "http"\nurl = "http://127.0.0.1:9/"\nsince = "2162-03-01"')
+assert "upload-not-begun" in str(late.get("/v1/status")["conditions"])
 print("passed")

@@ -34,6 +34,9 @@ struct SeedTests {
         overflow.only = FaultSet([.sharedBroker, .stamps, .sharedQueueLimit, .longAbsence])
         overflow.pace = 1000
         tally.add(expectPass(2, overflow))
+        var restarts = rollback
+        restarts.only = FaultSet([.sharedBroker, .stamps, .sharedBrokerRestart])
+        tally.add(expectPass(3, restarts))
         #expect(FaultKind.allCases.filter { tally.coverage[$0.rawValue] == 0 } == [])
     }
 

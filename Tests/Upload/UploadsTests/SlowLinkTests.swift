@@ -110,4 +110,18 @@ import Testing
         #expect(end(of: .standard, progressUntil: 1000) == 600)
         #expect(end(of: .total(.seconds(30)), progressUntil: 100) == 30)
     }
+
+    /// The first link carries about half of what comes.
+    @Test(
+        arguments: [(0, 1, true), (20_000, 1, true), (20_000, 20, false), (0, 20, false)] as [(UInt64, Double, Bool)])
+    func `a backlog is named only if it does not shrink`(backlog: UInt64, perSecond: Double, isNamed: Bool) {
+        var (site, trend) = (Site(backlog: backlog, perSecond: perSecond), BacklogTrend())
+        let findings = (0..<42).map { _ in
+            site.run(10)
+            for _ in 0..<10 { site.store() }
+            return trend.update(site.driver.machine, now: site.driver.now)
+        }
+        #expect(findings.prefix(30).allSatisfy { $0 == nil })
+        #expect((findings[41]?.contains("within 5 min") == true) == isNamed, "\(findings[41] ?? "none")")
+    }
 }

@@ -74,6 +74,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let uploadBudgetLow = ConditionKind(
         "upload-budget-low", .degraded, "An upload has used four fifths of its `monthly_budget`. It goes on.",
         remedy: "top up the SIM card, or send less with `metered`, `every` or `only`")
+    package static let uploadNotBegun = ConditionKind(
+        "upload-not-begun", .degraded, "The `since` of an upload is in the future, so it leaves out all readings.",
+        remedy: "correct the date; covey uploads resend --since then sends what was left out")
     package static let topicsCollide = ConditionKind(
         "topics-collide", .warning,
         "A gateway of another site is at a broker where this one accepts changes of shared state, so one message may change both.",
@@ -289,7 +292,7 @@ package struct ConditionKind: Hashable, Sendable {
         "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",
         remedy: "give the rule another device, or run covey devices retire DEVICE --undo")
     package static let notificationsLost = ConditionKind(
-        "notifications-lost", .warning, "Notifications were given up lately.",
+        "notifications-lost", .degraded, "Notifications were given up lately.",
         remedy: "check the receiver, and its [[notify]] in the configuration")
     package static let rulesOverrun = ConditionKind(
         "rules-overrun", .warning, "Readings came too fast for the alarms lately, and were not checked.",
@@ -300,7 +303,7 @@ package struct ConditionKind: Hashable, Sendable {
         subscriptionRefused,
         brokerSilent,
         messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, backlogGrowing, uploadBudgetLow,
-        topicsCollide, readingsRefused,
+        uploadNotBegun, topicsCollide, readingsRefused,
         readingsEvicted,
         readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,

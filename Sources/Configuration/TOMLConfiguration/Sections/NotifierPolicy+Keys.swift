@@ -18,7 +18,7 @@ extension NotifierPolicy {
         let reserve = table.when(table.has("budget") || table.has("reserve"), "with budget") {
             table.value(
                 "reserve", .integer(0...Int64(Budget.largest)), default: min((messages + 4) / 5, messages - 1),
-                shown: "a fifth",
+                shown: "a fifth, rounded up",
                 "The part of the budget that only critical alarms may use.")
         }
         budget?.reserve = reserve ?? 0

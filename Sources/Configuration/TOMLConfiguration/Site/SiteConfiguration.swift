@@ -110,6 +110,9 @@ extension GatewayConfiguration {
     /// The name that client ids, topics and rows carry at other people's servers; `nil` without `shared_backend`.
     package var backendName: String? { site?.sharesBackend == true ? site?.name : nil }
 
+    /// `nil` also for the site's own broker.
+    package func backendName(at broker: String) -> String? { brokers.first { $0.name == broker }?.siteName }
+
     /// `nil` without `health`.
     package var healthInterval: Duration? {
         site?.health.map { $0.interval ?? .seconds(uploads.contains(where: \.isMetered) ? 3600 : 300) }

@@ -5,6 +5,8 @@ package enum SMSText {
     private static let limit = 160
     /// The remark with the times stands last, and is kept up to this length.
     private static let remarkLimit = 70
+    /// The value and the limit stand before it. The names before them are cut.
+    private static let endLength = 30
 
     /// Some of ASCII take two places in an SMS, or are missing there.
     private static let replacements: [Character: String] = {
@@ -41,7 +43,7 @@ package enum SMSText {
         }.joined()
         guard plain.count > limit else { return plain }
         let remark = plain.hasSuffix(")") ? plain.lastIndex(of: "(").map { " " + plain[$0...] } ?? "" : ""
-        let kept = remark.count <= remarkLimit ? remark : ""
-        return plain.prefix(limit - 3 - kept.count) + "..." + kept
+        let kept = endLength + (remark.count <= remarkLimit ? remark.count : 0)
+        return plain.prefix(limit - 3 - kept) + "..." + plain.suffix(kept)
     }
 }

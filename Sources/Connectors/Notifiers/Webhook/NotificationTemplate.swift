@@ -9,9 +9,8 @@ enum NotificationTemplate {
     }
 
     private static let names = [
-        "alarm", "gateway", "health", "id", "limit", "measured", "series", "severity", "since", "site", "state", "text",
-        "time", "unit",
-        "value",
+        "alarm", "fallback_for", "gateway", "health", "id", "limit", "measured", "series", "severity", "since", "site",
+        "state", "text", "time", "unit", "value",
     ]
 
     /// A misspelt name would reach people in place of the alarm.

@@ -16,7 +16,7 @@ struct HomeAssistantEntity {
     /// The longest state that Home Assistant accepts, in code points.
     private static let stateLimit = 255
 
-    /// - Parameter gateway: `nil` for a device that any gateway may read.
+    /// - Parameter gateway: For a device that any gateway may read, `nil` or the name of the site.
     init(_ series: Series, kind: Kind, gateway: String?) {
         self.series = series
         self.kind = kind

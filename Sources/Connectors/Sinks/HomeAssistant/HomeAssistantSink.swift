@@ -131,7 +131,7 @@ package actor HomeAssistantSink: SessionSink {
     }
 
     /// A shared device keeps its entities when another gateway takes over, whereas each gateway's own `door` has its own.
-    private func owner(of device: DeviceID) -> String? { context.isShared(device) ? nil : context.publicName }
+    private func owner(of device: DeviceID) -> String? { context.isShared(device) ? context.site : context.publicName }
 
     private func publish(device: DeviceID, isAvailable available: Bool) async -> SendOutcome {
         let topic = HomeAssistantEntity.availabilityTopic(of: device, gateway: owner(of: device))
@@ -150,7 +150,9 @@ package actor HomeAssistantSink: SessionSink {
         let meaning = context.traits.meaning(series, kind == .number)
         let choice = classes.of(series, kind: kind, meaning: meaning)
         // A peer may have published a newer value, and Home Assistant would take the fall of a counter for a new meter.
-        let isDoubtful = owner == nil && context.traits.hasPeers && choice.isTotal && (!isNews || item.time < startedAt)
+        let isDoubtful =
+            context.isShared(series.device) && context.traits.hasPeers && choice.isTotal
+            && (!isNews || item.time < startedAt)
         var messages = isDoubtful ? [] : [(entity.stateTopic, entity.state(of: item))]
         unknown.remove(series)
         if !announced.contains(series) {

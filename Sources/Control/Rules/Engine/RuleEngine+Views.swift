@@ -96,15 +96,13 @@ extension RuleEngine {
     package var lostNotifications: UInt64 { outbox.lost }
 
     /// The message to deliver next; `nil` if none is due, or while a peer may know that it was delivered.
-    ///
-    /// - Parameter postponed: The ids of messages that must not delay the others.
-    package func nextDelivery(for notifier: DutyID, except postponed: Set<String> = [], at stamp: Stamp) -> Delivery? {
+    package func nextDelivery(for notifier: DutyID, at stamp: Stamp) -> Delivery? {
         guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
         let time = siteTime(stamp)
         let queue = NotificationQueue(notifier, rules: rules, index: ledger.index, siteTime: time) {
             ledger.age(of: $0, run: run, siteTime: time, now: stamp.sinceBoot)
         }
-        return queue.next(except: postponed)
+        return queue.next
     }
 
     /// `true` if the notifier has got an alarm or a fault that has not ended.

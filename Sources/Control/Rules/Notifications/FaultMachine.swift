@@ -7,7 +7,7 @@ struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
         .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
-        .alarmUnable, .inputMissing, .messageSetAside, .backlogGrowing, .certificateExpiring,
+        .alarmUnable, .inputMissing, .messageSetAside, .backlogGrowing, .certificateExpiring, .notifierBudgetUsed,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
@@ -19,6 +19,7 @@ struct FaultMachine: Sendable {
     private static let relayKinds: [ConditionKind] = [
         .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun, .relayUnproven, .requirementUnknown,
     ]
+    private static let notifierCodes = [ConditionKind.notifierFailing, .notifierBudgetUsed].map(\.code)
     /// In place of an alarm's name.
     static let name = "(faults)"
     static let codes = (commonKinds + ownKinds + relayKinds).map(\.code)
@@ -121,7 +122,7 @@ struct FaultMachine: Sendable {
         Self.send(ended.map(\.content.fault), isActive: false, to: notifier, &step)
         guard let delay = notifier.faultDelay else { return }
         let waits = current.filter { _, fault in
-            let isAboutItself = fault.code == ConditionKind.notifierFailing.code && fault.subject == notifier.name
+            let isAboutItself = Self.notifierCodes.contains(fault.code) && fault.subject == notifier.name
             // The ledger may have kept it through a restart of the site.
             let isOver = fault.code == ConditionKind.peerMissing.code && step.isPresent(fault.subject)
             return !isAboutItself && !isOver && !step.index.isSilenced(fault.code)

@@ -7,9 +7,16 @@ package struct Delivery: Sendable {
     package let members: [String: String]
     /// `true` if it concerns a critical alarm that is active.
     package let isCritical: Bool
+    let alarms: Set<AlarmKey>
+    let faults: [Fault]
 
     /// It is the same in all attempts.
     package var id: String { members["id"] ?? "" }
+
+    /// `true` if the earlier message must not arrive after this one.
+    func replaces(_ earlier: Delivery) -> Bool {
+        !alarms.isDisjoint(with: earlier.alarms) || faults.contains { earlier.faults.contains(where: $0.isSame) }
+    }
 }
 
 /// The notifications that wait for one notifier, by urgency. Those about one alarm keep their order.
@@ -23,7 +30,7 @@ package struct Delivery: Sendable {
 /// |---|---|
 /// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile |
 /// | the copies of a fallback | its primary has had its time |
-/// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve |
+/// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve, but not their reminders |
 struct NotificationQueue {
     typealias Item = (id: RuleLedger.EntryID, content: SiteNotification, age: Duration)
 
@@ -118,28 +125,29 @@ struct NotificationQueue {
         return topic.last.age >= calmTime + delay || topic.first.age >= longestHold + delay
     }
 
-    private func isWithinBudget(_ urgency: Urgency) -> Bool {
-        policy.budget.map { used < $0.messages - (urgency == .critical ? 0 : $0.reserve) } ?? true
+    private func isWithinBudget(_ topic: Topic, _ urgency: Urgency) -> Bool {
+        let hasReserve = urgency == .critical && !topic.items.allSatisfy(\.content.isReminder)
+        return policy.budget.map { used < $0.messages - (hasReserve ? 0 : $0.reserve) } ?? true
     }
 
     /// The notifications that would be sent but for the budget.
-    var overBudget: Int { topics.filter { !isWithinBudget($0.urgency) }.reduce(0) { $0 + $1.topic.items.count } }
+    var overBudget: Int {
+        topics.filter { !isWithinBudget($0.topic, $0.urgency) }.reduce(0) { $0 + $1.topic.items.count }
+    }
 
-    /// - Parameter postponed: The ids of messages that must not delay the others.
-    func next(except postponed: Set<String>) -> Delivery? {
-        let allowed = topics.filter { isWithinBudget($0.urgency) }
-        for (place, (topic, urgency)) in allowed.enumerated() {
-            var items = [topic.first]
-            var members = topic.first.content.members
-            if let zone = policy.readerZone {
-                // All that follow are past too.
-                let covered = urgency == .past ? allowed[place...].map(\.topic) : [topic]
-                (items, members) = Digest(zone: zone, siteTime: siteTime).message(about: covered)
-            }
-            members[SiteNotification.flappingKey] = nil
-            let delivery = Delivery(ids: items.map(\.id), members: members, isCritical: urgency == .critical)
-            if !postponed.contains(delivery.id) { return delivery }
+    var next: Delivery? {
+        let allowed = topics.filter(isWithinBudget)
+        guard let (topic, urgency) = allowed.first else { return nil }
+        var items = [topic.first]
+        var members = topic.first.content.members
+        if let zone = policy.readerZone {
+            // All that follow are past too.
+            let covered = urgency == .past ? allowed.map(\.topic) : [topic]
+            (items, members) = Digest(zone: zone, siteTime: siteTime).message(about: covered)
         }
-        return nil
+        members[SiteNotification.flappingKey] = nil
+        return Delivery(
+            ids: items.map(\.id), members: members, isCritical: urgency == .critical,
+            alarms: Set(items.compactMap(\.content.alarm)), faults: items.flatMap(\.content.faults))
     }
 }

@@ -97,6 +97,17 @@ struct Outbox: Sendable {
         }
     }
 
+    /// The notifier that takes the place of a removed one: that with its name, or a new one of an alarm that is still active.
+    private static func successor(for notification: SiteNotification, _ step: Step) -> RuleSet.Notifier? {
+        if let namesake = step.rules.notifiers.first(where: { $0.name == notification.notifierName }) {
+            return namesake
+        }
+        guard notification.primary == nil, let alarm = notification.alarm.flatMap(step.index.alarm) else { return nil }
+        return step.rules.notifiers.first {
+            !alarm.notifierNames.contains($0.name) && isNotified($0.duty, of: alarm, step.index, step.rules)
+        }
+    }
+
     mutating func review(_ step: inout Step) {
         step.remove(step.index.pending.filter { Self.isOvertaken($0, step.index) }.map(\.entry))
         step.ledger.commit()
@@ -115,8 +126,7 @@ struct Outbox: Sendable {
                 notification.alarm.map { subjects[notification.notifier, default: []].insert($0).inserted } ?? false
             let isSurplus =
                 counts[notification.notifier] ?? 0 > Self.notificationLimit && !isLastWord || place >= Self.totalLimit
-            if isGone(item), let successor = step.rules.notifiers.first(where: { $0.name == notification.notifierName })
-            {
+            if isGone(item), let successor = Self.successor(for: notification, step) {
                 // Its faults are left out: the successor is told of those that last as of new ones.
                 moved.append(
                     SiteNotification(

@@ -4,9 +4,13 @@
 /// |---|---|
 /// | a failure | after 1 s, doubling up to a minute. A new critical alarm does not wait for that |
 /// | a `Retry-After` | not before then, but within an hour |
-/// | a message that only some recipients have got | at once, with the next message. That one is repeated beside the others, for an hour |
+/// | a message that only some recipients have got | at once, with the next message |
+///
+/// The ledger takes such a message for delivered, so that it counts for the budget, and nobody gets it twice. It is repeated from
+/// here for the other recipients, until an hour has passed or a later message replaces it.
 package struct RetrySchedule: Sendable {
     private struct Partial {
+        let delivery: Delivery
         let since: Duration
         var failures = 0
         var retryAt = Duration.zero
@@ -16,27 +20,36 @@ package struct RetrySchedule: Sendable {
     /// A receiver may ask for more, but an alarm cannot wait for that.
     package static let longestWait = Duration.seconds(3600)
 
+    private static let mostPartials = 32
+
     private var failures = 0
     private var pausedUntil = Duration.zero
     private var requestedUntil = Duration.zero
     /// The critical alarm that was tried last.
     private var lastCritical: String?
-    /// By the id of the message.
-    private var partials: [String: Partial] = [:]
+    /// The oldest first.
+    private var partials: [Partial] = []
 
     package init() {}
 
-    /// The ids of the messages that others may pass now.
-    package func postponed(now: Duration) -> Set<String> { Set(partials.filter { $0.value.retryAt > now }.keys) }
+    /// The number of messages that some recipients still lack.
+    package var partialCount: Int { partials.count }
+
+    /// A message to send to its other recipients, if no new one waits.
+    package func duePartial(now: Duration) -> Delivery? { partials.first { $0.retryAt <= now }?.delivery }
 
     package func permits(_ delivery: Delivery, now: Duration) -> Bool {
         now >= requestedUntil && (now >= pausedUntil || delivery.isCritical && delivery.id != lastCritical)
     }
 
-    package mutating func finished(_ delivery: Delivery) {
+    /// Returns the number of earlier messages that it replaces, which are given up.
+    package mutating func finished(_ delivery: Delivery) -> Int {
         failures = 0
         pausedUntil = .zero
-        partials[delivery.id] = nil
+        partials.removeAll { $0.delivery.id == delivery.id }
+        let before = partials.count
+        partials.removeAll { delivery.replaces($0.delivery) }
+        return before - partials.count
     }
 
     package mutating func failed(_ delivery: Delivery, retryAfter: Duration?, now: Duration) {
@@ -46,17 +59,15 @@ package struct RetrySchedule: Sendable {
         failures += 1
     }
 
-    /// Returns `false` if the other recipients are to be given up.
-    package mutating func deliveredPartly(_ delivery: Delivery, now: Duration) -> Bool {
-        // A later message about the same alarm replaces one without a word.
-        partials = partials.filter { now - $0.value.retryAt < Self.longestWait }
-        var partial = partials[delivery.id] ?? Partial(since: now)
+    /// Returns the number of messages that are given up, which may include this one.
+    package mutating func deliveredPartly(_ delivery: Delivery, now: Duration) -> Int {
+        var partial = partials.first { $0.delivery.id == delivery.id } ?? Partial(delivery: delivery, since: now)
         partial.retryAt = now + Self.pause(after: partial.failures)
         partial.failures += 1
-        finished(delivery)
-        guard now - partial.since < Self.longestWait else { return false }
-        partials[delivery.id] = partial
-        return true
+        let replaced = finished(delivery)
+        guard now - partial.since < Self.longestWait, partials.count < Self.mostPartials else { return replaced + 1 }
+        partials.append(partial)
+        return replaced
     }
 
     private static func pause(after failures: Int) -> Duration { min(.seconds(1 << min(failures, 8)), longestPause) }

@@ -89,7 +89,7 @@ final class SiteSink: SessionSink {
         // The same on all gateways, so that the broker ends the session of a dead holder, and publishes its will, at once.
         broker.clientID = "covey-site-\(name)-upload-\(upload.name)"
         let events = context.events("\(broker.name)/\(upload.name)")
-        return SessionContext(
+        var session = SessionContext(
             gateway: name, broker: broker,
             events: { [site, duty] event in
                 events(event)
@@ -98,6 +98,8 @@ final class SiteSink: SessionSink {
             }, now: { context.clock.stamp.wall }, isShared: { _ in true },
             traits: context.traits, silent: { [self] items, _ in await silentSeries(among: items) },
             latest: { [self] series, _ in await latest(series) })
+        session.site = context.configuration.backendName(at: broker.name)
+        return session
     }
 
     /// A device whose messages need not give readings is silent only if the gateway that reads it says so.

@@ -1,6 +1,7 @@
 // Pure.
 import Environment
 import Model
+import Uploads
 
 /// Remembers when conditions began, and when counters of losses have grown.
 package struct ConditionHistory: Sendable {

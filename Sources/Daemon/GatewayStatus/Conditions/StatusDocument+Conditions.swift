@@ -1,15 +1,23 @@
 import Environment
 import GatewayCore
 import GatewaySetup
-import Model
+package import Model
 import RingLog
 import Supervision
 import SupervisionCore
-import TOMLConfiguration
+package import TOMLConfiguration
 import Uploads
 
 // The conditions that follow from the present state alone.
 extension StatusDocument {
+    package static func idleUploads(among uploads: [UploadConfiguration], at stamp: Stamp) -> [Condition] {
+        uploads.compactMap { upload in
+            guard let since = upload.since, stamp.isTrusted, since > stamp.wall else { return nil }
+            let text = "upload \(upload.name) leaves out all readings until \(since.iso8601)"
+            return Condition(.uploadNotBegun, upload.name, text)
+        }
+    }
+
     /// The disk counts as hung if a commit takes longer.
     private static let hungDisk = Duration.seconds(5)
 

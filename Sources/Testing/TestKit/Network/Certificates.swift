@@ -55,7 +55,7 @@ package struct Certificates: Sendable {
     private func makeAuthority(_ name: String) async throws {
         try await Self.openssl(
             [
-                "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "10",
+                "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "100",
                 "-subj", "/CN=\(name)", "-keyout", key(name), "-out", certificate(name),
             ])
     }

@@ -41,11 +41,17 @@ final class ReceiverHandler: ChannelInboundHandler {
         context.close(promise: nil)
     }
 
+    private static var portal: Answer {
+        let page = "<!DOCTYPE html><html><title>Welcome to the hotel</title></html>"
+        return Answer(status: .ok, headers: ["Content-Type": "text/html; charset=utf-8"], body: page)
+    }
+
     private func received(_ head: HTTPRequestHead, context: ChannelHandlerContext) {
         var headers: [String: String] = [:]
         for (name, value) in head.headers { headers[name.lowercased()] = value }
         store.began(headers: headers)
         let mode = store.mode
+        if case .captivePortal = mode { return answer(Self.portal, head, context) }
         let batch: ReceiverContract.Batch
         do throws(ReceiverContract.Fault) {
             guard head.method == .POST else { throw ReceiverContract.Fault(message: "method \(head.method)") }
@@ -93,8 +99,7 @@ final class ReceiverHandler: ChannelInboundHandler {
         case .redirect(let target):
             return Answer(status: .found, headers: ["Location": target])
         case .captivePortal:
-            let page = "<!DOCTYPE html><html><title>Welcome to the hotel</title></html>"
-            return Answer(status: .ok, headers: ["Content-Type": "text/html; charset=utf-8"], body: page)
+            return Self.portal
         case .wrongEcho:
             store.store(batch.received, headers: headers)
             return Answer(status: .ok, headers: json, body: batch.echo(base: batch.base + 1))

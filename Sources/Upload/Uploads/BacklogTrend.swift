@@ -1,30 +1,31 @@
-// Pure.
-import Environment
+package import Environment
 import Model
-import Uploads
 
-/// Finds an upload that works, but is slower than its readings come.
-struct BacklogTrend: Sendable {
+/// Finds an upload that works, but is slower than its readings come. Pure.
+package struct BacklogTrend: Sendable {
     private struct Sample {
         let time: MonotonicInstant
         let stored: UInt64
         let pending: UInt64
     }
 
-    /// Besides the time for which readings wait on purpose.
     private static let period = Duration.seconds(300)
+    /// An upload keeps up if no more readings wait than come in this time. Its `linger` is added to both.
+    private static let usualLag = Duration.seconds(30)
 
     private var sample: Sample?
     /// What the last period has shown; `nil` if all was well.
     private var finding: String?
 
-    /// Returns the numbers in words, if the readings that waited a period ago are not uploaded, and their number has not fallen.
-    mutating func update(_ machine: UploadMachine, now: MonotonicInstant) -> String? {
+    package init() {}
+
+    /// Returns the numbers in words, if the upload has been behind for a period, and its backlog has not shrunk.
+    package mutating func update(_ machine: UploadMachine, now: MonotonicInstant) -> String? {
         let counts = machine.counts
         let present = Sample(time: now, stored: counts.stored, pending: counts.pending)
         // An outage has its own condition.
-        guard let earlier = sample, machine.breaker.state == .closed, counts.stored - counts.pending < earlier.stored,
-            counts.stored >= earlier.stored
+        guard let earlier = sample, machine.breaker.state == .closed, counts.stored >= earlier.stored,
+            !Self.keepsUp(from: earlier, to: present, lag: Self.usualLag + machine.settings.linger)
         else {
             sample = present
             finding = nil
@@ -40,5 +41,11 @@ struct BacklogTrend: Sendable {
             ? nil
             : "\(counts.pending) readings wait; within \(elapsed.components.seconds / 60) min, \(new) came and \(max(sent, 0)) were sent"
         return finding
+    }
+
+    private static func keepsUp(from earlier: Sample, to present: Sample, lag: Duration) -> Bool {
+        let elapsed = earlier.time.duration(to: present.time)
+        return present.pending == 0
+            || elapsed >= lag && Double(present.pending) <= Double(present.stored - earlier.stored) * (lag / elapsed)
     }
 }
