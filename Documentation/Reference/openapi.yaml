@@ -158,7 +158,7 @@ paths:
       tags: [read]
       summary: Live updates; see Web.md
       parameters:
-        - { name: latest, in: query, schema: { type: string }, example: '', description: 'Include changed values' }
+        - { name: latest, in: query, schema: { type: string }, example: '', description: 'Include changed values. With the value changes, the status comes only if it has news' }
         - { name: Last-Event-ID, in: header, schema: { type: string } }
       responses:
         '200': { description: Success, content: { text/event-stream: { schema: { type: string } } } }
@@ -320,6 +320,13 @@ paths:
       responses:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Relays' } } } }
         default: { $ref: '#/components/responses/Error' }
+  /v1/notify:
+    get:
+      tags: [control]
+      summary: The notifiers, with the address at which a phone can subscribe
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { type: object, required: [name, kind, subscription] } } } } }
+        default: { $ref: '#/components/responses/Error' }
   /v1/notify/test:
     post:
       tags: [control]
@@ -399,6 +406,47 @@ paths:
       responses:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Rules' } } } }
         default: { $ref: '#/components/responses/Error' }
+  /v1/rules/{kind}/{name}:
+    parameters:
+      - { name: kind, in: path, required: true, schema: { enum: [alarm, control] }, example: alarm }
+      - { name: name, in: path, required: true, schema: { type: string }, example: full }
+    put:
+      tags: [control]
+      summary: Adjust a rule on all gateways, or make an alarm. Values that are not named stay; see Page.md
+      parameters:
+        - { name: above, in: query, schema: { type: number }, example: 0.5, description: 'Likewise below, on_below, off_above, on_above and off_below' }
+        - { name: schedule, in: query, schema: { type: string }, description: 'One period of the new schedule; may be repeated' }
+        - { name: series, in: query, schema: { type: string }, description: 'Makes a new alarm, with the next three' }
+        - { name: notify, in: query, schema: { type: string } }
+        - { name: severity, in: query, schema: { enum: [info, warning, critical] } }
+        - { name: hold_s, in: query, schema: { type: integer, minimum: 0, maximum: 86400 } }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Rules' } } } }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [control]
+      summary: Undo the adjustment, or remove the alarm that was made so
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Rules' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/report:
+    get:
+      tags: [read]
+      summary: The monthly report, as tables of texts and numbers. A number that is not known is null
+      parameters:
+        - { name: month, in: query, schema: { type: string }, description: 'Such as 2026-03; the default is the last whole month' }
+        - { name: time_zone, in: query, schema: { type: string }, example: Europe/Berlin }
+        - { name: glob, in: query, schema: { type: string }, description: 'May be repeated; the default is the main series' }
+      responses:
+        '200':
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [title, month, notes, tables]
+                properties: { tables: { type: array, items: { type: object, required: [title, columns, rows, total] } } }
+        default: { $ref: '#/components/responses/Error' }
   /v1/gateways:
     get:
       tags: [read]
@@ -430,18 +478,28 @@ paths:
         '200': { description: Success, content: { application/json: { schema: { type: object } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/web:
+    get:
+      tags: [socket]
+      summary: The certificate of covey web, and the phones that have a token of their own
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { type: object, required: [open, certificate, phones] } } } }
+        default: { $ref: '#/components/responses/Error' }
     post:
       tags: [socket]
       summary: Open the page of covey web on all gateways, and return its tokens
       parameters:
         - { name: host, in: query, schema: { type: string }, description: 'The address of this board, for a new certificate' }
-        - { name: renew, in: query, schema: { type: string }, description: 'Replace the tokens and the certificate' }
+        - { name: renew, in: query, schema: { type: string }, description: 'Replace the tokens and the certificate; with the value tokens, only those' }
+        - { name: phone, in: query, schema: { type: string }, description: 'Also return phone_token, which can be revoked alone' }
+        - { name: read_only, in: query, schema: { type: string }, description: 'That token cannot control' }
       responses:
         '200': { description: Success, content: { application/json: { schema: { type: object, required: [open, host, port, read_token, control_token, fingerprint, expires_t] } } } }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [socket]
       summary: Close that page, and revoke its tokens
+      parameters:
+        - { name: phone, in: query, schema: { type: string }, description: 'Revoke only the token of this phone' }
       responses:
         '200': { description: Success, content: { application/json: { schema: { type: object, required: [open] } } } }
         default: { $ref: '#/components/responses/Error' }
@@ -675,11 +733,14 @@ components:
       properties:
         role: { enum: [read, control] }
         token: { enum: [valid, wrong, none], description: A listener without a read token answers with any }
+        name: { type: [string, 'null'], description: That of the phone whose token it is }
         now_t: { type: integer }
     Rules:
       type: object
-      required: [alarms, controls, commands]
+      description: Each alarm and control also has schedule, next_t, and what is adjustable. Their values are those in force
+      required: [alarms, controls, commands, notifiers, adjustments]
       properties:
+        adjustments: { type: array, items: { type: object, required: [key, by, t, is_new_alarm, fault, text, file] } }
         alarms: { type: array, items: { type: object, required: [name, series, except, above, below, silent_s, aggregate, severity] } }
         controls:
           type: array

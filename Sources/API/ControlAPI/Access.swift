@@ -15,12 +15,17 @@ package struct Access: Sendable {
 
     private let readTokens: [String]
     private let controlTokens: [String]
+    private let holders: [String: String]
     /// The names that a request may have in `Host`, in lower case; empty for any.
     private let hosts: [String]
     let tls: TLSContext?
 
-    package init(readTokens: [String] = [], controlTokens: [String] = [], hosts: [String] = [], tls: TLSContext? = nil)
-    {
+    /// - Parameter holders: The names of those tokens that have one.
+    package init(
+        readTokens: [String] = [], controlTokens: [String] = [], holders: [String: String] = [:], hosts: [String] = [],
+        tls: TLSContext? = nil
+    ) {
+        self.holders = holders
         self.readTokens = readTokens
         self.controlTokens = controlTokens
         self.hosts = hosts.map { Self.name(ofHost: $0) }
@@ -36,6 +41,8 @@ package struct Access: Sendable {
         if controlTokens.contains(where: { areEqualSecrets(token, $0) }) { return .control }
         return readTokens.contains { areEqualSecrets(token, $0) } ? .read : nil
     }
+
+    func holder(of token: String?) -> String? { holders.first { areEqualSecrets(token ?? "", $0.key) }?.value }
 
     func role(of token: String?, on endpoint: ControlEndpoint) -> Role {
         if case .unix = endpoint { return .owner }

@@ -47,6 +47,7 @@ struct Connection: Sendable {
                 try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
                 if limits.isForDevices { try pipeline.addHandler(RequestLineRepair(limit: limits.headBytes)) }
                 try pipeline.addHandler(HTTPResponseEncoder())
+                if !limits.isForDevices { try pipeline.addHandler(StreamCompressor()) }
                 try pipeline.addHandler(ByteToMessageHandler(decoder))
                 try pipeline.addHandler(accepted.inbox)
                 return accepted

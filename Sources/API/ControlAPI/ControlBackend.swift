@@ -26,7 +26,7 @@ package protocol ControlBackend: Sendable {
     /// Readings from now on, as they are stored. ``TailHub`` creates such streams.
     func tail(_ globs: [Glob]) async throws -> LineStream
     /// Live updates for the web page. ``EventFeed`` creates such streams.
-    func events(after id: UInt64?, withLatest: Bool) throws(ControlError) -> LineStream
+    func events(after id: UInt64?, detail: EventFeed.Detail) throws(ControlError) -> LineStream
     func health() async throws -> HealthReport
     /// Prometheus text, version 0.0.4.
     func metrics() async throws -> [UInt8]

@@ -3,11 +3,23 @@ import Synchronization
 /// Server-sent events for any number of pages. An update is made once for all of them, and only while one waits for it.
 /// A client has no queue, only a position in the recent updates, so a slow one costs the others nothing.
 package actor EventFeed {
+    package enum Detail: Sendable {
+        /// The status of each update.
+        case status
+        /// Also the values that have changed.
+        case latest
+        /// Those values, the names of the documents that have changed, and the status only if it is among them or is old.
+        case changes
+    }
+
     package struct Update: Sendable {
         let status: [UInt8]
         let latest: [UInt8]?
+        let versions: [String: Int]
 
-        package init(status: [UInt8], latest: [UInt8]?) {
+        /// - Parameter versions: By the name of a document, such as `status`, a number that differs after a change.
+        package init(status: [UInt8], latest: [UInt8]?, versions: [String: Int] = [:]) {
+            self.versions = versions
             self.status = status
             self.latest = latest
         }
@@ -16,6 +28,7 @@ package actor EventFeed {
     private final class Client: Sendable {
         let feed: EventFeed
         let position: Mutex<UInt64?>
+        let known = Mutex<(versions: [String: Int]?, statusAt: ContinuousClock.Instant?)>((nil, nil))
 
         init(_ feed: EventFeed, _ position: UInt64?) {
             self.feed = feed
@@ -31,12 +44,16 @@ package actor EventFeed {
     /// Updates become rarer so that all clients together get at most so many bytes a second.
     private static let bandwidth = 2_000_000.0
 
+    /// Its counters change all the time, which is no news.
+    private static let statusAge = Duration.seconds(20)
+
     private let interval: Duration
     private let make: @Sendable () async -> Update
     private nonisolated let clients = Atomic(0)
     /// Random, so that the id of an earlier process is not taken for one of this.
     private var id = UInt64.random(in: 0..<1 << 52)
     private var status: [UInt8] = []
+    private var versions: [String: Int] = [:]
     private var recent: [[UInt8]] = []
     private var madeAt = ContinuousClock.now - .seconds(3600)
     private var pause = Duration.zero
@@ -49,16 +66,16 @@ package actor EventFeed {
         self.make = make
     }
 
-    package nonisolated func follow(after id: UInt64?, withLatest: Bool) throws(ControlError) -> LineStream {
+    package nonisolated func follow(after id: UInt64?, detail: Detail) throws(ControlError) -> LineStream {
         let client = Client(self, id)
         guard clients.add(1, ordering: .relaxed).newValue <= Self.clientLimit else {
             throw ControlError(
                 .unavailable, "\(Self.clientLimit) streams of events are open already", hint: "close a page")
         }
-        return LineStream { try await self.next(for: client, withLatest: withLatest) }
+        return LineStream { try await self.next(for: client, detail: detail) }
     }
 
-    private func next(for client: Client, withLatest: Bool) async throws -> [UInt8] {
+    private func next(for client: Client, detail: Detail) async throws -> [UInt8] {
         // While others wait out a long pause, the last update is the current one.
         let isOutdated = madeAt + (isMaking ? .seconds(25) : interval * 2) < .now
         if client.position.withLock(\.self) == id || isOutdated {
@@ -71,16 +88,29 @@ package actor EventFeed {
         }
         let missed = client.position.withLock { [id] in exchange(&$0, with: id) }.map { id &- $0 }
         var bytes: [UInt8] = []
-        if withLatest {
+        if detail != .status {
             if let missed, missed <= recent.count {
                 bytes += recent.suffix(Int(missed)).joined()
             } else {
                 bytes += "event: reset\ndata: {}\n\n".utf8
             }
         }
-        bytes += status
+        bytes += detail == .changes ? changes(for: client) : status
         sentBytes += bytes.count
         return bytes
+    }
+
+    private func changes(for client: Client) -> [UInt8] {
+        client.known.withLock { known in
+            let earlier = exchange(&known.versions, with: versions) ?? [:]
+            let changed = versions.keys.filter { versions[$0] != earlier[$0] }.sorted()
+            var bytes = changed.isEmpty ? [] : Array("event: changed\ndata: \(changed.joined(separator: " "))\n\n".utf8)
+            if changed.contains("status") || known.statusAt.map({ $0 + Self.statusAge <= .now }) ?? true {
+                known.statusAt = .now
+                bytes += status
+            }
+            return bytes
+        }
     }
 
     private func update() async {
@@ -91,6 +121,7 @@ package actor EventFeed {
         // At most a twentieth of the time goes into updates.
         (madeAt, pause, isMaking) = (.now, min((.now - began) * 20, .seconds(20)), false)
         id += 1
+        versions = update.versions
         status = Array("id: \(id)\nevent: status\ndata: ".utf8) + update.status + [0x0A, 0x0A]
         recent.append(update.latest.map { Array("event: latest\ndata: ".utf8) + $0 + [0x0A, 0x0A] } ?? [])
         while recent.count > Self.keptUpdates

@@ -1,3 +1,4 @@
+import Gzip
 import Model
 import NIOCore
 import NIOHTTP1
@@ -17,6 +18,9 @@ protocol HTTPResponder: Sendable {
 
 extension HTTPResponder {
     static var json: String { "application/json" }
+
+    /// Smaller answers gain nothing, and larger ones would hold up the other connections.
+    private static var compressedSizes: ClosedRange<Int> { 400...(2 << 20) }
 
     func noteRefusal(_ error: ControlError) async {}
 
@@ -42,8 +46,15 @@ extension HTTPResponder {
         for request: HTTPRequestHead
     ) async throws -> Bool {
         var head = head(status, type, for: request)
+        var body = body
+        for (name, value) in fields { head.headers.replaceOrAdd(name: name, value: value) }
+        if Self.compressedSizes.contains(body.count), request.acceptsGzip,
+            !head.headers.contains(name: "content-encoding"), let stream = GzipStream()
+        {
+            body = stream.compress(body, isLast: true)
+            head.headers.add(name: "content-encoding", value: "gzip")
+        }
         head.headers.add(name: "content-length", value: String(body.count))
-        head.headers.add(contentsOf: fields)
         channel.write(HTTPServerResponsePart.head(head), promise: nil)
         if request.method != .HEAD, !body.isEmpty {
             channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)

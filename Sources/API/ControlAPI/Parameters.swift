@@ -30,7 +30,7 @@ package struct Parameters: Sendable {
     }
 
     /// Returns the values of all parameters with this name.
-    mutating func texts(_ name: String, limit: Int) throws(ControlError) -> [String] {
+    package mutating func texts(_ name: String, limit: Int) throws(ControlError) -> [String] {
         let values = rest.filter { $0.name == name }.map(\.value)
         rest.removeAll { $0.name == name }
         guard values.count <= limit else {
@@ -55,7 +55,7 @@ package struct Parameters: Sendable {
         return value
     }
 
-    mutating func number(_ name: String) throws(ControlError) -> Double? {
+    package mutating func number(_ name: String) throws(ControlError) -> Double? {
         guard let text = text(name) else { return nil }
         guard let value = Double(text), value.isFinite else {
             throw ControlError(.badRequest, "\(name)=\(shown(text)) is not a number")

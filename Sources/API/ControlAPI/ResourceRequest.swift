@@ -8,6 +8,8 @@ package struct ResourceRequest: Sendable {
     package let path: [String]
     package var parameters: Parameters
     package let body: [UInt8]
+    /// The name of the phone whose token it has.
+    package internal(set) var author: String?
     private let fields: HTTPHeaders
 
     /// `nil` for other targets.
@@ -18,9 +20,9 @@ package struct ResourceRequest: Sendable {
         let levels = halves[0].split(separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false).map(
             Substring.init)
         guard
-            ["state", "site", "alarms", "relays", "override", "notify", "page", "retired"].contains(levels[0])
+            ["state", "site", "alarms", "relays", "override", "notify", "page", "retired", "rules"].contains(levels[0])
                 || levels.count == 1
-                    && ["command", "messages", "rules", "gateways", "web", "catalogue"].contains(levels[0])
+                    && ["command", "messages", "gateways", "web", "catalogue", "report"].contains(levels[0])
                 || levels == ["devices"] && halves.count > 1
         else { return nil }
         path = levels.compactMap(percentDecoded)

@@ -2,7 +2,6 @@ import Glibc
 import Model
 import NIOCore
 import NIOHTTP1
-import WebPage
 
 /// Answers the requests of one connection. Only one chunk is in transit at a time: a slow client delays its own stream
 /// alone, and loses its connection if a chunk takes longer than ``ControlLimits/writeTime``.
@@ -25,16 +24,13 @@ struct Responder: HTTPResponder {
                 .forbidden, "this gateway does not answer under that name", hint: "add it to `hosts` in [api]")
             return try await send(error, for: request)
         }
-        // The page holds no data, and asks for the token.
-        if request.path == "/", request.method == .GET || request.method == .HEAD {
-            let page = WebPage.make()
-            return try await send(
-                .ok, "text/html; charset=utf-8", page.html, fields: [("content-security-policy", page.securityPolicy)],
-                for: request)
+        if request.method == .GET || request.method == .HEAD, let file = PageFile(at: request.path) {
+            return try await file.send(by: self, for: request)
         }
         guard isAuthorized(request) else { return try await askForToken(request) }
         do {
-            if let resource = try ResourceRequest(request, body: body, limits: limits) {
+            if var resource = try ResourceRequest(request, body: body, limits: limits) {
+                resource.author = access.holder(of: request.bearerToken)
                 return try await answer(resource, request)
             }
             switch request.method {
@@ -53,14 +49,15 @@ struct Responder: HTTPResponder {
         switch route {
         case .query(let query):
             let lines = try await ask { try await backend.query(query) }
-            return try await stream(lines, for: request, isLive: false)
+            return try await stream(lines, for: request, isLive: false, mayCompress: true)
         case .tail(let globs):
             let lines = try await ask { try await backend.tail(globs) }
             return try await stream(lines, for: request, isLive: true)
-        case .events(let withLatest):
+        case .events(let detail):
             let id = request.headers.first(name: "last-event-id").flatMap { UInt64($0) }
             return try await stream(
-                backend.events(after: id, withLatest: withLatest), "text/event-stream", for: request, isLive: true)
+                backend.events(after: id, detail: detail), "text/event-stream", for: request, isLive: true,
+                mayCompress: detail == .changes)
         case .health:
             let report = try await ask { try await backend.health() }
             return try await send(
@@ -97,6 +94,7 @@ struct Responder: HTTPResponder {
             writer.string(role(token) >= .control ? "control" : "read")
             writer.key("token")
             writer.string(token.map { access.role(of: $0) == nil ? "wrong" : "valid" } ?? "none")
+            writer.member("name", access.holder(of: token))
             writer.key("now_t")
             writer.integer(Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000)
         }
@@ -127,6 +125,9 @@ struct Responder: HTTPResponder {
         {
             throw ControlError(.forbidden, "voters are changed on the Unix socket only", hint: "covey state")
         }
+        if resource.path == ["notify"], role(request.bearerToken) < .control {
+            throw ControlError(.forbidden, "the addresses of notifiers need the Unix socket or the control token")
+        }
         guard role(request.bearerToken) >= .control || resource.method == "GET" else {
             throw ControlError(
                 .forbidden, "writes and commands need the Unix socket or the control token",
@@ -155,8 +156,10 @@ struct Responder: HTTPResponder {
         ControlCommand.paths.contains(request.path) ? "POST" : "GET, HEAD"
     }
 
+    /// - Parameter mayCompress: Some clients hold a compressed stream back until their buffer is full.
     private func stream(
-        _ lines: LineStream, _ type: String = "application/x-ndjson", for request: HTTPRequestHead, isLive: Bool
+        _ lines: LineStream, _ type: String = "application/x-ndjson", for request: HTTPRequestHead, isLive: Bool,
+        mayCompress: Bool = false
     ) async throws -> Bool {
         var head = head(.ok, type, for: request)
         guard request.method != .HEAD else {
@@ -165,6 +168,9 @@ struct Responder: HTTPResponder {
             try await write(.head(head))
             return false
         }
+        if mayCompress, request.acceptsGzip { head.headers.add(name: "content-encoding", value: "gzip") }
+        // nginx would collect the events.
+        if isLive { head.headers.add(name: "x-accel-buffering", value: "no") }
         // The end of the client's output is the only sign that it has left a stream without data.
         if isLive { try await channel.setOption(.allowRemoteHalfClosure, value: false).get() }
         try await write(.head(head))

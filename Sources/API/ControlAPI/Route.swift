@@ -6,7 +6,7 @@ enum Route: Hashable, Sendable {
     case latest([Glob], history: Int)
     case query(QueryRequest)
     case tail([Glob])
-    case events(withLatest: Bool)
+    case events(EventFeed.Detail)
 
     /// Parses a target (`/v1/query?glob=soil-*&limit=10`). Unknown parameters are errors: if they were ignored, a
     /// misspelt limit would give a wrong answer that looks right.
@@ -29,7 +29,8 @@ enum Route: Hashable, Sendable {
             self = .latest(try parameters.globs(), history: Int(history))
         case "/v1/tail": self = .tail(try parameters.globs())
         case "/v1/series": self = .query(try QueryRequest(chart: &parameters))
-        case "/v1/events": self = .events(withLatest: parameters.text("latest") != nil)
+        case "/v1/events":
+            self = .events(parameters.text("latest").map { $0 == "changes" ? .changes : .latest } ?? .status)
         case "/v1/query": self = .query(try QueryRequest(&parameters, limits: limits))
         case _ where ControlCommand.paths.contains(path):
             throw ControlError(.methodNotAllowed, "GET is not for this; POST is")
@@ -37,7 +38,7 @@ enum Route: Hashable, Sendable {
             throw ControlError(
                 .notFound, "nothing is at \(shown(path))",
                 hint:
-                    "/v1/status, devices, uploads, peers, ring, latest, catalogue, retired, messages, query, series, tail, events, state, command, alarms, relays, rules, site, gateways, page, session, version; "
+                    "/v1/status, devices, uploads, peers, ring, latest, catalogue, retired, messages, query, series, tail, events, state, command, alarms, relays, rules, report, site, gateways, page, session, version; "
                     + "/healthz; /readyz; /metrics")
         }
         try parameters.finish()

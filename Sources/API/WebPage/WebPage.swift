@@ -3,28 +3,27 @@ package enum WebPage {
     private typealias Files = PackageResources
 
     /// The files share one scope. Each may use the constants of earlier ones while it loads, and `main.js` starts the page.
-    private static let script = [
-        Files.elements_js, Files.words_js, Files.requests_js, Files.resource_js, Files.model_js, Files.connection_js,
-        Files.catalog_js, Files.widgets_js, Files.account_js, Files.alarms_js, Files.relays_js, Files.home_js,
-        Files.devices_js, Files.ranges_js, Files.traces_js, Files.plot_js, Files.gestures_js, Files.chart_js,
-        Files.download_js, Files.site_js, Files.system_js, Files.main_js,
-    ].flatMap(withoutComments)
+    private static let scripts = [
+        Files.elements_js, Files.words_js, Files.labels_js, Files.requests_js, Files.resource_js, Files.model_js,
+        Files.connection_js, Files.catalog_js, Files.widgets_js, Files.account_js, Files.alarms_js, Files.relays_js,
+        Files.home_js, Files.devices_js, Files.ranges_js, Files.traces_js, Files.plot_js, Files.gestures_js,
+        Files.chart_js, Files.download_js, Files.morning_js, Files.limits_js, Files.notifiers_js, Files.report_js,
+        Files.site_js,
+        Files.system_js, Files.main_js,
+    ]
 
-    /// The policy allows only the page's own style and script, and no way to turn a text into markup.
-    package static func make() -> (html: [UInt8], securityPolicy: String) {
-        let nonce = String(UInt128.random(in: .min ... .max), radix: 36)
-        var html = Files.index_html
-        html += Array("<style nonce=\"\(nonce)\">\n".utf8)
-        html += Files.style_css
-        html += Files.views_css
-        html += Array("</style><script type=\"module\" nonce=\"\(nonce)\">\n".utf8)
-        html += script
-        html += Array("</script>\n".utf8)
-        let policy = """
-            default-src 'none'; script-src 'nonce-\(nonce)'; style-src 'nonce-\(nonce)'; connect-src 'self'; img-src data:; \
-            base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'
-            """
-        return (html, policy)
+    package static var script: [UInt8] { scripts.flatMap(withoutComments) }
+    package static var style: [UInt8] { Files.style_css + Files.views_css }
+
+    /// It lets a phone put the page on its home screen.
+    package static var manifest: [UInt8] { Files.manifest_json }
+
+    package static var html: [UInt8] {
+        let parts = [
+            Files.index_html, Array("<style>".utf8), style, Array("</style><script type=\"module\">".utf8), script,
+            Array("</script>\n".utf8),
+        ]
+        return Array(parts.joined())
     }
 
     /// Removes indentation and the lines that begin like a comment, which are a fifth of the script. So a line of code

@@ -15,6 +15,10 @@ package protocol NotifierConnector: Connector {
     /// Its topic at that broker.
     var topic: String? { get }
     var audience: Audience { get }
+    /// For people: `SMS`, `ntfy`.
+    var kind: String { get }
+    /// The address at which a phone can subscribe to its messages, if there is one. It may be a secret.
+    var subscription: String? { get }
     /// Why this board cannot send at all, such as a missing modem. It is asked each minute, and must cost nothing.
     func obstacle() async -> String?
     /// Makes one attempt. The gateway repeats it while the outcome is `unavailable`.
@@ -36,6 +40,8 @@ package enum Audience: Sendable {
 
 extension NotifierConnector {
     package var audience: Audience { .people }
+    package var kind: String { Self.name }
+    package var subscription: String? { nil }
     package func obstacle() async -> String? { nil }
     package var broker: String? { nil }
     package var topic: String? { nil }

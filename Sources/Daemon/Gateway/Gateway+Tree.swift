@@ -68,6 +68,7 @@ extension Gateway {
                 self.deviceChildren()
             },
             taskChild("catalogue") { [parts] _ in try await CatalogueTask(parts: parts).run() },
+            taskChild("adjustments") { [parts] _ in try await AdjustmentTask(parts: parts).run() },
             taskChild("windows") { [parts] _ in try await UploadWindows(parts: parts).run() },
             taskChild("upload-records") { [parts] _ in
                 var task = UploadRecordTask(parts: parts)

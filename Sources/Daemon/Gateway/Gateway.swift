@@ -72,6 +72,7 @@ package final class Gateway: Sendable {
     package func run() async throws {
         await restoreLatest()
         await CatalogueTask(parts: parts).restore()
+        await AdjustmentTask(parts: parts).restore()
         await parts.rules.restore()
         // Counters of losses are stored. This look tells those of earlier processes from new ones.
         _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).document()

@@ -155,7 +155,8 @@ package struct GatewayBackend: ControlBackend {
         case "gateways": try await gateways(request)
         case "catalogue": try await catalogue(request)
         case "retired": try await retirement(request)
-        case "rules": try rules(request)
+        case "rules": try await rules(request)
+        case "report": try await report(request)
         case "page": try await pageSettings(request)
         case "web": try await web(request)
         case "site": try await parts.site.respond(to: request)
@@ -164,9 +165,9 @@ package struct GatewayBackend: ControlBackend {
         }
     }
 
-    package func events(after id: UInt64?, withLatest: Bool) throws(ControlError) -> LineStream {
+    package func events(after id: UInt64?, detail: EventFeed.Detail) throws(ControlError) -> LineStream {
         guard let feed else { throw ControlError(.notFound, "there are no events here") }
-        return try feed.follow(after: id, withLatest: withLatest)
+        return try feed.follow(after: id, detail: detail)
     }
 
     package func tail(_ globs: [Glob]) async throws -> LineStream {
@@ -244,7 +245,7 @@ package struct GatewayBackend: ControlBackend {
                 elements: elements)
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
-            + parts.hours.conditions + parts.crashes.conditions
+            + parts.hours.conditions + parts.crashes.conditions + ignoredAdjustments
         let idle = StatusDocument.idleUploads(among: configuration.current.uploads, at: parts.clock.stamp)
         let certificates = parts.conditions.certificates.conditions(
             of: configuration, now: now, wall: parts.clock.stamp.wall)

@@ -1,5 +1,6 @@
 package import ControlAPI
 import Environment
+import GatewayControl
 import GatewayCore
 import GatewayRules
 import GatewayRuntime
@@ -30,7 +31,12 @@ package actor LiveUpdates {
             // Events name the gateway that has stored a reading.
             for value in changed.prefix(Self.limit) { value.write(to: &json, site: nil, clock: core.ring.clock) }
         }
-        return EventFeed.Update(status: status.bytes, latest: changed.isEmpty ? nil : values.bytes)
+        let parts = backend.parts
+        let versions = [
+            "status": document.digest, "alarms": await parts.rules.revision, "rules": backend.rulesDocument.hashValue,
+            "page": parts.control.pageSettings.revision, "catalogue": parts.context.sharedCatalogue.revision,
+        ]
+        return EventFeed.Update(status: status.bytes, latest: changed.isEmpty ? nil : values.bytes, versions: versions)
     }
 }
 

@@ -67,6 +67,10 @@ package final class ControlService: Sendable {
     package let webCredentials: BuiltInBucket
     /// The devices that are out of service.
     package let retirements: BuiltInBucket
+    /// What people have changed of the rules on the page.
+    package let adjustments: BuiltInBucket
+    /// Who has acknowledged which alarm.
+    package let acknowledgements: BuiltInBucket
     /// Until when the windows of uploads are computed.
     package let windowProgress: BuiltInBucket
     /// The messages that gateways were reading when they crashed.
@@ -93,6 +97,8 @@ package final class ControlService: Sendable {
         pageSettings = BuiltInBucket("page", of: configuration, link: link, log: outlets.log)
         webCredentials = BuiltInBucket("web", of: configuration, link: link, log: outlets.log)
         retirements = BuiltInBucket("retired", of: configuration, link: link, log: outlets.log)
+        adjustments = BuiltInBucket("adjusted", of: configuration, link: link, log: outlets.log)
+        acknowledgements = BuiltInBucket("acknowledged", of: configuration, link: link, log: outlets.log)
         windowProgress = BuiltInBucket("windows", of: configuration, link: link, log: outlets.log)
         suspects = BuiltInBucket("suspects", of: configuration, link: link, log: outlets.log)
         commands = CommandService(gateway: gateway, link: link, audit: audit)
@@ -110,7 +116,9 @@ package final class ControlService: Sendable {
     }
 
     private var buckets: [HostedBucket] { parts.withLock { $0.buckets } }
-    private var builtIn: [BuiltInBucket] { [pageSettings, webCredentials, retirements, windowProgress, suspects] }
+    private var builtIn: [BuiltInBucket] {
+        [pageSettings, webCredentials, retirements, adjustments, acknowledgements, windowProgress, suspects]
+    }
 
     /// The tasks that the present parts need.
     package var workers: [Worker] {

@@ -1,4 +1,5 @@
 import ConnectorKit
+import ControlAPI
 import Duties
 import Environment
 import GatewayControl
@@ -33,7 +34,7 @@ actor RuleRunner {
     private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
     private var tickets: [UInt64: Mailbox<OrderRefusal?>] = [:]
     private var lastTicket: UInt64 = 0
-    /// Of the configuration, and of the site's devices and the catalogue together, as the engine has them.
+    /// Of the configuration, and of the site's devices, the catalogue and the adjustments together, as the engine has them.
     private var defined: (edition: Int, names: Int)?
     private var isSite = false
     private var stateKeys: [String] = []
@@ -100,6 +101,8 @@ actor RuleRunner {
 
     func hasTrouble(for notifier: DutyID) -> Bool { engine.hasTrouble(for: notifier) }
 
+    var revision: UInt64 { engine.revision }
+
     var hasFaultOfPeer: Bool { engine.hasFaultOfPeer }
 
     func nextDelivery(for notifier: DutyID) -> Delivery? {
@@ -110,9 +113,27 @@ actor RuleRunner {
     func prepare(_ delivery: Delivery) async { _ = await ask { .sending(delivery, ticket: $0) } }
 
     /// Returns why the order was not carried out; `nil` once it is on the disk.
-    func perform(_ order: RuleOrder) async -> OrderRefusal? {
+    func perform(_ order: RuleOrder, by author: String? = nil) async -> OrderRefusal? {
         await define()
-        return await ask { .order(order, ticket: $0) }
+        let waiting = Set(engine.activeAlarms.filter { $0.acknowledgedAt == nil }.map(\.metric))
+        var answered: [Acknowledgement] = []
+        let refusal = await ask {
+            .order(order, ticket: $0, author: author)
+        } afterStep: {
+            answered = engine.activeAlarms.filter { waiting.contains($0.metric) }.compactMap { alarm in
+                alarm.acknowledgedAt.map { Acknowledgement(metric: alarm.metric, author: author, time: $0) }
+            }
+        }
+        if !answered.isEmpty { Task { [answered] in await record(answered) } }
+        return refusal
+    }
+
+    /// A hung card must not hold up the answer to an order.
+    private func record(_ acknowledgements: [Acknowledgement]) async {
+        do { try await Acknowledgement.add(acknowledgements, to: control.acknowledgements) } catch {
+            site.surroundings.log.line(
+                .warning, source: "rules", "the report will lack an acknowledgement: \(error.message)")
+        }
     }
 
     func handle(_ event: RuleEngine.Event) async {
@@ -121,13 +142,14 @@ actor RuleRunner {
     }
 
     /// Returns the refusal in the engine's answer.
-    private func ask(_ event: (UInt64) -> RuleEngine.Event) async -> OrderRefusal? {
+    private func ask(_ event: (UInt64) -> RuleEngine.Event, afterStep: () -> Void = {}) async -> OrderRefusal? {
         lastTicket += 1
         let ticket = lastTicket
         let answers = Mailbox<OrderRefusal?>(capacity: 1, overflow: .dropNewest)
         tickets[ticket] = answers
         defer { tickets[ticket] = nil }
         step(event(ticket))
+        afterStep()
         let limit = Task { [clock = context.clock] in
             try await clock.sleep(for: Self.answerLimit)
             answers.offer(nil)
@@ -194,11 +216,11 @@ actor RuleRunner {
     /// Gives the engine the present rules, if they have changed.
     private func define() async {
         let (names, directory) = (context.names, context.directory)
-        var revision: Int { names.revision + context.sharedCatalogue.revision }
+        var revision: Int { names.revision + context.sharedCatalogue.revision + context.live.adjustmentRevision }
         guard defined?.edition != context.live.edition || defined?.names != revision else { return }
         names.update(context.configuration)
         let version = (edition: context.live.edition, names: revision)
-        let configuration = context.configuration
+        let configuration = context.live.adjusted
         let snapshot = await ring.snapshot()
         // Another task may have done it meanwhile.
         if let defined, defined >= version { return }
@@ -284,7 +306,7 @@ actor RuleRunner {
         let links = context.publishers.all.values.filter { $0.presence != nil }
         let connects = links.reduce(0) { $0 + $1.status.connects }
         guard !links.isEmpty, published.revision != engine.revision || published.connects != connects,
-            !context.configuration.monitoring.alarms.isEmpty, engine.isInformed(site.duties.machine)
+            engine.hasAlarmRules, engine.isInformed(site.duties.machine)
         else { return }
         var json = JSONWriter()
         json.alarms(engine.activeAlarms.prefix(Self.publishedAlarms))

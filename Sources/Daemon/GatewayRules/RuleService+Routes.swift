@@ -1,3 +1,4 @@
+import ConnectorKit
 package import ControlAPI
 import Environment
 import GatewayControl
@@ -10,12 +11,12 @@ import Outputs
 import Rules
 import TOMLConfiguration
 
-// `/v1/alarms`, `/v1/relays`, `/v1/override` and `/v1/notify/test`. `Documentation/Reference/openapi.yaml` has their forms.
+// `/v1/alarms`, `/v1/relays`, `/v1/override` and `/v1/notify`. `Documentation/Reference/openapi.yaml` has their forms.
 extension RuleService {
     private static let methods = [
         "alarms": "GET", "alarms/history": "GET", "alarms/ack": "POST", "alarms/silence": "POST", "relays": "GET",
         "override": "POST",
-        "notify/test": "POST",
+        "notify": "GET", "notify/test": "POST",
     ]
     /// An override that is not confirmed by then goes on all the same.
     private static let confirmationWait = Duration.seconds(8)
@@ -35,13 +36,18 @@ extension RuleService {
             return values
         }
         switch route {
-        case "alarms/ack": try await perform(["ack"] + take("alarm"), for: DeviceID.alarms.rawValue)
-        case "alarms/silence": try await perform(["silence"] + take("for", "alarm"), for: DeviceID.alarms.rawValue)
+        case "alarms/ack": try await perform(["ack"] + take("alarm"), for: DeviceID.alarms.rawValue, by: request.author)
+        case "alarms/silence":
+            try await perform(["silence"] + take("for", "alarm"), for: DeviceID.alarms.rawValue, by: request.author)
         case "override":
             let values = try take("device", "verb", "for")
-            try await perform(["override"] + values.dropFirst().filter { !$0.isEmpty }, for: values[0])
+            try await perform(
+                ["override"] + values.dropFirst().filter { !$0.isEmpty }, for: values[0], by: request.author)
             await waitForRelay(values[0]) { $0.hasCarriedOut(values[1]) }
         case "notify/test": return try await test(try take("name")[0])
+        case "notify":
+            _ = try take()
+            return subscriptions
         default: _ = try take()
         }
         let (engine, takesPart) = (await runner.engine, site.surroundings.context.configuration.needsRules)
@@ -57,13 +63,13 @@ extension RuleService {
         }
     }
 
-    private func perform(_ words: [String], for device: String) async throws(ControlError) {
+    private func perform(_ words: [String], for device: String, by author: String?) async throws(ControlError) {
         let order: RuleOrder
         do { order = try RuleOrder(words, for: device) } catch { throw ControlError(.badRequest, error.description) }
         guard site.surroundings.context.configuration.needsRules else {
             throw ControlError(.notFound, Self.noRules, hint: "ask a gateway that has them")
         }
-        switch await runner.perform(order) {
+        switch await runner.perform(order, by: author) {
         case nil: break
         case .protected(let reason): throw ControlError(.conflict, reason, hint: "covey relays shows its protections")
         case .invalid(let reason):
@@ -79,6 +85,20 @@ extension RuleService {
         for await _ in site.duties.updates() {
             let states = await runner.engine.relayStates.map(\.state).filter { $0.device == device }
             if states.contains(where: isDone) || clock.now > end { return }
+        }
+    }
+
+    private var subscriptions: ResourceResponse {
+        .json { json in
+            json.array { json in
+                for notifier in notifiers.map(\.configuration) {
+                    json.object { json in
+                        json.member("name", notifier.name)
+                        json.member("kind", notifier.target.kind)
+                        json.member("subscription", notifier.target.subscription)
+                    }
+                }
+            }
         }
     }
 

@@ -40,6 +40,9 @@ package final class RuleService: Sendable {
 
     package var notifiers: [Notifier] { state.withLock { $0.notifiers } }
 
+    /// Increases with each change of the alarms and relays.
+    package var revision: Int { get async { Int(truncatingIfNeeded: await runner.revision) } }
+
     package var document: MonitoringDocument {
         get async {
             var document = await runner.document

@@ -193,7 +193,7 @@ package final class SiteService: Sendable {
         surroundings.context.names.update(configuration)
         state.withLock { $0.needsRules = configuration.needsRules }
         guard state.withLock({ $0.isRunning }) else { return }
-        duties.handle(.offer(configuration.duties))
+        duties.handle(.offer(surroundings.context.live.adjusted.duties))
         duties.handle(.inSite(configuration.site != nil))
     }
 

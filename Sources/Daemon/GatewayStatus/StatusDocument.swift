@@ -3,6 +3,7 @@ package import Environment
 package import GatewayCore
 package import GatewaySetup
 import MQTTLink
+import Membership
 package import Model
 import RingLog
 package import Supervision
@@ -82,6 +83,12 @@ package final class StatusDocument: Sendable {
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
         }
         conditions = PeerConditions.merge(core.conditionsOfPeers, into: own)
+    }
+
+    /// Differs after a change that a page must show at once. Counters are not among them.
+    package var digest: Int {
+        let states = core.peers.map { "\($0.identity.name) \($0.state)" } + alarms.map(\.name)
+        return (conditions.map { "\($0.code) \($0.subject) \($0.peer ?? "")" } + states).hashValue
     }
 
     /// The conditions that this gateway tells the others.

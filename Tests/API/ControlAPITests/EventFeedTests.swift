@@ -18,12 +18,12 @@ import Testing
         async throws
     {
         let feed = feed()
-        let fast = try feed.follow(after: nil, withLatest: true)
+        let fast = try feed.follow(after: nil, detail: .latest)
         let first = try await next(fast)
         #expect(first.hasPrefix("event: reset"))
         let id = try #require(first.firstMatch(of: /id: (\d+)/).flatMap { UInt64($0.1) })
         #expect(try await next(fast) == "event: latest\ndata: [2]\n\nid: \(id + 1)\nevent: status\ndata: {}\n\n")
-        let slow = try feed.follow(after: id, withLatest: true)
+        let slow = try feed.follow(after: id, detail: .latest)
         #expect(try await next(slow).hasPrefix("event: latest\ndata: [2]\n\nevent: latest\ndata: [3]"))
         for _ in 0..<125 { #expect(try await next(fast).hasPrefix("event: latest")) }
         #expect(try await next(slow).hasPrefix("event: reset"))
@@ -31,9 +31,9 @@ import Testing
 
     @Test func `streams are limited, and a closed one frees its place`() throws {
         let feed = feed()
-        var streams = try (0..<EventFeed.clientLimit).map { _ in try feed.follow(after: nil, withLatest: false) }
-        #expect(throws: ControlError.self) { try feed.follow(after: nil, withLatest: false) }
+        var streams = try (0..<EventFeed.clientLimit).map { _ in try feed.follow(after: nil, detail: .status) }
+        #expect(throws: ControlError.self) { try feed.follow(after: nil, detail: .status) }
         streams.removeLast()
-        try withExtendedLifetime(streams) { _ = try feed.follow(after: nil, withLatest: false) }
+        try withExtendedLifetime(streams) { _ = try feed.follow(after: nil, detail: .status) }
     }
 }

@@ -37,7 +37,7 @@ final class FakeBackend: ControlBackend {
     }
     func query(_ request: QueryRequest) async throws -> LineStream { try await onQuery(request) }
     func tail(_ globs: [Glob]) async throws -> LineStream { try await onTail(globs) }
-    func events(after id: UInt64?, withLatest: Bool) -> LineStream { LineStream { nil } }
+    func events(after id: UInt64?, detail: EventFeed.Detail) -> LineStream { LineStream { nil } }
 
     func health() async throws -> HealthReport { report }
     func perform(_ order: ControlCommand) async throws -> [UInt8] {

@@ -40,7 +40,7 @@ struct FakeDaemon: ControlBackend {
         }
         return Array("[\(wanted.joined(separator: ","))]".utf8)
     }
-    func events(after id: UInt64?, withLatest: Bool) -> LineStream { LineStream { nil } }
+    func events(after id: UInt64?, detail: EventFeed.Detail) -> LineStream { LineStream { nil } }
 
     func health() async throws -> HealthReport { HealthReport(.ok) }
     func respond(to request: ResourceRequest) -> ResourceResponse {

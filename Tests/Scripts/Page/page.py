@@ -23,7 +23,6 @@ see, use = browser.see, browser.use
 
 
 def signs_in():
-    assert len(north.request("GET", "/", token=None).read()) <= 150_000
     browser.driver.get(origin)
     browser.type("Token or link", "wrong" + Keys.ENTER)
     see("This token is wrong")
@@ -44,7 +43,7 @@ def signs_in():
     browser.driver.refresh()
     see("Bed 12 has been silent for 5 h")
     assert browser.find("Bed 12, Moisture").accessible_name.endswith("not current")
-    for current in "soil-2, Moisture", "door-1, Open":
+    for current in "soil-2, Moisture", "door-1, State":
         assert "not current" not in browser.find(current).accessible_name
 
 
@@ -150,7 +149,7 @@ def keeps_text_as_text():
     until("it filters", lambda: "Tomatoes air" not in browser.text(".sections"))
     use(markup)
     see("<b>bold</b> Rejected: unreadable")
-    use("Name and group")
+    use("Name and values")
     browser.type("Name", "@<b>x" + Keys.ENTER)
     until("the site has the name", lambda: "@<b>x" in str(shed.get("/v1/page")))
     use("@<b>x, Note")

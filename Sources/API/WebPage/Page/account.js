@@ -41,6 +41,7 @@ async function signInFromLink() {
 
 function signOut() {
   remembered.set("token", "");
+  remembered.set("seen", "");
   forgetSite();
   connect();
   toast("Signed out on this address.");
@@ -66,8 +67,9 @@ const roleText = () => mayControl() ? "Can control" : "View only";
 function accountSection() {
   const token = model.session?.token;
   return element("section.card", {}, heading("Your access"),
-    element("p", {}, token === "valid" ? "Signed in. " : token === "wrong" ? "The token that this browser has is not accepted. " : "Not signed in. ",
+    element("p", {}, token === "valid" ? `Signed in${model.session?.name ? ` as ${model.session.name}` : ""}. ` : token === "wrong" ? "The token that this browser has is not accepted. " : "Not signed in. ",
       mayControl() ? "You can view, switch relays, change setpoints and handle alarms." : "You can view, but not change anything."),
+    note("To keep this page at hand, choose “Add to Home screen” in the browser's menu."),
     !mayControl() && signInForm(), token !== "none" && button("Sign out", signOut));
 }
 
@@ -85,7 +87,9 @@ function whenAllowed(action) {
  * The token is added only when the link is followed, so that a copied link does not have it.
  * @param {Gateway} gateway
  */
-function gatewayLink({ name, host, web_port, is_self }) {
+function gatewayLink({ name, host, web_port, is_self, public_url }) {
+  // Behind the proxy, the boards' own addresses are out of reach.
+  if (public_url && location.href.startsWith(public_url)) return null;
   if (is_self || !web_port || !host || !/^[\w.:-]+$/.test(host)) return null;
   const href = `https://${host.includes(":") ? `[${host}]` : host}:${web_port}/`;
   /** @param {MouseEvent} event */

@@ -4,9 +4,11 @@
 
 /** Conditions that people have caused on purpose. They are shown with their relay or alarm, and are no problems. */
 const INTENDED = ["alarm-active", "alarm-silenced", "relay-overridden"];
+/** One cause is one item, so these stand in the details of the missing gateway. */
+const EFFECTS_OF_MISSING_GATEWAY = ["copies-missing", "bucket-impaired", "key-rotation-stalled"];
 const SEVERITIES = ["info", "warning", "critical"];
 /** @type {Resource<AlarmEvent[]>} */
-const alarmHistory = new Resource("the history of alarms", 5 * SECOND, async () => (await getJSON("v1/alarms/history")).events.reverse());
+const alarmHistory = new Resource("the history of alarms", RARELY, async () => (await getJSON("v1/alarms/history")).events.reverse());
 
 /**
  * The most urgent first. The status also has the alarms of gateways that do not share their details.
@@ -45,15 +47,30 @@ function problemOf({ code, severity, subject, text, remedy, since_t, peer }) {
  * @returns {Problem[]}
  */
 function problems() {
-  const found = (model.status?.conditions ?? []).filter(({ code }) => !INTENDED.includes(code)).map(problemOf);
-  const silent = allDevices().filter(device => isSilent(device) && !isHidden(device) && !hasCondition(device.id, "device-stale"));
+  const conditions = (model.status?.conditions ?? []).filter(({ code }) => !INTENDED.includes(code));
+  const missing = conditions.filter(({ code }) => code === "peer-missing"), causes = new Set(missing.map(({ subject }) => subject));
+  const effects = conditions.filter(({ code }) => missing.length && EFFECTS_OF_MISSING_GATEWAY.includes(code));
+  const found = conditions.filter(condition => !effects.includes(condition) && !missing.includes(condition)).map(problemOf);
+  if (missing.length) {
+    const first = problemOf(missing[0]), details = [...missing.slice(1), ...effects].map(({ text }) => sentence(text));
+    found.unshift({ ...first, text: causes.size > 1 ? `${causes.size} gateways do not answer` : first.text, detail: [first.detail, ...new Set(details)].join(" ") });
+  }
+  const shown = allDevices().filter(device => !isHidden(device)), drained = shown.filter(device => hasLowBattery(device) && !isSilent(device));
+  if (drained.length) {
+    found.push({
+      key: "battery", tone: "warn", href: drained.length === 1 ? deviceLink(drained[0]) : link("devices"),
+      text: drained.length === 1 ? `${drained[0].name} needs a new battery` : `${number(drained.length)} devices need a new battery`,
+      detail: drained.length === 1 ? "It still reports." : sentence(drained.slice(0, 12).map(device => device.name).join(", ")),
+    });
+  }
+  const silent = shown.filter(device => isSilent(device) && !hasCondition(device.id, "device-stale") && !device.readings.some(isFromDeadGateway));
   if (silent.length) {
     const [first] = silent, isOne = silent.length === 1;
     const state = offlineReport(first) ? "is offline" : `has been silent for ${duration(now() - lastHeard(first))}`;
     found.push({
       key: "silent", tone: "warn", href: isOne ? deviceLink(first) : link("devices"),
       text: isOne ? `${first.name} ${state}` : `${number(silent.length)} devices have fallen silent`,
-      detail: "Check the battery and the connection. A device that is out of use can be hidden on its page.",
+      detail: "Check the battery and the connection. A device that is out of use can be retired on its page.",
     });
   }
   return found.sort((one, other) => +(other.tone === "bad") - +(one.tone === "bad"));
@@ -152,14 +169,15 @@ function eventItem(event) {
   const title = alarmTitle(event.alarm, event.series);
   const href = reading && chartLink(reading, { since: event.t - 3 * HOUR, until: event.t + 3 * HOUR });
   return element("li.event", {}, element("div.what", {}, href ? element("a", { href }, title) : title,
-    element("small", {}, dateAndTime(event.t))), badge(tone, word), event.state !== "acknowledged" && element("p", {}, alarmDetail(event)));
+    element("small", {}, dateAndTime(event.t))), badge(tone, word),
+    element("p", {}, event.state === "acknowledged" ? capitalized(/, (by .*)$/s.exec(event.text)?.[1] ?? "") : alarmDetail(event)));
 }
 
 function alarmsView() {
   const active = paged(activeAlarms(), 20), others = problems(), events = alarmHistory.read();
   const past = paged(events ?? [], 25, "history");
   return [
-    heading("Alarms", 1),
+    element("div.title", {}, heading("Alarms", 1), element("a.button", { href: "#limits" }, "Limits and times")),
     element("section.stack", { "data-key": "active" }, active.shown.map(alarmItem), active.pager,
       !active.shown.length && note("No alarm is active."), alarms.value?.silences.map(silenceItem)),
     others.length > 0 && element("section.stack", { "data-key": "others" }, heading("Other things that need attention"), others.map(problemItem)),

@@ -1,6 +1,6 @@
 // The devices of the site: their values, the names and groups that people have given them, and whether they are silent.
 
-/** @typedef {{name: string, group: string, favourite: boolean, hidden_t: number, labels: Record<string, string>}} DeviceSettings */
+/** @typedef {{name: string, group: string, favourite: boolean, hidden_t: number, labels: Record<string, string>, shown: string[]}} DeviceSettings */
 /**
  * @typedef {object} Device
  * @property {string} id
@@ -34,6 +34,7 @@ function settingsOf(id) {
   return {
     name: text(entry?.name), group: text(entry?.group), favourite: entry?.favourite === true,
     hidden_t: typeof entry?.hidden_t === "number" ? entry.hidden_t : 0,
+    shown: Array.isArray(entry?.shown) ? entry.shown.map(String) : [],
     labels: Object.fromEntries(Object.entries(entry?.labels ?? {}).map(([metric, label]) => [metric, text(label)]).filter(([, label]) => label)),
   };
 }
@@ -54,8 +55,11 @@ const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || id
 
 /** @param {{device: string, metric: string}} series */
 function labelOf({ device, metric }, { labels } = settingsOf(device)) {
-  return Object.keys(labels).includes(metric) ? labels[metric] : meaningOf({ device, metric })?.name ?? plainMetric(metric);
+  return Object.keys(labels).includes(metric) ? labels[metric] : meaningOf({ device, metric })?.name ?? usualLabel({ device, metric });
 }
+
+/** @param {{device: string, metric: string}} series */
+const usualLabel = ({ device, metric }) => catalog.labels.get(device)?.get(metric) ?? plainMetric(metric);
 
 /** @param {{device: string, metric: string}} series */
 const titleOf = series => `${nameOf(series.device)} · ${labelOf(series)}`;
@@ -70,6 +74,11 @@ const catalog = {
    * @type {Map<string, string | null>}
    */
   inheritedNames: new Map(),
+  /**
+   * By device and metric.
+   * @type {Map<string, Map<string, string>>}
+   */
+  labels: new Map(),
 };
 
 /** Sorted by name. Events change readings in place, so the list is made anew only when an answer has changed. */
@@ -92,6 +101,7 @@ function collectDevices(ids) {
   const byID = new Map(ids.map(id => [id, []]));
   for (const reading of latest.value?.values() ?? []) if (!isCommandLog(reading)) appendTo(byID, reading.device, reading);
   for (const id of "(alarms) (health) (unrouted) (unattributed)".split(" ")) byID.delete(id);
+  catalog.labels = new Map([...byID].map(([id, readings]) => [id, plainLabels(readings.map(reading => reading.metric))]));
   return [...byID].flatMap(([id, readings]) => {
     const owners = [...new Set(readings.map(reading => reading.gateway))];
     if (owners.length < 2) return [makeDevice(id, "", readings)];
@@ -189,6 +199,13 @@ function isSilent(device) {
 }
 
 /**
+ * The battery of a solar plant is a main value, and may be empty each morning.
+ * @param {Device} device
+ */
+const hasLowBattery = device => device.readings.some(reading => reading.metric === "battery_low" && reading.value === true
+  || isDiagnostic(reading) && /batt/i.test(reading.metric) && reading.unit === "%" && Number(reading.value) <= 15);
+
+/**
  * What is wrong with a device, in a few words; empty if nothing is.
  * @param {Device} device
  */
@@ -198,7 +215,7 @@ function troubleOf(device) {
   if (offlineReport(device)) return "Offline";
   if (isSilent(device)) return device.readings.length ? `Silent for ${duration(now() - lastHeard(device))}` : "Silent";
   if (device.readings.some(reading => reading.quality === "bad")) return "Reports a bad value";
-  if (device.readings.some(({ metric, value }) => metric === "battery_low" && value === true)) return "Battery low";
+  if (hasLowBattery(device)) return "Battery low";
   const overdue = device.readings.find(reading => reading.interval_ms != null && isOverdue(reading));
   return overdue ? `${labelOf(overdue, device.settings)} is ${duration(now() - overdue.t)} old` : "";
 }

@@ -97,8 +97,7 @@ function valueAtCursor(trace, cursor, range) {
 function totalOf({ series, kind, total, unit }) {
   if (total == null) return null;
   if (kind === "counter") return { label: "Total", text: amount(total, unit) };
-  const minutes = Math.round(total / 60), text = minutes < 60 ? duration(total * SECOND) : `${number(Math.floor(minutes / 60))} h ${minutes % 60} min`;
-  return { label: `Time “${valueText(series, true)}”`, text };
+  return { label: `Time “${valueText(series, true)}”`, text: runTime(total) };
 }
 
 /** @param {Trace} trace @param {number} index @param {TimeRange} range @param {boolean} isLoading */

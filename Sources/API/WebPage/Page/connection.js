@@ -44,15 +44,14 @@ function forgetSite() {
  */
 async function follow(attempt) {
   const { signal } = attempt;
-  // The gateway sends a blank line every 10 s, and its status at least every 20 s.
-  const noBytes = watchdog(attempt, 14 * SECOND), noStatus = watchdog(attempt, 30 * SECOND);
+  // The gateway sends a blank line every 10 s, and its status about every 20 s.
+  const noBytes = watchdog(attempt, 14 * SECOND), noStatus = watchdog(attempt, 50 * SECOND);
   /** @type {Session} */
   const session = await getJSON("v1/session", { signal });
   Object.assign(model, { session, isSignedOut: false, clockOffset: session.now_t - Date.now() });
   for (const resource of Resource.all) resource.set(resource.value);
-  const stream = request("v1/events?latest", { signal });
-  render();
-  const reader = /** @type {ReadableStream} */ ((await stream).body).pipeThrough(new TextDecoderStream()).getReader();
+  const { body } = await request("v1/events?latest=changes", { signal });
+  const reader = /** @type {ReadableStream} */ (body).pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = "", chunk; !(chunk = await reader.read()).done;) {
     noBytes.feed();
     const blocks = (rest + chunk.value).split("\n\n");
@@ -61,12 +60,24 @@ async function follow(attempt) {
       const { event, data } = Object.fromEntries(block.split("\n").map(line => line.split(/: (.*)/s)));
       if (event === "reset") latest.expire(SECOND / 10);
       if (event === "latest") updateLatest(JSON.parse(data));
+      if (event === "changed") expireChanged(data.split(" "));
       if (event === "status") {
         noStatus.feed();
         updateStatus(JSON.parse(data));
       }
     }
     renderSoon();
+  }
+}
+
+/**
+ * The delay lets several changes cause one request.
+ * @param {string[]} names
+ */
+function expireChanged(names) {
+  const concerned = { alarms: [alarms, alarmHistory, relays], rules: [rules, setpoints], page: [sharedSettings], catalogue: [meanings] };
+  for (const [name, resources] of Object.entries(concerned)) {
+    if (names.includes(name)) resources.forEach(resource => resource.expire(name === "catalogue" ? 2 * SECOND : SECOND / 10));
   }
 }
 
@@ -93,6 +104,7 @@ function updateStatus(status) {
   if (model.status && members(status) !== members(model.status)) {
     gateways.expire();
     site.expire();
+    relays.expire();
   }
   model.status = status;
   model.lostAt = 0;

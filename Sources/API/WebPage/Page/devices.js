@@ -9,6 +9,9 @@ const rawMessages = new Resource("the messages", 3 * SECOND, key => getJSON("v1/
   return { list: null };
 }));
 
+/** @type {Resource<{device: string, t: number, successor: string | null}[]>} */
+const retiredDevices = new Resource("the retired devices", MINUTE, () => getJSON("v1/retired"));
+
 /**
  * Offers the living gateways, as each one counts and keeps only the messages that it has processed.
  * @param {string} chosen
@@ -56,6 +59,7 @@ function devicesView() {
         hasReadings && ago(lastHeard(device)), own && detailed(reasonsText({ ...own.rejected, ...own.dropped }), own.last_error),
       ];
     }, "No device matches."),
+    retiredSection(),
     element("p", {}, element("a", { href: link("device", { id: "(unrouted)", at: asked.name }) }, "Messages that belong to no device")),
   ];
 }
@@ -90,10 +94,14 @@ function messagesSection(id, device) {
 /** @param {Device} device */
 function editDevice(device) {
   const { id, settings } = device, readings = device.readings.slice(0, 24);
+  const onCard = cardValues(device);
+  /** @param {Record<string, string>} values */
+  const hasChoice = values => readings.some(reading => onCard.includes(reading) !== Boolean(values["show " + reading.metric]));
   /** @param {Record<string, string>} values */
   const save = values => perform("edit", async () => {
     const labels = { ...settings.labels, ...Object.fromEntries(readings.map(({ metric }) => [metric, values["label " + metric].trim()])) };
     await saveSettings(id, {
+      shown: hasChoice(values) ? readings.map(({ metric }) => metric).filter(metric => values["show " + metric]) : settings.shown,
       name: values.name.trim(), group: values.group.trim(), labels: Object.fromEntries(Object.entries(labels).filter(([, label]) => label)),
     });
     return "Saved for everyone on this site.";
@@ -103,10 +111,45 @@ function editDevice(device) {
     field("Name", "name", { ...text, value: settings.name, placeholder: id }),
     field("Group", "group", { ...text, value: settings.group, list: "groups", placeholder: "such as a house or a room" }),
     suggestions("groups", new Set(allDevices().map(device => device.settings.group).filter(Boolean))),
-    readings.map(reading => field(`Name of the value ${reading.metric}`, "label " + reading.metric, {
-      ...text, placeholder: plainMetric(reading.metric), value: labelOf(reading) === plainMetric(reading.metric) ? "" : labelOf(reading),
-    })),
+    readings.map(reading => element("div.pair", {},
+      field(`Name of the value ${reading.metric}`, "label " + reading.metric, {
+        ...text, placeholder: usualLabel(reading), value: labelOf(reading) === usualLabel(reading) ? "" : labelOf(reading),
+      }),
+      element("label.option", {}, element("input", {
+        type: "checkbox", name: "show " + reading.metric, checked: onCard.includes(reading), "aria-label": `Show ${labelOf(reading)} on Home`,
+      }), "On Home"))),
     element("button.primary", {}, "Save")));
+}
+
+/** @param {string} id @param {"PUT" | "DELETE"} method @param {string} result @param {string} [successor] */
+const changeRetirement = (id, method, result, successor) => perform("retire", async () => {
+  const { notes = [] } = await getJSON(`v1/retired/${encodeURIComponent(id)}?${query({ successor })}`, { method });
+  for (const resource of [latest, meanings, deviceCounts, retiredDevices]) resource.expire();
+  if (method === "PUT") location.hash = successor ? link("device", { id: successor }) : "#overview";
+  return [result, ...notes.map(sentence)].join(" ");
+});
+
+/** @param {Device} device */
+function chooseRetirement({ id, name }) {
+  const others = allDevices().filter(other => other.id !== id).map(other => [other.id, other.name]);
+  openSheet(`Retire or replace ${name}`, () => [
+    note("A retired device leaves Home, and its alarms end. Its readings stay. You can put it back under More, All devices."),
+    button("Retire it", () => changeRetirement(id, "PUT", `${name} is retired.`)),
+    others.length > 0 && [
+      note("A new device that takes its place also gets its name, its history and its alarms. It must have reported once."),
+      form("replace", ({ successor }) => successor ? changeRetirement(id, "PUT", `${name} is replaced.`, successor) : showInSheet("Choose the new device."),
+        choice("New device", "successor", [["", "Choose…"], ...others]), element("button", {}, "Replace it")),
+    ],
+  ]);
+}
+
+function retiredSection() {
+  const list = retiredDevices.read() ?? [];
+  return list.length > 0 && element("section", {}, heading("Retired"), element("ul.rows", {}, list.map(({ device, t, successor }) =>
+    element("li", { "data-key": device },
+      element("span", {}, detailed(nameOf(device), (successor ? `replaced by ${successor} on ` : "since ") + shortDate(t))),
+      button("Put back", () => whenAllowed(() => changeRetirement(device, "DELETE", `${nameOf(device)} is in service again.`)),
+        { "aria-label": `Put back ${nameOf(device)}` })))));
 }
 
 /** @param {Device} device */
@@ -117,7 +160,8 @@ function deviceActions(device) {
   return element("div.actions", {},
     button([icon("star"), "Favourite"], () => change({ favourite: !favourite }, favourite ? "Removed from the favourites." : "Added to the favourites."),
       { "aria-pressed": String(favourite) }),
-    button("Name and group…", () => whenAllowed(() => editDevice(device))),
+    button("Name and values…", () => whenAllowed(() => editDevice(device))),
+    button("Retire or replace…", () => whenAllowed(() => chooseRetirement(device))),
     isHidden(device) ? button("Show on Home", () => change({ hidden_t: 0 }, "It is shown on Home again."))
       : (troubleOf(device) || !device.readings.some(isPeriodic) && !relayOf(device))
       && button("Hide", () => change({ hidden_t: Math.round(now()) }, "It is hidden until it reports again.")));

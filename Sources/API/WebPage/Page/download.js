@@ -65,6 +65,18 @@ async function loadColumn(series, { since, until }, isHourly) {
   return column;
 }
 
+/**
+ * Returns the name of the file.
+ * @param {string} title
+ * @param {string} text
+ */
+function saveCSV(title, text) {
+  const href = URL.createObjectURL(new Blob([text], { type: "text/csv" })), name = title.replace(/[^\p{L}\p{N}]+/gu, "-") + ".csv";
+  /** @type {HTMLElement} */ (element("a", { href, download: name })).click();
+  setTimeout(() => URL.revokeObjectURL(href), MINUTE);
+  return name;
+}
+
 /** @param {Series[]} list @param {TimeRange} range @param {boolean} isHourly @param {boolean} hasDecimalComma */
 async function download(list, range, isHourly, hasDecimalComma) {
   const columns = [];
@@ -73,10 +85,7 @@ async function download(list, range, isHourly, hasDecimalComma) {
     const unit = isHourly ? unitOf(series) : latestOf(series)?.unit;
     return seriesTitle(series) + (isHourly && isCounter(series) ? ", increase" : "") + (unit ? ` (${unit})` : "");
   });
-  const href = URL.createObjectURL(new Blob([csvText(titles, columns.map(column => column.cells), hasDecimalComma)], { type: "text/csv" }));
-  const name = `${nameOf(list[0].device)} ${localISO(range.since).slice(0, 10)}`.replace(/[^\p{L}\p{N}]+/gu, "-") + ".csv";
-  /** @type {HTMLElement} */ (element("a", { href, download: name })).click();
-  setTimeout(() => URL.revokeObjectURL(href), MINUTE);
+  const name = saveCSV(`${nameOf(list[0].device)} ${localISO(range.since).slice(0, 10)}`, csvText(titles, columns.map(column => column.cells), hasDecimalComma));
   const [doubt] = columns.flatMap(column => column.notes);
   if (doubt) throw new Error(`${name} was downloaded, but ${doubt}`);
   return `${name} was downloaded.`;

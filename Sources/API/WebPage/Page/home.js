@@ -22,7 +22,7 @@ const hasAlarm = ({ device, metric }) => alarms.value?.alarms.some(alarm => alar
 /** @param {Device} device @param {Reading} reading @param {boolean} isHeadline */
 function valueLink(device, reading, isHeadline) {
   const label = labelOf(reading, device.settings), text = valueText(reading, reading.value), isOld = isStale(reading) || isSilent(device);
-  const isAlarming = hasAlarm(reading), size = text.length > 11 ? "long" : "", kind = typeof reading.value === "number" ? "number" : "";
+  const isAlarming = hasAlarm(reading), size = text.length > 9 ? "long" : "", kind = typeof reading.value === "number" ? "number" : "";
   const attributes = {
     href: chartLink(reading), "data-key": reading.metric + reading.unit,
     "aria-label": `${device.name}, ${label}: ${text}${isOld ? ", not current" : ""}${isAlarming ? ", alarm" : ""}`,
@@ -31,12 +31,35 @@ function valueLink(device, reading, isHeadline) {
     element("span.label", {}, label), element(`span.value.${size}.${kind}`, {}, text), isHeadline && sparkline(reading));
 }
 
+/**
+ * The values that people have chosen, or else those that say most. Of a device with many, these are its main values and its first counter.
+ * @param {Device} device
+ */
+function cardValues(device) {
+  const chosen = device.readings.filter(reading => device.settings.shown.includes(reading.metric));
+  if (chosen.length) return chosen;
+  // The switch shows the state of a relay.
+  const all = device.readings.filter(reading => !relayOf(device) || reading.metric !== "switched");
+  const measured = all.filter(reading => !isDiagnostic(reading)), main = measured.filter(reading => meaningOf(reading)?.role === "main");
+  if (main.length && measured.length > VALUES_PER_CARD) return [...new Set([...main, ...mainCounters(device)])].slice(0, VALUES_PER_CARD);
+  return (measured.length || relayOf(device) ? measured : all).slice(0, VALUES_PER_CARD);
+}
+
+/**
+ * The counters that people have chosen, or else the one for the whole device.
+ * @param {Device} device
+ */
+function mainCounters(device) {
+  const counters = device.readings.filter(reading => meaningOf(reading)?.kind === "counter" && !isDiagnostic(reading));
+  const chosen = counters.filter(reading => device.settings.shown.includes(reading.metric));
+  return chosen.length ? chosen : counters.sort((one, other) => one.metric.length - other.metric.length).slice(0, 1);
+}
+
 /** @param {Device} device */
 function deviceCard(device) {
   const relay = relayOf(device), trouble = model.lostAt ? "" : troubleOf(device), controls = relay ? controlsOf(device.id) : [];
-  // The switch shows the state of a relay.
-  const values = device.readings.filter(reading => !relay || reading.metric !== "switched");
-  const shown = values.filter((reading, index) => index < VALUES_PER_CARD || hasAlarm(reading)), rest = values.length - shown.length;
+  const shown = [...new Set([...cardValues(device), ...device.readings.filter(hasAlarm)])];
+  const rest = device.readings.filter(reading => !shown.includes(reading) && (!relay || reading.metric !== "switched")).length;
   const age = shown.length ? (shown.some(isPeriodic) ? "" : "Reported ") + ago(lastHeard(device)) : !relay && "No readings yet";
   return element(`article.card.device.${controls.length ? "wide" : ""}`, { "data-key": device.id + "\n" + device.gateway },
     heading(element("a", { href: deviceLink(device) }, device.name), 3),
@@ -96,7 +119,8 @@ function homeView() {
   return [
     model.lostAt ? element("h1.verdict.dim", {}, icon("dim"), "Last known state") : element(`h1.verdict.${tone}`, {}, icon(tone), text),
     element("section.stack", { "aria-label": "Needs attention" }, shownAlarms.map(alarmItem), shownOthers.map(problemItem),
-      rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`)),
+      rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`), missedAlarms()),
+    isReady && !parameter("filter") && morningCard(devices),
     !isReady ? note("Loading…") : devices.length ? [
       element("div.finder", {}, filterField(`Search ${counted(devices.length, "device")}`), groupChips(devices)), cardSections(devices),
     ] : element("section.card.welcome", {}, heading("No readings yet"),

@@ -7,7 +7,8 @@
 const VIEWS = new Map([
   ["overview", ["overview", homeView]], ["device", ["overview", deviceView]], ["alarms", ["alarms", alarmsView]], ["series", ["series", chartView]],
   ["gateways", ["gateways", siteView]], ["more", ["more", moreView]], ["devices", ["more", devicesView]], ["uploads", ["more", uploadsView]],
-  ["system", ["more", systemView]], ["control", ["more", controlView]],
+  ["system", ["more", systemView]], ["control", ["more", controlView]], ["limits", ["alarms", limitsView]], ["notifiers", ["more", notifiersView]],
+  ["report", ["more", reportView]],
 ]);
 /** @type {[string, string, Icon][]} */
 const TABS = [["overview", "Home", "home"], ["alarms", "Alarms", "bell"], ["series", "Charts", "chart"], ["gateways", "Site", "site"], ["more", "More", "more"]];
@@ -58,6 +59,8 @@ function navigate() {
   }
   if (previous === "overview") scrollPositions.set(previous, scrollY);
   gesture.cursor = null;
+  // These views show what Home seldom loads.
+  if (previous && route.name !== "overview") for (const resource of [site, gateways, deviceCounts]) resource.expire();
   part("main").replaceChildren();
   render();
   if (previous) part("main").focus({ preventScroll: true });
@@ -99,7 +102,8 @@ function render() {
   fill("header", headerContent(tone, text));
   fill("main", mainContent());
   fill("dialog", sheetContent());
-  if (model.session && !model.lostAt && !document.hidden) Resource.reloadDue();
+  // The stream names only what changes after its first event.
+  if (model.status && !model.lostAt && !document.hidden) Resource.reloadDue();
 }
 
 /** Renders once for all answers that have queued up, so that a slow phone does not fall behind. */

@@ -23,6 +23,8 @@ const mayControl = () => model.session?.role === "control";
 /** @param {{device: string, metric: string, unit?: string}} series @param {string | null | undefined} gateway */
 const seriesKey = ({ device, metric, unit }, gateway) => [device, metric, unit, gateway].join("\n");
 const TREND_LENGTH = 24;
+/** For what the stream of events keeps current, or seldom changes. A page may be open on a metered link. */
+const RARELY = 10 * MINUTE;
 
 /** @returns {Promise<Map<string, Reading>>} */
 async function loadLatest() {
@@ -60,6 +62,16 @@ function updateLatest(readings) {
   }
 }
 
+/**
+ * A gateway of an earlier version, which may have taken the address over, adjusts nothing.
+ * @returns {Promise<Rules>}
+ */
+async function loadRules() {
+  const all = await getJSON("v1/rules"), fixed = { schedule: [], adjustable: { limits: [] } };
+  for (const rule of [...all.alarms, ...all.controls]) if (!rule.adjustable) Object.assign(rule, fixed);
+  return { notifiers: [], adjustments: [], ...all };
+}
+
 /** @param {string} buckets Their names, one on each line. @returns {Promise<Entry[]>} */
 async function loadEntries(buckets) {
   const entries = [];
@@ -73,12 +85,12 @@ async function loadEntries(buckets) {
  * The stream keeps the values current. Reloading brings their intervals.
  * @type {Resource<Map<string, Reading>>}
  */
-const latest = new Resource("the values", () => MINUTE + 100 * (latest.value?.size ?? 0), loadLatest);
+const latest = new Resource("the values", () => 5 * MINUTE + 100 * (latest.value?.size ?? 0), loadLatest);
 /**
  * The gateway's catalogue, by device and metric. A new series makes it load again.
  * @type {Resource<Map<string, Meaning>>}
  */
-const meanings = new Resource("the meaning of the values", () => 5 * MINUTE + 100 * (latest.value?.size ?? 0), async () => {
+const meanings = new Resource("the meaning of the values", RARELY, async () => {
   /** @type {Meaning[]} */
   const entries = await getJSON("v1/catalogue");
   return new Map(entries.map(entry => [meaningKey(entry), entry]));
@@ -88,22 +100,25 @@ const meaningKey = ({ device, metric }) => `${device}\n${metric}`;
 /** @param {{device: string, metric: string}} series */
 const meaningOf = series => meanings.value?.get(meaningKey(series));
 /** @type {Resource<Alarms>} */
-const alarms = new Resource("the alarms", 5 * SECOND, () => getJSON("v1/alarms"));
-/** @type {Resource<Relay[]>} */
-const relays = new Resource("the relays", 2 * SECOND, async () => (await getJSON("v1/relays")).relays);
+const alarms = new Resource("the alarms", RARELY, () => getJSON("v1/alarms"));
+/**
+ * The values of its rules grow old. Reloading them also keeps the connection open.
+ * @type {Resource<Relay[]>}
+ */
+const relays = new Resource("the relays", 50 * SECOND, async () => (await getJSON("v1/relays")).relays);
 /** @type {Resource<Record<string, string>>} */
-const sharedSettings = new Resource("the names of devices", 15 * SECOND, () => getJSON("v1/page"));
+const sharedSettings = new Resource("the names of devices", RARELY, () => getJSON("v1/page"));
 /** @type {Resource<Rules>} */
-const rules = new Resource("the rules", MINUTE, () => getJSON("v1/rules"));
+const rules = new Resource("the rules", RARELY, loadRules);
 /** @type {Resource<Site>} */
-const site = new Resource("the site", 15 * SECOND, () => getJSON("v1/site"));
+const site = new Resource("the site", () => route.name === "gateways" ? 15 * SECOND : RARELY, () => getJSON("v1/site"));
 /** @type {Resource<Entry[]>} */
-const setpoints = new Resource("the setpoints", 5 * SECOND, loadEntries);
+const setpoints = new Resource("the setpoints", RARELY, loadEntries);
 /**
  * The key is a gateway, or empty for this one.
  * @type {Resource<DeviceCounts[]>}
  */
-const deviceCounts = new Resource("the list of devices", () => 10 * SECOND + 20 * (deviceCounts.value?.length ?? 0),
+const deviceCounts = new Resource("the list of devices", () => route.name === "overview" ? RARELY : 10 * SECOND + 20 * (deviceCounts.value?.length ?? 0),
   gateway => getJSON("v1/devices?" + query({ gateway })));
 /** @type {Resource<Gateway[]>} */
-const gateways = new Resource("the gateways", () => route.name === "gateways" ? 15 * SECOND : 5 * MINUTE, () => getJSON("v1/gateways"));
+const gateways = new Resource("the gateways", () => route.name === "gateways" ? 15 * SECOND : RARELY, () => getJSON("v1/gateways"));

@@ -91,12 +91,14 @@ function traceShapes(trace, { x, since, until }, y) {
   }
   /** @param {Step[]} run @param {"min" | "max" | "mean"} member */
   const points = (run, member) => run.map(step => `${x(step.t)} ${y(step[member])}`).join("L");
-  const runs = unbrokenRuns(trace);
+  const runs = unbrokenRuns(trace), isHeld = meaningOf(trace.series)?.kind === "held";
+  /** @param {Step[]} run */
+  const stairs = run => run.map(step => `${x(step.t)} ${y(step.mean)}H${x(Math.min(until, step.t + trace.step))}`).join("L");
   // A line of one point would not be seen.
   const marked = runs.filter(run => run.length === 1).flat();
   return [
     element("path.band", { d: runs.map(run => `M${points(run, "max")}L${points([...run].reverse(), "min")}z`).join("") }),
-    element("path.line", { d: runs.map(run => "M" + points(run, "mean")).join("") }),
+    element("path.line", { d: runs.map(run => "M" + (isHeld ? stairs(run) : points(run, "mean"))).join("") }),
     element("path.dots", { d: marked.map(step => `M${x(step.t)} ${y(step.mean)}h0`).join("") }),
   ];
 }

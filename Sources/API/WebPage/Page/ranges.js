@@ -83,7 +83,7 @@ function rangeText(range) {
 /** @param {TimeRange | null} range */
 function chooseRange(range) {
   /** @param {number} day @param {boolean} isNight */
-  const choice = (day, isNight) => {
+  const dayButton = (day, isNight) => {
     const chosen = dayRange(day, isNight);
     return element("a.button", {
       href: changedLink({ ...NO_RANGE, ...chosen }), onclick: closeSheet, hidden: chosen.since > now(), "aria-label": weekday(day) + (isNight ? " night" : ", whole day"),
@@ -99,7 +99,7 @@ function chooseRange(range) {
   const { since, until } = range ?? { since: now() - DAY, until: now() };
   openSheet("Choose a day or a night", () => [
     element("ul.days", {}, days.map((day, index) =>
-      element("li", {}, element("span", {}, ["Today", "Yesterday"][index] ?? weekday(day), " ", element("small", {}, dayOfMonth(day))), choice(day, false), choice(day, true)))),
+      element("li", {}, element("span", {}, ["Today", "Yesterday"][index] ?? weekday(day), " ", element("small", {}, dayOfMonth(day))), dayButton(day, false), dayButton(day, true)))),
     note(`A night is from ${clockTime(atHour(now(), NIGHT_BEGINS))} to ${clockTime(atHour(now(), NIGHT_ENDS))} on the next day.`),
     form("range", submit, field("From", "from", { type: "datetime-local", required: true, value: localISO(since).slice(0, 16) }),
       field("To", "to", { type: "datetime-local", required: true, value: localISO(until).slice(0, 16) }), element("button", {}, "Show")),

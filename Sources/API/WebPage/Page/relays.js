@@ -2,7 +2,7 @@
 
 const OVERRIDE_LENGTHS = { "15 minutes": "15min", "1 hour": "1h", "4 hours": "4h", "1 day": "1d" };
 /** @type {Record<string, string | undefined>} */
-const LIMIT_WORDS = { on_below: "On below", off_above: "Off above", on_above: "On above", off_below: "Off below" };
+const LIMIT_WORDS = { on_below: "On below", off_above: "Off above", on_above: "On above", off_below: "Off below", above: "Above", below: "Below" };
 
 /** @param {Device} device */
 function relayOf({ id, gateway }) {
@@ -122,18 +122,43 @@ const setpointText = value => value == null ? "" : String(value).replace(".", nu
 
 /**
  * Accepts a decimal point and a decimal comma, but not 1,000 or 1.000, which may mean a thousand.
- * @param {Limit} limit
+ * @param {string} name Of a limit.
+ * @param {number | null} old
  * @param {string} typed
  */
-function typedSetpoint(limit, typed) {
-  const text = typed.trim(), old = limitValue(limit);
+function typedLimit(name, old, typed) {
+  const text = typed.trim();
   if (old != null && text === setpointText(old)) return old;
   if (/^[+-]?\d+([.,]\d+)?$/.test(text) && !/^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) return +text.replace(",", ".");
-  throw new Error(`nothing was saved: write “${LIMIT_WORDS[limit.name]}” as a plain number, such as ${setpointText(18.5)} or 1000`);
+  throw new Error(`nothing was saved: write “${LIMIT_WORDS[name]}” as a plain number, such as ${setpointText(18.5)} or 1000`);
 }
 
-/** The setpoints that the user was last asked about. */
-let questionedSetpoints = "";
+/** The change that the user was last asked about. */
+let questionedChange = "";
+
+/**
+ * Throws the doubt, unless the same change was questioned just before.
+ * @param {unknown} change
+ * @param {string | false | undefined} doubt
+ */
+function question(change, doubt) {
+  if (!doubt || questionedChange === JSON.stringify(change)) return;
+  questionedChange = JSON.stringify(change);
+  throw new Error(`not saved yet: ${doubt}. Save again if you mean it`);
+}
+
+/**
+ * Throws if two limits cross. Returns a doubt if one is far from its old value.
+ * @param {{name: string, old: number | null, value: number | null}[]} limits
+ */
+function checkLimits(limits) {
+  const low = limits.find(limit => limit.name.endsWith("below")), high = limits.find(limit => limit.name.endsWith("above"));
+  if (low && high && Number(low.value) >= Number(high.value)) {
+    throw new Error(`nothing was saved: “${LIMIT_WORDS[low.name]}” must be lower than “${LIMIT_WORDS[high.name]}”`);
+  }
+  const jump = limits.find(({ old, value }) => old != null && Math.abs(Number(value)) > 5 * Math.max(2, Math.abs(old)));
+  return jump && `${number(jump.value)} is far from ${number(jump.old)}`;
+}
 
 /** @param {Control} control */
 function controlForm(control) {
@@ -152,10 +177,12 @@ function controlForm(control) {
   const key = "control " + control.name;
   return element("div.control", { "data-key": key },
     element("small", {}, sensor ? `Follows ${nameOf(sensor.device)}, ${isStale(sensor) ? "last" : "now"} ${valueText(sensor, sensor.value)}`
-      : control.series ? `Follows ${control.series}, which has no value` : plainRule(control.name), control.scheduled && ", on a schedule"),
+      : control.series ? `Follows ${control.series}, which has no value` : plainRule(control.name)),
+    control.scheduled && element("small", {}, scheduleText(control)),
     form(key, (values, form) => whenAllowed(() => perform(key, () => saveSetpoints(control, values, form))), control.limits.map(row),
       control.limits.some(limit => limit.bucket)
-      && element(`button.${isEdited(key) ? "primary" : ""}`, { "data-key": "save", "aria-label": `Save ${control.name}` }, pendingActions.has(key) ? "Saving…" : "Save")));
+      && element(`button.${isEdited(key) ? "primary" : ""}`, { "data-key": "save", "aria-label": `Save ${control.name}` }, pendingActions.has(key) ? "Saving…" : "Save"),
+      adjustButton(controlRule(control))));
 }
 
 /** @param {string} key Of a form. */
@@ -166,16 +193,9 @@ function isEdited(key) {
 
 /** @param {Control} control @param {Record<string, string>} values @param {HTMLFormElement} form */
 async function saveSetpoints(control, values, form) {
-  const limits = control.limits.map(limit => ({ ...limit, old: limitValue(limit), value: limit.bucket ? typedSetpoint(limit, values[limit.name]) : limit.value }));
+  const limits = control.limits.map(limit => ({ ...limit, old: limitValue(limit), value: limit.bucket ? typedLimit(limit.name, limitValue(limit), values[limit.name]) : limit.value }));
   const low = limits.find(limit => limit.name.endsWith("below")), high = limits.find(limit => limit.name.endsWith("above"));
-  if (low && high && Number(low.value) >= Number(high.value)) {
-    throw new Error(`nothing was saved: “${LIMIT_WORDS[low.name]}” must be lower than “${LIMIT_WORDS[high.name]}”`);
-  }
-  const jump = limits.find(({ old, value }) => old != null && Math.abs(Number(value)) > 5 * Math.max(2, Math.abs(old)));
-  if (jump && questionedSetpoints !== JSON.stringify(limits)) {
-    questionedSetpoints = JSON.stringify(limits);
-    throw new Error(`not saved yet: ${number(jump.value)} is far from ${number(jump.old)}. Save again if you mean it`);
-  }
+  question(limits, checkLimits(limits));
   // In this order the limits do not cross between the two writes, which would stop the control.
   const order = Number(high?.value) > Number(high?.old) ? [high, low] : [low, high];
   for (const limit of order) {

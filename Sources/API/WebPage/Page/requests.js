@@ -1,6 +1,6 @@
 // Requests to the gateway, and the token that goes with them.
 
-/** @typedef {Record<string, string | number | null | undefined>} Members */
+/** @typedef {Record<string, string | number | string[] | null | undefined>} Members */
 
 class RequestError extends Error {
   /** @param {string} message @param {number} status 0 if there was no answer. */
@@ -10,6 +10,9 @@ class RequestError extends Error {
   }
 }
 
+/** Several sites may be below one host name. */
+const STORAGE_PREFIX = `covey-${location.pathname === "/" ? "" : location.pathname}`;
+
 /** What this browser keeps between visits. If it refuses storage, the values last until the page is closed. */
 const remembered = {
   /** @type {Map<string, string>} */
@@ -18,7 +21,7 @@ const remembered = {
   /** @param {string} key */
   get(key) {
     try {
-      return this.unsaved.get(key) ?? localStorage.getItem("covey-" + key) ?? "";
+      return this.unsaved.get(key) ?? localStorage.getItem(STORAGE_PREFIX + key) ?? "";
     } catch {
       return "";
     }
@@ -27,8 +30,8 @@ const remembered = {
   /** @param {string} key @param {string} value An empty text removes the key. */
   set(key, value) {
     try {
-      if (value) localStorage.setItem("covey-" + key, value);
-      else localStorage.removeItem("covey-" + key);
+      if (value) localStorage.setItem(STORAGE_PREFIX + key, value);
+      else localStorage.removeItem(STORAGE_PREFIX + key);
     } catch {
       this.unsaved.set(key, value);
     }
@@ -36,11 +39,11 @@ const remembered = {
 };
 
 /**
- * The gateway reads a plus as a plus, so spaces are written as %20.
+ * The gateway reads a plus as a plus, so spaces are written as %20. A list repeats its key.
  * @param {Members} members
  */
 const query = members => Object.entries(members).filter(([, value]) => value != null && value !== "")
-  .map(([key, value]) => `${key}=${encodeURIComponent(String(value))}`).join("&");
+  .flatMap(([key, value]) => [value].flat().map(item => `${key}=${encodeURIComponent(String(item))}`)).join("&");
 
 /**
  * Throws a RequestError unless the answer is a success.

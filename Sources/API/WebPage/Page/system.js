@@ -14,6 +14,8 @@ function flattened(node, parent = "") {
 /** @param {Status} status */
 function moreView(status) {
   const entries = [
+    ["limits", "Limits and times", "Adjust alarms and controls, or add an alarm"], ["notifiers", "Notifications", "Get them on this phone, and test them"],
+    ["report", "Monthly report", "Extremes, gaps, consumption and alarms, to print"],
     ["devices", "All devices", "Faults first, with rejected messages"], ["uploads", "Uploads", "What was sent on, and what is waiting"],
     ["system", "System", "The card, brokers and parts of this gateway"], ["control", "Commands and shared state", "Any command or key, by its name"],
   ];

@@ -2,14 +2,14 @@
 // Documentation/Reference/openapi.yaml describes them. Times are Unix milliseconds.
 
 /** @typedef {Record<string, number>} Counts */
-/** @typedef {{role: "read" | "control", token: "valid" | "wrong" | "none", now_t: number}} Session */
+/** @typedef {{role: "read" | "control", token: "valid" | "wrong" | "none", name: string | null, now_t: number}} Session */
 /**
  * @typedef {{device: string, metric: string, gateway: string, node?: string, unit?: string, t: number, value: number | boolean | string,
  *   quality: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
  *   ended_t?: number, receivedAt?: number}} Reading
  */
 /**
- * @typedef {{device: string, metric: string, kind: string, unit: string | null, device_name: string | null, name: string | null,
+ * @typedef {{device: string, metric: string, kind: string, quantity: string | null, unit: string | null, device_name: string | null, name: string | null,
  *   role: "main" | "other" | "diagnostic", max_hold_s: number | null}} Meaning
  */
 /**
@@ -53,11 +53,22 @@
  *   obstacle: string | null, protection: string | null, failed: boolean, override_until_t: number | null, inputs: RelayInput[]}} Relay
  */
 /** @typedef {{name: string, value: number | null, bucket: string | null, key: string | null}} Limit */
-/** @typedef {{name: string, devices: string[], series: string | null, scheduled: boolean, limits: Limit[]}} Control */
-/** @typedef {{name: string, series: string, except: string[], above: number | null, below: number | null, aggregate: string | null}} AlarmRule */
-/** @typedef {{alarms: AlarmRule[], controls: Control[], commands: string[]}} Rules */
 /**
- * @typedef {{name: string, is_self: boolean, state: string, host: string | null, web_port: number | null, answered: boolean,
+ * @typedef {{schedule: string[], next_t: number | null, adjustable: {limits: string[], lowest: number | null, highest: number | null,
+ *   schedule: boolean, shortest_s: number | null, longest_s: number | null}}} Adjustable
+ */
+/** @typedef {Adjustable & {name: string, devices: string[], series: string | null, scheduled: boolean, limits: Limit[]}} Control */
+/**
+ * @typedef {Adjustable & {name: string, series: string, except: string[], above: number | null, below: number | null,
+ *   aggregate: string | null}} AlarmRule
+ */
+/**
+ * @typedef {{key: string, by: string | null, t: number, is_new_alarm: boolean, fault: string | null, text: string,
+ *   file: {limits: Record<string, number | undefined>, schedule: string[]}}} Adjustment
+ */
+/** @typedef {{alarms: AlarmRule[], controls: Control[], commands: string[], notifiers: string[], adjustments: Adjustment[]}} Rules */
+/**
+ * @typedef {{name: string, is_self: boolean, state: string, host: string | null, web_port: number | null, answered: boolean, public_url?: string | null,
  *   history_days: number | null, capacity_days: number | null, outage_days: number | null}} Gateway
  */
 /** @typedef {{name: string | null, address: string | null, address_holders: string[], duties: {name: string, holders: string[]}[]}} Site */

@@ -41,6 +41,9 @@ const button = (label, onclick, more = {}) => element("button", { type: "button"
 const iconButton = (name, label, onclick, more = {}) => button(icon(name), onclick, { class: "square", "aria-label": label, title: label, ...more });
 /** @param {string} label @param {string} name @param {Attributes} more */
 const field = (label, name, more = {}) => element("label", {}, label, element("input", { name, autocapitalize: "off", autocomplete: "off", ...more }));
+/** @param {string} label @param {string} name @param {string[][]} options Each is a value, and its words if they differ. @param {string} [chosen] */
+const choice = (label, name, options, chosen) => element("label", {}, label,
+  element("select", { name }, options.map(([value, words = value]) => element("option", { value, selected: value === chosen }, words))));
 /** @param {string} id @param {Iterable<string>} values */
 const suggestions = (id, values) => element("datalist", { id }, [...values].map(value => element("option", { value })));
 

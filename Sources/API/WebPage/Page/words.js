@@ -54,6 +54,16 @@ function duration(milliseconds) {
   return `${Math.max(0, Math.floor(milliseconds / SECOND))} s`;
 }
 
+/**
+ * Exact to the minute: 3 h 20 min.
+ * @param {number} seconds
+ */
+function runTime(seconds) {
+  const minutes = Math.round(seconds / 60), hours = Math.floor(minutes / 60);
+  if (!hours) return seconds ? duration(seconds * SECOND) : "0 min";
+  return `${number(hours)} h${minutes % 60 ? ` ${minutes % 60} min` : ""}`;
+}
+
 /** @param {number} time */
 const ago = time => time > now() + MINUTE ? "dated in the future" : `${duration(now() - time)} ago`;
 /** @param {number | null | undefined} value */
@@ -71,21 +81,6 @@ const sentence = text => capitalized(text) + (/[.?!]$/.test(text) ? "" : ".");
 /** @param {unknown} error */
 const messageOf = error => error instanceof Error ? error.message : String(error);
 
-/**
- * Words for flags whose meaning is certain from their name.
- * @type {Map<string, string[]>}
- */
-const FLAG_WORDS = new Map([["state", ["Off", "On"]], ["level", ["Off", "On"]], ["power", ["Off", "On"]], ["output", ["Off", "On"]]]);
-
-/** @param {{metric: string, unit?: string}} series @param {Reading["value"]} value */
-function valueText({ metric, unit }, value) {
-  if (typeof value === "boolean") return (FLAG_WORDS.get(metric.toLowerCase()) ?? ["No", "Yes"])[+value];
-  return typeof value === "number" ? amount(value, unit) : value;
-}
-
-const ABBREVIATIONS = new Map([["co2", "CO₂"], ["ph", "pH"], ["ec", "EC"], ["rssi", "RSSI"], ["uv", "UV"]]);
-/** @param {string} metric */
-const plainMetric = metric => ABBREVIATIONS.get(metric) ?? capitalized(metric.replace(/_|\.(?=[A-Za-z])/g, " "));
 /** @param {string} rule The name of an alarm or a control. */
 const plainRule = rule => capitalized(rule.replace(/[-_]/g, " "));
 

@@ -291,6 +291,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let retiredInUse = ConditionKind(
         "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",
         remedy: "give the rule another device, or run covey devices retire DEVICE --undo")
+    package static let adjustmentIgnored = ConditionKind(
+        "adjustment-ignored", .degraded, "A change from the page no longer passes the checks of the configuration.",
+        remedy: "adjust the rule again or undo the change, on the page or with covey site undo")
     package static let notificationsLost = ConditionKind(
         "notifications-lost", .degraded, "Notifications were given up lately.",
         remedy: "check the receiver, and its [[notify]] in the configuration")
@@ -320,6 +323,6 @@ package struct ConditionKind: Hashable, Sendable {
         deviceEmpty, sendersMixed, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
-        notificationsLost, rulesOverrun, stampsUnverified,
+        adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified,
     ]
 }

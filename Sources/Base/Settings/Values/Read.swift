@@ -86,7 +86,7 @@ package enum Read {
     }
 
     /// `words` are allowed in place of a duration, each with its meaning.
-    static func duration(
+    package static func duration(
         _ item: TOMLItem, in range: ClosedRange<Duration>, words: [(word: String, meaning: Duration)] = []
     ) throws -> Duration {
         let allowed =

@@ -38,6 +38,8 @@ extension ControlRule {
             } ?? .zero
         if let onBelow, let offAbove { limits = Limits(on: onBelow, off: offAbove, raisesValue: true) }
         if let onAbove, let offBelow { limits = Limits(on: onAbove, off: offBelow, raisesValue: false) }
+        leeway.range = table.adjustRange(of: self, unset: "the page cannot change them")
+        leeway.daily = table.adjustDaily(of: schedule)
         check(table)
     }
 

@@ -13,6 +13,10 @@ package struct MonitoringConfiguration: Hashable, Sendable {
     /// An OTLP/HTTP receiver.
     package var traces: HTTPSinkConfiguration?
 
+    package func adjusted(by adjustments: [String: Adjustment]) -> AdjustedRules {
+        AdjustedRules(alarms: alarms, controls: controls, notifiers: notifiers.map(\.name), adjustments: adjustments)
+    }
+
     package var hasRules: Bool { !alarms.isEmpty || !derived.isEmpty || !controls.isEmpty }
 }
 

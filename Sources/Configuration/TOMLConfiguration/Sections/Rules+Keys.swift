@@ -72,6 +72,10 @@ extension AlarmRule {
         clearCommand = table.optional("clear_command", Self.commandWords, "Sent when the alarm ends.") ?? []
         maintains = table.value(
             "maintain", .flag, default: false, "Restores the `on` or `off` of `command` while the alarm lasts.")
+        leeway.isLocked = table.value(
+            "locked", .flag, default: false, "The page cannot change its limits and its schedule.")
+        leeway.range = table.adjustRange(of: self, unset: "any values, but none if it has a command")
+        if leeway.isLocked { table.reject("adjust_range", because: "cannot be used with `locked`") }
         if let relay = command.first, when.contains(where: { $0.series == "\(relay)/\(RelaySeries.metric)" }) {
             table.note(
                 "when", "names the relay that `command` switches, so the alarm ends itself and the relay may cycle",

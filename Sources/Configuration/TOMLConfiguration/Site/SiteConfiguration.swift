@@ -33,6 +33,8 @@ package struct SiteConfiguration: Hashable, Sendable {
     /// `nil` if series keep the names of their gateways.
     package var name: String?
     package var address: Address?
+    /// The address of the page behind a proxy. It ends with a slash.
+    package var publicURL: String?
     /// `true` if other sites use the same brokers and databases, so that all names there carry that of the site.
     var sharesBackend = false
     /// `nil` if the gateways store no reports of their health.
@@ -69,6 +71,10 @@ extension SiteConfiguration {
             }
             return host.map { Address(host: $0, port: port, unicastPeers: peers ?? [], passwordFiles: files) }
         }
+        publicURL = table.optional(
+            "public_url", Self.pageURL, unset: "the address of the site or the board",
+            "The address of the page behind your proxy, for the codes of `covey web`."
+        ).map { $0.hasSuffix("/") ? $0 : $0 + "/" }
         sharesBackend = table.value(
             "shared_backend", .flag, default: false,
             "Puts `name` into all client ids, topics, tags and rows outside the site's own broker. `covey init --site` sets it."
@@ -94,6 +100,14 @@ extension SiteConfiguration {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         let numbers = parts.compactMap { part in UInt8(part).flatMap { String($0) == part ? $0 : nil } }
         return parts.count == 4 && numbers.count == 4 && (1...223).contains(numbers[0]) && numbers[0] != 127
+    }
+
+    private static var pageURL: ValueType<String> {
+        ValueType.text.checked("`https://HOST[:PORT][/PATH]`") { text in
+            guard text.hasPrefix("https://"), (9...200).contains(text.count),
+                text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#?@".utf8.contains($0) })
+            else { throw InvalidValue("must be an address such as \"https://farm.example\", not \(quoted(text))") }
+        }
     }
 
     private static var ipv4: ValueType<String> {

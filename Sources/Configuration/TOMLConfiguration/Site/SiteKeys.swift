@@ -16,7 +16,7 @@ package enum SiteKeys {
     package static let keys: [String: [String]] = [
         "site": [
             "name", "address", "port", "unicast_peers", "gateway_password_file", "sensor_password_file",
-            "operator_password_file", "shared_backend", "health", "health_interval",
+            "operator_password_file", "shared_backend", "health", "health_interval", "public_url",
         ],
         // Client ids must differ between gateways.
         "broker": tls + [
@@ -54,11 +54,12 @@ package enum SiteKeys {
             "name", "series", "above", "below", "hysteresis", "hold", "silent", "window", "aggregate", "notify",
             "command",
             "clear_command", "maintain", "max_age", "severity", "repeat", "escalate", "escalate_after", "except",
-            "when", "schedule", "time_zone", "unless", "unless_after", "unless_for", "threshold",
+            "when", "schedule", "time_zone", "unless", "unless_after", "unless_for", "threshold", "locked",
+            "adjust_range",
         ],
         "control": [
             "name", "device", "series", "on_below", "off_above", "on_above", "off_below", "schedule", "time_zone",
-            "max_age", "safe", "max_on", "rest",
+            "max_age", "safe", "max_on", "rest", "adjust_range", "adjust_daily",
         ],
         "derived": ["name", "function", "series", "interval", "max_age"],
     ]

@@ -21,6 +21,12 @@ struct ServiceNotifier: NotifierConnector {
 
     var url: String? { settings.url }
     var audience: Audience { service.isMonitor ? .monitor : .people }
+    var kind: String { service.rawValue }
+
+    /// A query may have a login.
+    var subscription: String? {
+        service == .ntfy ? (try? resolve()).map { String($0.0.url.prefix { $0 != "?" }) } : nil
+    }
 
     static func isMeant(by table: TableReader) -> Bool { table.has("service") }
 

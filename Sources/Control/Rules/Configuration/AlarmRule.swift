@@ -69,6 +69,7 @@ package struct AlarmRule: Hashable, Sendable {
     /// Device, verb and argument; empty for none.
     package var command: [String] = []
     package var clearCommand: [String] = []
+    package var leeway = Leeway()
 
     package init(name: String, series: String) {
         self.name = name

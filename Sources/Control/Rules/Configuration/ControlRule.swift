@@ -14,6 +14,10 @@ package struct ControlRule: Hashable, Sendable {
             self.off = off
             self.raisesValue = raisesValue
         }
+
+        /// Their keys in the configuration.
+        package var onKey: String { raisesValue ? "on_below" : "on_above" }
+        package var offKey: String { raisesValue ? "off_above" : "off_below" }
     }
 
     package let name: String
@@ -30,6 +34,7 @@ package struct ControlRule: Hashable, Sendable {
     package var rest = Duration.zero
     /// `nil` for the safe state of the relay.
     package var safeLevel: Bool?
+    package var leeway = Leeway()
 
     package init(name: String, devices: [String]) {
         self.name = name

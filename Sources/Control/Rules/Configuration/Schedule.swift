@@ -25,6 +25,27 @@ package struct Schedule: Hashable, Sendable {
             seconds = start..<(end > start ? end : end + 86_400)
         }
 
+        /// In the form that ``init(_:)`` reads.
+        package var text: String {
+            var runs: [ClosedRange<Int>] = []
+            for day in days.sorted() {
+                let first = runs.last?.upperBound == day - 1 ? runs.removeLast().lowerBound : day
+                runs.append(first...day)
+            }
+            let names = runs.map { run in
+                Set([run.lowerBound, run.upperBound]).sorted().map { Self.dayNames[$0] }
+                    .map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined(separator: "-")
+            }
+            let end = seconds.upperBound > 86_400 ? seconds.upperBound - 86_400 : seconds.upperBound
+            let times = "\(Self.text(of: seconds.lowerBound))-\(Self.text(of: end))"
+            return days.count == 7 ? times : "\(names.joined(separator: ",")) \(times)"
+        }
+
+        private static func text(of seconds: Int64) -> String {
+            let parts = [seconds / 3600, seconds / 60 % 60] + (seconds % 60 == 0 ? [] : [seconds % 60])
+            return parts.map { $0 < 10 ? "0\($0)" : "\($0)" }.joined(separator: ":")
+        }
+
         private static func time(_ text: Substring) -> Int64? {
             let parts = text.split(separator: ":", omittingEmptySubsequences: false)
             let numbers = parts.compactMap { $0.allSatisfy(\.isNumber) && $0.count <= 2 ? Int64($0) : nil }
@@ -49,21 +70,55 @@ package struct Schedule: Hashable, Sendable {
     }
 
     private let periods: [Period]
-    private let zone: TimeZoneRules
+    let zone: TimeZoneRules
 
     package init(_ periods: [Period], zone: TimeZoneRules) {
         self.periods = periods
         self.zone = zone
     }
 
+    package var texts: [String] { periods.map(\.text) }
+
+    /// The longest time that the periods of one day cover.
+    package var fullestDay: Duration {
+        let lengths = (0..<7).map { day in
+            let ranges = periods.filter { $0.days.contains(day) }.map(\.seconds).sorted {
+                $0.lowerBound < $1.lowerBound
+            }
+            var (sum, end): (Int64, Int64) = (0, 0)
+            for range in ranges where range.upperBound > end {
+                sum += range.upperBound - max(range.lowerBound, end)
+                end = range.upperBound
+            }
+            return sum
+        }
+        return .seconds(lengths.max() ?? 0)
+    }
+
+    package func nextStart(after time: Milliseconds) -> Milliseconds? {
+        let now = time.rawValue.flooredDivision(by: 1000)
+        let today = day(at: now)
+        let starts = (today...today + 7).flatMap { day in
+            periods.filter { $0.days.contains(Self.weekday(of: day)) }.map {
+                zone.unixTime(local: day * 86_400 + $0.seconds.lowerBound)
+            }
+        }
+        return starts.filter { $0 > now }.min().map { Milliseconds($0 * 1000) }
+    }
+
+    /// Local days since 1970.
+    private func day(at time: Int64) -> Int64 { (time + Int64(zone.offset(at: time))).flooredDivision(by: 86_400) }
+
+    /// 1970-01-01 was a Thursday.
+    private static func weekday(of day: Int64) -> Int { Int((day % 7 + 10) % 7) }
+
     /// Each period runs once on each of its days. A time that clocks show twice means the first, and one that they skip means an
     /// hour later.
     package func contains(_ time: Milliseconds) -> Bool {
         let now = time.rawValue.flooredDivision(by: 1000)
-        let today = (now + Int64(zone.offset(at: now))).flooredDivision(by: 86_400)
+        let today = day(at: now)
         return [today - 1, today].contains { day in
-            // 1970-01-01 was a Thursday.
-            let weekday = Int((day % 7 + 10) % 7)
+            let weekday = Self.weekday(of: day)
             return periods.contains { period in
                 guard period.days.contains(weekday) else { return false }
                 let start = zone.unixTime(local: day * 86_400 + period.seconds.lowerBound)

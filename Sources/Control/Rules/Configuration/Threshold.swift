@@ -13,6 +13,8 @@ package enum Threshold: Hashable, Sendable {
 
     package var key: String? { if case .state(let key) = self { key } else { nil } }
 
+    var number: Double? { if case .number(let number) = self { number } else { nil } }
+
     /// Reads the value of a key. People write setpoints by hand, also with a decimal comma.
     package static func number(in text: String) -> Double? {
         let words = text.split(whereSeparator: \.isWhitespace)

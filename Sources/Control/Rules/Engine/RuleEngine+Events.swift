@@ -17,7 +17,8 @@ extension RuleEngine {
         case readiness([String: String])
         /// The command of ``Directive/command(_:for:)`` is done.
         case commanded(RuleLedger.EntryID)
-        case order(RuleOrder, ticket: UInt64)
+        /// The history names the author.
+        case order(RuleOrder, ticket: UInt64, author: String? = nil)
         case message([UInt8], from: String)
         /// An attempt to deliver the message begins once the ticket is answered.
         case sending(Delivery, ticket: UInt64)

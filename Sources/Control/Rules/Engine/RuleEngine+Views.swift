@@ -70,6 +70,8 @@ extension RuleEngine {
 
     // MARK: Alarms
 
+    package var hasAlarmRules: Bool { !rules.alarms.isEmpty }
+
     /// The oldest first.
     package var activeAlarms: [AlarmView] {
         let index = ledger.index

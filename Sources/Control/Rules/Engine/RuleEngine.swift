@@ -115,12 +115,14 @@ package struct RuleEngine: Sendable {
         case .relay(let device, let report): relays.receive(report, of: device, &step)
         case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
         case .commanded(let id): Demands.confirm([id], &step)
-        case .order(let order, let ticket):
+        case .order(let order, let ticket, let author):
+            step.author = author
             if let refusal = perform(order, &step) {
                 step.directives.append(.answer(ticket: ticket, refusal: refusal))
             } else {
                 step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
             }
+            step.author = nil
         case .message(let bytes, let peer): receive(bytes, from: peer, &step)
         case .sending(let delivery, let ticket):
             lastWords.recordSending(delivery.ids, &step)

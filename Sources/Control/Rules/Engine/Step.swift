@@ -25,6 +25,8 @@ struct Step {
     var durableDirectives: [RuleEngine.Directive] = []
     /// Readings for the ring.
     var readings: [Reading] = []
+    /// The person whose order this step carries out.
+    var author: String?
 
     var wall: Milliseconds { siteTime.wall }
     var index: LedgerIndex { ledger.index }
@@ -53,6 +55,7 @@ struct Step {
 
     /// Adds a line to the history of alarms.
     mutating func record(_ state: String, alarm: String, series: String, text: String) {
+        let text = text + (author.map { ", by \($0)" } ?? "")
         add(.event(AlarmEvent(state: state, alarm: alarm, series: series, text: text)))
     }
 

@@ -93,6 +93,7 @@ extension GatewayBackend {
             json.member("is_self", isSelf)
             json.member("state", state)
             json.member("host", summary?["web_host"]?.string ?? address?.parts?.host)
+            json.member("public_url", parts.live.current.site?.publicURL)
             json.member("answered", summary != nil)
             for key in ["web_port", "history_days", "capacity_days", "outage_days"] {
                 json.member(key, number: summary?[key]?.double)
@@ -111,6 +112,7 @@ extension GatewayBackend {
                 json.member("web_host", web.boundHost)
                 json.member("web_port", web.address.port)
             }
+            json.member("adjusts_rules", true)
             json.member("history_days", number: days.history)
             json.member("capacity_days", number: days.capacity)
             json.member("outage_days", number: configuration.uploads.isEmpty ? nil : days.outage)

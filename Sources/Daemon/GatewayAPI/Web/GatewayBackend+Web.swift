@@ -13,47 +13,111 @@ import TLS
 import TOMLConfiguration
 
 extension GatewayBackend {
-    /// `POST /v1/web` opens the page on all gateways, and returns its tokens. `DELETE` closes it.
+    /// `POST /v1/web` opens the page on all gateways, and returns its tokens. `DELETE` closes it. With `phone=`, they make or revoke
+    /// one token. `GET` lists the phones.
     func web(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         guard let web else { throw ControlError(.notFound, "there is no page here") }
         var parameters = request.parameters
-        let now = parts.clock.stamp.wall
-        if request.method == "DELETE" {
+        switch request.method {
+        case "POST": return try await open(web, parameters)
+        case "GET": try parameters.finish()
+        case "DELETE":
+            let phone = parameters.text("phone")
             try parameters.finish()
-            try await web.change(revokes: true, adding: nil, now: now)
-            _ = try await web.waitUntilCurrent()
-            logger.notice("web page closed and its tokens revoked, as requested")
-            return .json { $0.object { $0.member("open", false) } }
+            try await revoke(phone, at: web)
+        default: return .methodNotAllowed("GET, HEAD, POST, DELETE")
         }
-        guard request.method == "POST" else { return .methodNotAllowed("POST, DELETE") }
-        let offered = parameters.text("host")
-        let host = try pageHost(offered: offered, web)
-        let renews = parameters.text("renew") != nil
+        let grants = request.method == "GET" ? try await web.grants() : try await web.waitUntilCurrent()
+        return .json { $0.object { write(grants, to: &$0) } }
+    }
+
+    /// - Parameter phone: `nil` for all tokens.
+    private func revoke(_ phone: String?, at web: WebListener) async throws(ControlError) {
+        guard let phone else {
+            try await web.change(revokes: true, adding: nil, now: parts.clock.stamp.wall)
+            return logger.notice("web page closed and its tokens revoked, as requested")
+        }
+        guard try await web.revoke(phone: phone) else {
+            throw ControlError(.notFound, "no phone is called \"\(phone.prefix(60))\"", hint: "covey web --list")
+        }
+        logger.notice("the token of \(phone) is revoked, as requested")
+    }
+
+    private func open(_ web: WebListener, _ given: Parameters) async throws(ControlError) -> ResourceResponse {
+        var parameters = given
+        let (offered, renewal) = (parameters.text("host"), parameters.text("renew"))
+        let (name, mayControl) = (parameters.text("phone"), parameters.text("read_only") == nil)
         try parameters.finish()
-        let isNew = try await web.credentials().isEmpty || renews
-        if isNew {
-            let local = parts.name.isHostName ? [parts.name + ".local"] : []
-            let new: WebCredentials
-            do { new = try WebCredentials(hosts: Set([host, offered ?? host] + local).sorted(), now: now) } catch {
-                throw ControlError(.failed, "no certificate could be made for \(host): \(error)")
-            }
-            try await web.change(revokes: renews, adding: new, now: now)
-            logger.notice("web page has new tokens and a new certificate")
+        let host = try pageHost(offered: offered, web)
+        let phone = name.flatMap { PhoneToken(name: $0, mayControl: mayControl) }
+        guard name == nil || phone != nil else {
+            throw ControlError(.badRequest, "the name of a phone is one line of up to 40 characters")
         }
-        guard let credentials = try await web.waitUntilCurrent().first else {
+        let old = try await web.grants().credentials.first
+        let isNew = old == nil || renewal != nil
+        if isNew {
+            let kept = renewal == "tokens" ? old?.renewed : nil
+            let new = if let kept { kept } else { try newCredentials(for: [host, offered ?? host]) }
+            try await web.change(revokes: renewal != nil, adding: new.text, now: parts.clock.stamp.wall)
+            logger.notice("web page has new tokens\(kept == nil ? " and a new certificate" : "")")
+        }
+        if let phone { try await add(phone, to: web) }
+        let grants = try await web.waitUntilCurrent()
+        guard let credentials = grants.credentials.first else {
             throw ControlError(.conflict, "another gateway has just closed the page", hint: "try again")
         }
+        let site = parts.live.current.site
         return .json { json in
             json.object { json in
-                json.member("open", true)
+                write(grants, to: &json)
                 json.member("is_new", isNew)
                 json.member("host", host)
                 json.member("port", web.address.port)
-                json.member("is_site_address", host == parts.live.current.site?.address?.host)
+                json.member("is_site_address", host == site?.address?.host)
+                json.member("public_url", site?.publicURL)
                 json.member("read_token", credentials.readToken)
                 json.member("control_token", credentials.controlToken)
+                json.member(
+                    "phone_token", grants.phones.first { $0.name == name && $0.mayControl == mayControl }?.token)
                 json.member("fingerprint", credentials.certificate.fingerprint.hexText)
                 json.member("expires_t", credentials.certificate.validity.to * 1000)
+            }
+        }
+    }
+
+    private func newCredentials(for hosts: [String]) throws(ControlError) -> WebCredentials {
+        let local = parts.name.isHostName ? [parts.name + ".local"] : []
+        let names = Set(hosts + local + [WebCredentials.proxyName]).sorted()
+        do { return try WebCredentials(hosts: names, now: parts.clock.stamp.wall) } catch {
+            throw ControlError(.failed, "no certificate could be made for \(hosts[0]): \(error)")
+        }
+    }
+
+    /// A name that exists keeps its token.
+    private func add(_ phone: PhoneToken, to web: WebListener) async throws(ControlError) {
+        let phones = try await web.grants().phones
+        if let known = phones.first(where: { $0.name == phone.name }) {
+            guard known.mayControl != phone.mayControl else { return }
+            throw ControlError(
+                .conflict, "\(phone.name) has a token with the role \(known.role)", hint: "revoke it first")
+        }
+        guard phones.count < PhoneToken.limit else {
+            throw ControlError(.conflict, "\(PhoneToken.limit) phones have a token already", hint: "covey web --list")
+        }
+        try await web.change(revokes: false, adding: phone.text, now: parts.clock.stamp.wall)
+        logger.notice("\(phone.name) has a token for the web page")
+    }
+
+    private func write(_ grants: WebListener.Grants, to json: inout JSONWriter) {
+        json.member("open", !grants.credentials.isEmpty)
+        json.member("certificate", grants.credentials.first?.certificate.bytes.hexText)
+        json.key("phones")
+        json.array { json in
+            for phone in grants.phones {
+                json.object { json in
+                    json.member("name", phone.name)
+                    json.member("role", phone.role)
+                }
             }
         }
     }

@@ -7,10 +7,13 @@ import TLS
 /// Stored as one JSON object with `read`, `control`, `key` (the scalar of a P-256 key) and `certificate` (DER), all in
 /// hexadecimal digits.
 struct WebCredentials: Hashable, Sendable {
-    let readToken: String
-    let controlToken: String
+    private(set) var readToken: String
+    private(set) var controlToken: String
     let certificate: Certificate
     private let scalar: [UInt8]
+
+    /// Each certificate is also valid for this name, so that a proxy can check it whatever the boards are called.
+    static let proxyName = "covey.internal"
 
     /// Apple's systems trust no certificate that is valid for longer.
     private static let validDays: Int64 = 825
@@ -18,8 +21,8 @@ struct WebCredentials: Hashable, Sendable {
 
     /// - Parameter hosts: Names and IPv4 addresses for the certificate.
     init(hosts: [String], now: Milliseconds) throws(TLSError) {
-        readToken = Self.random(16).hexText
-        controlToken = Self.random(16).hexText
+        readToken = Self.newToken()
+        controlToken = Self.newToken()
         scalar = Self.random(32)
         guard let key = PrivateKey(p256Scalar: scalar) else { throw .failed("no key could be made") }
         let names = hosts.map { host in (host.allSatisfy { $0.isNumber || $0 == "." } ? "IP:" : "DNS:") + host }
@@ -49,6 +52,16 @@ struct WebCredentials: Hashable, Sendable {
     var text: String {
         #"{"read":"\#(readToken)","control":"\#(controlToken)","key":"\#(scalar.hexText)","certificate":"\#(certificate.bytes.hexText)"}"#
     }
+
+    /// The same certificate with new tokens.
+    var renewed: WebCredentials {
+        var copy = self
+        copy.readToken = Self.newToken()
+        copy.controlToken = Self.newToken()
+        return copy
+    }
+
+    static func newToken() -> String { random(16).hexText }
 
     func tls() throws(TLSError) -> TLSContext {
         guard let key = PrivateKey(p256Scalar: scalar) else { throw .failed("the stored key cannot be used") }

@@ -8,15 +8,30 @@ import Synchronization
 ///
 /// | key in the bucket | value |
 /// |---|---|
-/// | `TIME RANDOM` | ``WebCredentials`` that were made at this time, in milliseconds |
+/// | `TIME RANDOM` | ``WebCredentials`` or a ``PhoneToken`` that were made at this time, in milliseconds |
 /// | `TIME revoked` | empty. All earlier credentials are invalid, also those that its gateway did not know |
 ///
 /// Gateways that were separated may each have made credentials. Then all their tokens are valid, and the oldest certificate
 /// is shown.
 package final class WebListener: Sendable {
+    /// All that is valid, the oldest first.
+    struct Grants: Equatable {
+        var credentials: [WebCredentials] = []
+        var phones: [PhoneToken] = []
+
+        /// `nil` if the page is closed.
+        fileprivate func access() throws -> Access? {
+            guard let oldest = credentials.first else { return nil }
+            return Access(
+                readTokens: credentials.map(\.readToken) + phones.filter { !$0.mayControl }.map(\.token),
+                controlTokens: credentials.map(\.controlToken) + phones.filter(\.mayControl).map(\.token),
+                holders: Dictionary(phones.map { ($0.token, $0.name) }) { $1 }, tls: try oldest.tls())
+        }
+    }
+
     enum State: Equatable {
         case closed
-        case open([WebCredentials])
+        case open(Grants)
         case failed(String)
     }
 
@@ -38,14 +53,14 @@ package final class WebListener: Sendable {
     package func run(
         serve: @escaping @Sendable (Access, _ ready: @escaping @Sendable () -> Void) async throws -> Void
     ) async throws {
-        let (changes, change) = AsyncStream.makeStream(of: Result<[WebCredentials], any Error>.self)
+        let (changes, change) = AsyncStream.makeStream(of: Result<Grants, any Error>.self)
         let follower = Task {
-            do { try await bucket.follow { change.yield(.success(try await credentials())) } } catch {
+            do { try await bucket.follow { change.yield(.success(try await grants())) } } catch {
                 change.yield(.failure(error))
             }
         }
         defer { follower.cancel() }
-        var served: [WebCredentials] = []
+        var served = Grants()
         var server: Task<Void, Never>?
         var failure: (any Error)?
         for await result in changes {
@@ -58,12 +73,9 @@ package final class WebListener: Sendable {
             await server?.value
             served = wanted
             current.withLock { $0 = .closed }
-            guard let oldest = wanted.first else { continue }
             server = Task {
                 do {
-                    let access = Access(
-                        readTokens: wanted.map(\.readToken), controlTokens: wanted.map(\.controlToken),
-                        tls: try oldest.tls())
+                    guard let access = try wanted.access() else { return }
                     try await serve(access) { self.current.withLock { $0 = .open(wanted) } }
                 } catch {
                     change.yield(.failure(error))
@@ -76,8 +88,7 @@ package final class WebListener: Sendable {
         if let failure, !Task.isCancelled { throw failure }
     }
 
-    /// The valid ones, the oldest first.
-    func credentials() async throws(ControlError) -> [WebCredentials] {
+    func grants() async throws(ControlError) -> Grants {
         guard !bucket.mayBeOutdated else {
             throw ControlError(
                 .unavailable, "the page stays closed, as the card cannot store which tokens are revoked",
@@ -85,14 +96,22 @@ package final class WebListener: Sendable {
         }
         let entries = try await bucket.entries()
         let revoked = entries.filter { $0.key.hasSuffix(Self.revocation) }.map { Self.time(of: $0.key) }.max() ?? 0
-        return entries.filter { Self.time(of: $0.key) >= revoked }.sorted {
+        let valid = entries.filter { Self.time(of: $0.key) >= revoked }.sorted {
             Self.time(of: $0.key) < Self.time(of: $1.key)
         }
-        .compactMap { WebCredentials($0.text) }
+        return Grants(
+            credentials: valid.compactMap { WebCredentials($0.text) }, phones: valid.compactMap { PhoneToken($0.text) })
     }
 
-    /// Revokes all earlier credentials if `revokes`, and adds the new ones. Without any, the listeners close.
-    func change(revokes: Bool, adding new: WebCredentials?, now: Milliseconds) async throws(ControlError) {
+    /// Returns `false` if no phone has that name.
+    func revoke(phone name: String) async throws(ControlError) -> Bool {
+        let keys = try await bucket.entries().filter { PhoneToken($0.text)?.name == name }.map(\.key)
+        for key in keys { try await bucket.set(key, to: nil) }
+        return !keys.isEmpty
+    }
+
+    /// Revokes all earlier credentials if `revokes`, and adds the stored form of new ones. Without any, the listeners close.
+    func change(revokes: Bool, adding new: String?, now: Milliseconds) async throws(ControlError) {
         let old = try await bucket.entries()
         // Later than all that is known, even if the clock is behind.
         let time = max(now.rawValue, (old.map { Self.time(of: $0.key) }.max() ?? 0) + 1)
@@ -104,18 +123,18 @@ package final class WebListener: Sendable {
                 hint: "fix the cause, then repeat the command"
             )
         }
-        if let new { try await bucket.set("\(time) \(UInt32.random(in: .min ... .max))", to: new.text) }
+        if let new { try await bucket.set("\(time) \(UInt32.random(in: .min ... .max))", to: new) }
         for entry in old where revokes { try await bucket.set(entry.key, to: nil) }
     }
 
     private static func time(of key: String) -> Int64 { Int64(key.prefix(while: \.isNumber).prefix(16)) ?? 0 }
 
     /// Waits until the listener has the present credentials. Throws the reason if it has not after some seconds.
-    func waitUntilCurrent() async throws(ControlError) -> [WebCredentials] {
+    func waitUntilCurrent() async throws(ControlError) -> Grants {
         for _ in 0..<250 {
-            let wanted = try await credentials()
+            let wanted = try await grants()
             if state == .open(wanted) { return wanted }
-            if case .open = state {} else if wanted.isEmpty { return [] }
+            if case .open = state {} else if wanted.credentials.isEmpty { return wanted }
             guard (try? await Task.sleep(for: .milliseconds(20))) != nil else { break }
         }
         guard case .failed(let reason) = state else {

@@ -13,6 +13,7 @@ import TOMLConfiguration
 package final class BuiltInBucket: Sendable {
     let hosted: HostedBucket
     private let isInUse: Atomic<Bool>
+    private let changes = Atomic(0)
     private let failedAt = Mutex<Duration?>(nil)
     private let firstUse = Mailbox<Void>(capacity: 1, overflow: .refuse)
 
@@ -60,10 +61,16 @@ package final class BuiltInBucket: Sendable {
         _ = try await perform(StateRequest(text.map { .put($0) } ?? .delete, BucketKey(key)))
     }
 
+    /// Increases with each change, while somebody follows them.
+    package var revision: Int { changes.load(ordering: .relaxed) }
+
     /// Calls `body` at once and after each change, until it throws or the task is cancelled.
     package func follow(_ body: () async throws -> Void) async throws {
         while let watch = hosted.view.watch(prefix: BucketKey(""), limit: .max) {
-            repeat { try await body() } while try await watch.changes.next(upTo: .max) != nil
+            repeat {
+                try await body()
+                changes.add(1, ordering: .relaxed)
+            } while try await watch.changes.next(upTo: .max) != nil
         }
     }
 

@@ -11,7 +11,7 @@ import TOMLConfiguration
 struct SiteCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "site", abstract: "Give all gateways one configuration, and see which of them does what.",
-        subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Password.self, Address.self],
+        subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Undo.self, Password.self, Address.self],
         defaultSubcommand: Status.self)
 
     struct Status: ParsableCommand {
@@ -32,6 +32,7 @@ struct SiteCommand: ParsableCommand {
             for line in json ? [String(decoding: bytes, as: UTF8.self)] : site.lines(Terminal.current) {
                 try output.line(line)
             }
+            for line in json ? [] : adjustmentLines(daemon.client) { try output.line(line) }
             try output.flush()
             if !site.lagging.isEmpty { throw ExitCode(Failure.Code.unhealthy.rawValue) }
         }
@@ -55,6 +56,7 @@ struct SiteCommand: ParsableCommand {
 
         func run() throws {
             let change = SiteChange(client: daemon.client)
+            defer { for line in adjustmentLines(daemon.client).dropFirst() { printMessage(line) } }
             try change.apply(SiteBundle.load(file, known: change.knownFiles()), isForced: force)
         }
     }
@@ -127,6 +129,27 @@ struct SiteCommand: ParsableCommand {
         }
     }
 
+    struct Undo: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "undo", abstract: "Take back what somebody has changed of a rule on the page.",
+            discussion: "The values of the file apply again. An alarm that was made on the page is removed.")
+
+        @Argument(help: "alarm or control.")
+        var kind: String
+
+        @Argument(help: "The name of the rule, as in covey site status.")
+        var name: String
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() throws {
+            let answer = try daemon.client.exchange(
+                "DELETE", "/v1/rules/\(percentEncoded(kind))/\(percentEncoded(name))")
+            if let failure = answer.failure { throw failure }
+            printMessage(printable("the adjustment of \(kind) \(name) is undone"))
+        }
+    }
+
     struct Address: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "address", abstract: "Move the site to another address, as behind a new router.",
@@ -171,6 +194,14 @@ struct SiteCommand: ParsableCommand {
             )
         }
     }
+}
+
+/// A blank line, a heading and a line for each; nothing if no rule is adjusted.
+private func adjustmentLines(_ client: DaemonClient) -> [String] {
+    let entries = (try? client.document("/v1/rules"))?["adjustments"]?.elements ?? []
+    guard !entries.isEmpty else { return [] }
+    return ["", "Changes from the page go before the file, until covey site undo KIND NAME:"]
+        + entries.map { "  " + printable($0.text("text")) }
 }
 
 private func versionQuery(_ version: String?) -> String { version.map { "?version=" + percentEncoded($0) } ?? "" }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Commissioning
 import Console
 import ControlClient
+import FoundationEssentials
 import GatewayStatus
 import Glibc
 import Model
@@ -21,12 +22,27 @@ struct WebCommand: ParsableCommand {
     @Flag(help: "Sign everybody out: make new tokens and a new certificate.")
     var renew = false
 
+    @Flag(help: "With --renew: only new tokens, so that proxies go on working.")
+    var keepCertificate = false
+
+    @Option(help: ArgumentHelp("Print a code for this one phone, which can be revoked alone.", valueName: "name"))
+    var phone: String?
+
+    @Option(help: ArgumentHelp("Sign this phone out.", valueName: "name"))
+    var revoke: String?
+
+    @Flag(help: "List the phones that have a code of their own.")
+    var list = false
+
+    @Flag(help: "Print the certificate, for a proxy.")
+    var certificate = false
+
     @Flag(help: "Close the page on all gateways, and revoke its tokens.")
     var off = false
 
     @Option(
         help: ArgumentHelp(
-            "The name or IPv4 address for the code (default: the site's address, or else this board's).",
+            "The name or IPv4 address for the code (default: public_url, the site's address, or this board's).",
             valueName: "host"))
     var host: String?
 
@@ -36,43 +52,109 @@ struct WebCommand: ParsableCommand {
     @OptionGroup var daemon: DaemonOptions
 
     func validate() throws {
-        if off, readOnly || renew || host != nil { throw ValidationError("--off goes only with --json and --socket") }
+        let actions = [("--off", off), ("--revoke", revoke != nil), ("--list", list), ("--certificate", certificate)]
+            .filter(\.1).map(\.0)
+        if let action = actions.first, actions.count > 1 || readOnly || renew || host != nil || phone != nil {
+            throw ValidationError("\(action) goes only with --json and --socket")
+        }
+        if keepCertificate, !renew { throw ValidationError("--keep-certificate goes with --renew") }
     }
 
     func run() throws {
-        let offered = (host ?? FoundInterface.main?.host).map { [(name: "host", value: $0)] } ?? []
-        let answer = try daemon.client.exchange(
-            off ? "DELETE" : "POST", target("/v1/web", globs: [], off ? [] : offered + (renew ? [("renew", "1")] : [])))
-        if let failure = answer.failure { throw failure }
-        let page = answer.json
-        let url = "https://\(host ?? page.text("host")):\(page["port"]?.integer ?? 0)/"
-        let token = page.text(readOnly ? "read_token" : "control_token")
-        let link = "\(url)#token=\(token)"
         let output = Output()
-        if json {
+        if list || certificate {
+            try describe(request("GET", [:]), to: output)
+        } else if off || revoke != nil {
+            _ = try request("DELETE", ["phone": revoke])
+            let text =
+                revoke.map { "\(printable($0)) is signed out; gateways that are away follow when they return" }
+                ?? "the page is closed; gateways that are away close theirs when they return"
+            try output.line(json ? #"{"open":\#(!off)}"# : text)
+        } else {
+            let page = try request(
+                "POST",
+                [
+                    "host": host ?? FoundInterface.main?.host, "phone": phone,
+                    "read_only": readOnly && phone != nil ? "1" : nil,
+                    "renew": renew ? (keepCertificate ? "tokens" : "1") : nil,
+                ])
+            try printCode(page, to: output)
+        }
+        try output.flush()
+        if renew || off || revoke != nil { for order in ordersInForce() { printMessage("still in force: \(order)") } }
+    }
+
+    private func request(_ method: String, _ parameters: KeyValuePairs<String, String?>) throws -> JSONValue {
+        let given = parameters.compactMap { name, value in value.map { (name: name, value: $0) } }
+        let answer = try daemon.client.exchange(method, target("/v1/web", globs: [], given))
+        if let failure = answer.failure { throw failure }
+        return answer.json
+    }
+
+    private func describe(_ page: JSONValue, to output: Output) throws {
+        if certificate {
+            guard let bytes = [UInt8](hexText: page.text("certificate")), !bytes.isEmpty else {
+                throw Failure(.unhealthy, "the page is closed: covey web opens it")
+            }
+            let text = Data(bytes).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
+            for line in ["-----BEGIN CERTIFICATE-----", text, "-----END CERTIFICATE-----"] {
+                try output.write(line + "\n")
+            }
+        } else if json {
+            var json = JSONWriter()
+            json.array { json in
+                for phone in page["phones"]?.elements ?? [] {
+                    json.object { json in for name in ["name", "role"] { json.member(name, phone.text(name)) } }
+                }
+            }
+            try output.line(String(decoding: json.bytes, as: UTF8.self))
+        } else {
+            let phones = (page["phones"]?.elements ?? []).map { printable("\($0.text("name")) (\($0.text("role")))") }
+            for line in phones.isEmpty ? ["no phone has a code of its own"] : phones { try output.line(line) }
+        }
+    }
+
+    private func printCode(_ page: JSONValue, to output: Output) throws {
+        let url = publicURL(page) ?? "https://\(host ?? page.text("host")):\(page["port"]?.integer ?? 0)/"
+        let token = page["phone_token"]?.string ?? page.text(readOnly ? "read_token" : "control_token")
+        let link = "\(url)#token=\(token)"
+        guard !json else {
             var json = JSONWriter()
             json.object { json in
-                json.member("open", !off)
-                guard !off else { return }
+                json.member("open", true)
                 json.member("url", url)
                 json.member("link", link)
                 json.member("token", token)
                 json.member("role", readOnly ? "read" : "control")
                 json.member("fingerprint", page.text("fingerprint"))
             }
-            try output.line(String(decoding: json.bytes, as: UTF8.self))
-        } else if off {
-            try output.line("the page is closed; gateways that are away close theirs when they return")
-        } else {
-            let code = QRCode(link)?.lines(hasColour: isatty(STDOUT_FILENO) == 1 && environment("TERM") != "dumb")
-            for line in code ?? ["for a QR code: sudo apt install libqrencode4"] { try output.line(line) }
-            try output.line(link)
-            try output.line("")
-            for text in explanation(page) {
-                for line in hanging("", text, to: Terminal.current.width) { try output.line(line) }
+            return try output.line(String(decoding: json.bytes, as: UTF8.self))
+        }
+        let code = QRCode(link)?.lines(hasColour: isatty(STDOUT_FILENO) == 1 && environment("TERM") != "dumb")
+        for line in code ?? ["for a QR code: sudo apt install libqrencode4"] { try output.line(line) }
+        try output.line(link)
+        try output.line("")
+        for text in explanation(page) {
+            for line in hanging("", text, to: Terminal.current.width) { try output.line(line) }
+        }
+    }
+
+    private func publicURL(_ page: JSONValue) -> String? { host == nil ? page["public_url"]?.string : nil }
+
+    /// What a lost phone may have ordered. It outlasts its token.
+    private func ordersInForce() -> [String] {
+        func list(_ path: String, _ member: String) -> [JSONValue] {
+            (try? daemon.client.document(path))?[member]?.elements ?? []
+        }
+        let holds = list("/v1/relays", "relays").compactMap { relay in
+            relay["override_until_t"]?.integer.map {
+                "the override of \(relay.text("device")), until \(Milliseconds($0).iso8601)"
             }
         }
-        try output.flush()
+        let silences = list("/v1/alarms", "silences").map {
+            "the silence of \($0.text("pattern")), until \(Milliseconds($0["until_t"]?.integer ?? 0).iso8601)"
+        }
+        return (holds + silences + list("/v1/rules", "adjustments").map { $0.text("text") }).map { printable($0) }
     }
 
     private func explanation(_ page: JSONValue) -> [String] {
@@ -81,14 +163,16 @@ struct WebCommand: ParsableCommand {
         var texts = [
             readOnly
                 ? "Whoever has this code may see all readings, but cannot change anything."
-                : "Whoever has this code may switch relays and change setpoints; covey web --read-only prints one for guests.",
-            "The browser warns that it does not know the certificate. Continue if its SHA-256 fingerprint begins with "
-                + fingerprint.joined(separator: " ") + ".",
+                : "Whoever has this code may switch relays and change setpoints; covey web --read-only prints one for guests."
         ]
         if renew { texts.append("The earlier codes are no longer valid.") }
         if let end = page["expires_t"]?.integer, end < Int64(time(nil)) * 1000 {
             texts.append("The certificate has expired: covey web --renew makes a new one.")
         }
+        guard publicURL(page) == nil else { return texts }
+        texts.append(
+            "The browser warns that it does not know the certificate. Continue if its SHA-256 fingerprint begins with "
+                + fingerprint.joined(separator: " ") + ".")
         if ["localhost", "127.0.0.1"].contains(host ?? page.text("host")) {
             texts.append("Only this machine can use that address: check its network, and web_listen in [api].")
         } else if host == nil, page["is_site_address"] != .flag(true) {

@@ -1,0 +1,47 @@
+/// The alarms and controls of a configuration with the adjustments that pass its checks.
+package struct AdjustedRules: Sendable {
+    package struct Entry: Sendable {
+        /// `alarm/frost`
+        package let key: String
+        package let adjustment: Adjustment
+        /// Why it is ignored; `nil` if it is in force.
+        package let fault: String?
+        /// `false` if this gateway has nothing to do with it. Another one may have its rule.
+        package let isOwn: Bool
+        package let text: String
+    }
+
+    package private(set) var alarms: [AlarmRule]
+    package private(set) var controls: [ControlRule]
+    /// By key.
+    package private(set) var entries: [Entry] = []
+
+    /// - Parameter adjustments: By the ``AdjustableRule/key`` of their rules.
+    package init(alarms: [AlarmRule], controls: [ControlRule], notifiers: [String], adjustments: [String: Adjustment]) {
+        self.alarms = alarms
+        self.controls = controls
+        for (key, adjustment) in adjustments.sorted(by: { $0.key < $1.key }) {
+            var rule: (any AdjustableRule)?
+            var fault: String?
+            do {
+                if let place = controls.firstIndex(where: { $0.key == key }) {
+                    rule = controls[place]
+                    self.controls[place] = try adjustment.applied(to: controls[place])
+                } else if let place = alarms.firstIndex(where: { $0.key == key }) {
+                    rule = alarms[place]
+                    self.alarms[place] = try adjustment.applied(to: alarms[place])
+                } else {
+                    let name = String(key.trimmingPrefix(AlarmRule.kind + "/"))
+                    self.alarms.append(try adjustment.alarm(named: name, notifiers: notifiers))
+                }
+            } catch { fault = error.text }
+            let text =
+                "\(key.replacing("/", with: " ", maxReplacements: 1)): \(adjustment.text(beside: rule))"
+                + (fault.map { ". It is ignored, as \($0)" } ?? "")
+            entries.append(
+                Entry(
+                    key: key, adjustment: adjustment, fault: fault, isOwn: rule != nil || adjustment.newAlarm != nil,
+                    text: text))
+        }
+    }
+}
