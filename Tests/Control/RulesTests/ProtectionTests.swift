@@ -312,6 +312,17 @@ import Testing
         #expect(rules.renewals == [0, 1])
     }
 
+    @Test func `no relay starts after a dry reading of unknown age, until a current one follows`() throws {
+        var rules = try heater { $0.requirements = [try Comparison("well/t > 20")] }
+        rules.run(1, ["air": 30, "well": 60])
+        rules.run(1)
+        rules.store(rules.reading(10, of: "well", quality: .stale))
+        rules.run(5, at: 10)
+        #expect(rules.levels["heater"] == false)
+        rules.run(1, ["air": 10, "well": 60])
+        #expect(rules.levels["heater"] == true)
+    }
+
     @Test func `no renewal starts a relay whose report of off was lost`() {
         var rules = heater(hasControl: false) { $0.deadManTimer = .seconds(40) }
         rules.answer("heater", isOn: true)

@@ -177,6 +177,10 @@ struct RelayGuard: Sendable {
                 obstacle: "it has not reported its state, and waits for min_off", refusal: hold.refusal,
                 isWaiting: false)
         }
+        if let doubted = requirements.doubted {
+            return Hold(
+                obstacle: "it requires \(doubted), and waits for a current value after one that was beyond that")
+        }
         if relay.isShared, requirements.oldest.map(step.contact.doubts) == true {
             return Hold(obstacle: RelayState.doubt)
         }

@@ -11,6 +11,8 @@ struct Evaluation: Sendable {
     private(set) var failed: Comparison?
     /// The first that is neither true nor false. One that has been seen goes first.
     private(set) var unknown: Unknown?
+    /// The first that is false for the newest value, which may be of unknown age, as from a broker's queue.
+    private(set) var doubted: Comparison?
     /// The time of the oldest value; `nil` if there is none.
     private(set) var oldest: Duration?
 
@@ -33,6 +35,8 @@ struct Evaluation: Sendable {
             case .value(let value, let time):
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
+                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap(\.newest?.number)
+                if later.contains(where: { !comparison.holds($0, against: limit) }) { doubted = doubted ?? comparison }
             }
         }
     }
