@@ -129,7 +129,7 @@ extension GatewayBackend {
     }
 
     /// A series may appear several times. A new board may have only the hours of an old device.
-    private func newestReadings(of device: DeviceID) async -> [(series: Series, time: Milliseconds)] {
+    func newestReadings(of device: DeviceID) async -> [(series: Series, time: Milliseconds)] {
         let summarized = (try? await parts.hours.snapshot?.hours.lastTimes(of: device)) ?? []
         return await summarized
             + parts.context.latestOfAll().filter { $0.item.series.device == device }.map {

@@ -164,7 +164,7 @@ def changes_a_limit():
     use("Limits and times")
     use("Adjust Frost")
     browser.type("Below", "9" + Keys.ENTER)
-    see("so the alarm would begin now", "dialog")
+    see("so the alarm would begin", "dialog")
     browser.type("Below", "3,5" + Keys.ENTER)
     see("Below 3.5 °C Changed by Anna")
     see("The installer has set: Below 2 °C")

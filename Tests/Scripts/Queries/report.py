@@ -39,6 +39,9 @@ assert days["2026-03-29"] == ["2", "2", "2", "0", "0"], days
 assert int(days["2026-03-30"][-1]) > 12 * 60 and days["Month"][2:4] == ["10", "360"], days
 assert [row[1] for row in meter[-5:-1]] == ["24", "23", "24", "24"], meter
 assert "Cellar" not in report("meter")
+assert "No value matches" in report("typo")
+assert board.covey("devices", "retire", "store").returncode == 0
+assert "2026-03-28,2,4,10,360,0" in report("--format", "csv"), "a retired sensor keeps its record"
 for month in "2026-05", "2026-13", "March":
     assert "such as 2026-03" in board.covey("report", "--month", month).stdout
 print("passed")

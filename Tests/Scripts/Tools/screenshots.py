@@ -51,6 +51,8 @@ photograph("month", "series?device=air-1&metric=temperature&hours=720&with=" + o
 photograph("site", "gateways", "History on its card")
 north.post("soil-1", '[{"n": "moisture", "v":')
 photograph("device", "device?id=soil-1", "Rejected: unreadable")
+photograph("limits", "limits", "Too cold")
+photograph("report", "report?month=2026-02&id=cold-store", "Above 7")
 views = {"alarms": "Began", "devices": "Reporting", "more": "Your access", "uploads": "archive", "system": "devices/", "control": "heat-on"}
 for view, text in views.items():
     photograph(view, view, text)

@@ -117,7 +117,10 @@ function makeDevice(id, gateway, readings) {
   const settings = settingsOf(id), name = nameOf(id) + (gateway && ` on ${gateway}`);
   /** @param {Reading} reading */
   const rank = reading => isDiagnostic(reading) ? 3 : typeof reading.value === "string" ? 2 : meaningOf(reading)?.role === "main" ? 0 : 1;
-  readings.sort((one, other) => rank(one) - rank(other) || compareNames(one.metric, other.metric));
+  /** @param {Reading} reading */
+  const isHumidity = reading => +(meaningOf(reading)?.quantity === "humidity");
+  // A thermometer's headline is its temperature.
+  readings.sort((one, other) => rank(one) - rank(other) || isHumidity(one) - isHumidity(other) || compareNames(one.metric, other.metric));
   const words = readings.map(reading => `${reading.metric} ${labelOf(reading, settings)} ${reading.gateway}`);
   return { id, gateway, name, settings, readings, searchText: [id, name, settings.group, ...words].join(" ").toLowerCase() };
 }
@@ -141,10 +144,11 @@ const lastHeard = device => device.readings.reduce((newest, reading) => Math.max
 const isHidden = device => device.settings.hidden_t > lastHeard(device);
 
 /**
- * Values about the sensor itself say nothing about how often it measures.
+ * Values about the sensor itself say nothing about how often it measures. The `voltage` of a Zigbee sensor is that of its battery.
  * @param {Reading} reading
  */
-const isDiagnostic = reading => meaningOf(reading)?.role === "diagnostic";
+const isDiagnostic = reading => meaningOf(reading)?.role === "diagnostic"
+  || reading.metric === "voltage" && meaningOf({ device: reading.device, metric: "battery" })?.role === "diagnostic";
 
 /**
  * Contacts, relays and held values report only changes, so their silence means nothing.

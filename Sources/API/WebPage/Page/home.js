@@ -120,7 +120,7 @@ function homeView() {
     model.lostAt ? element("h1.verdict.dim", {}, icon("dim"), "Last known state") : element(`h1.verdict.${tone}`, {}, icon(tone), text),
     element("section.stack", { "aria-label": "Needs attention" }, shownAlarms.map(alarmItem), shownOthers.map(problemItem),
       rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`), missedAlarms()),
-    isReady && !parameter("filter") && morningCard(devices),
+    isReady && !parameter("filter") && !parameter("group") && morningCard(devices),
     !isReady ? note("Loading…") : devices.length ? [
       element("div.finder", {}, filterField(`Search ${counted(devices.length, "device")}`), groupChips(devices)), cardSections(devices),
     ] : element("section.card.welcome", {}, heading("No readings yet"),

@@ -2,7 +2,8 @@
 
 /**
  * An alarm or a control.
- * @typedef {Adjustable & {key: string, name: string, subject: string, reading?: Reading, limits: [string, number | null][], isAlarm: boolean}} Rule
+ * @typedef {Adjustable & {key: string, name: string, subject: string, reading?: Reading, limits: [string, number | null][], isAlarm: boolean,
+ *   hasSetpoints?: boolean}} Rule
  */
 
 const DAY_CHOICES = [["", "Every day"], ["Mon-Fri"], ["Sat-Sun"], ["Mon,Wed,Fri"], ...["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"].map(day => [day])];
@@ -12,6 +13,7 @@ function controlRule(control) {
   const reading = findReading(control.series ?? ""), relayNames = control.devices.map(nameOf).join(" or ");
   return {
     ...control, key: "control/" + control.name, reading, isAlarm: false, limits: control.limits.map(({ name, value }) => [name, value]),
+    hasSetpoints: control.limits.some(limit => limit.bucket),
     subject: `Switches ${relayNames}${control.series ? ` by ${reading ? titleOf(reading) : control.series}` : ""}`,
   };
 }
@@ -49,7 +51,7 @@ async function changeRule(key, method, members = {}) {
 function immediateAlarm(reading, { above, below }) {
   const value = Number(reading?.value);
   return reading && (value > (above ?? Infinity) || value < (below ?? -Infinity))
-    && `${titleOf(reading)} is ${valueText(reading, reading.value)}, so the alarm would begin now`;
+    && `${titleOf(reading)} is ${valueText(reading, reading.value)}, so the alarm would begin`;
 }
 
 /** @param {string} name @param {number | null} value @param {string | undefined} unit @param {boolean} required */
@@ -140,7 +142,7 @@ function ruleCard(rule) {
     element("p", {}, valuesText(rule.limits, rule.schedule, unit) || "Only silence"),
     adjustment && element("small", {}, adjustment.is_new_alarm ? `Made ${origin}.` : `Changed ${origin}. The installer has set: ${installed}.`),
     adjustment?.fault && element("small.warn", {}, `That change is ignored, as ${adjustment.fault}.`),
-    element("div.actions", {}, adjustButton(rule) || element("small", {}, "It cannot be changed here."), adjustment && undoButton(adjustment, name)));
+    element("div.actions", {}, adjustButton(rule) || element("small", {}, rule.hasSetpoints ? "Its limits are on the card of its relay." : "It cannot be changed here."), adjustment && undoButton(adjustment, name)));
 }
 
 function limitsView() {

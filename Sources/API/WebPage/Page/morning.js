@@ -57,7 +57,7 @@ function morningCard(devices) {
   const kinds = [
     {
       title: now() < night.until ? "Tonight" : "Last night", aggregate: "lowest,highest", range: night,
-      readings: pick(device => cardValues(device).filter(reading => meaningOf(reading)?.quantity === "temperature" && !isDiagnostic(reading)).slice(0, 1)),
+      readings: pick(device => isSilent(device) ? [] : cardValues(device).filter(reading => meaningOf(reading)?.quantity === "temperature" && !isDiagnostic(reading)).slice(0, 1)),
       text: ({ lowest, highest, unit }) => lowest != null && `${number(lowest)} to ${amount(highest, unit)}`,
     },
     {

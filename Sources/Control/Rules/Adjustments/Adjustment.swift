@@ -110,9 +110,10 @@ package struct Adjustment: Hashable, Sendable {
         }
         let schedule = Schedule(periods, zone: old.zone)
         if let daily = rule.leeway.daily, !daily.contains(schedule.fullestDay) {
+            let minutes = (schedule.fullestDay.components.seconds + 59) / 60
             let allowed = "\(daily.lowerBound.text) to \(daily.upperBound.text)"
             throw Fault(
-                text: "the schedule has \(schedule.fullestDay.text) on its fullest day, and may have \(allowed)")
+                text: "the schedule has \(minutes) min on its fullest day, and may have \(allowed)")
         }
         return schedule
     }
@@ -130,7 +131,7 @@ package struct Adjustment: Hashable, Sendable {
         guard (1...40).contains(name.count), name.allSatisfy({ $0.isLetter || $0.isNumber || "-_".contains($0) }) else {
             throw Fault(text: "the name of an alarm has up to 40 letters, digits, - and _")
         }
-        guard notifiers.contains(newAlarm.notifier) else { throw Fault(text: "its notifier does not exist") }
+        guard notifiers.contains(newAlarm.notifier) else { throw Fault(text: "it names no notifier that exists") }
         guard newAlarm.series.contains("/"), newAlarm.series.utf8.count <= 300 else {
             throw Fault(text: "the series must be DEVICE/METRIC")
         }

@@ -45,11 +45,13 @@ extension GatewayBackend {
         guard let month = ReportMonth(name, zone: zone, now: now) else {
             throw ControlError(.badRequest, "the month must be one that has begun, such as 2026-03")
         }
-        let subjects = await subjects(matching: globs)
+        let subjects = await subjects(matching: globs, since: month.times.lowerBound)
         var notes = ["Made on \(month.text(of: now)) by \(parts.name). Times are in the zone \(zone.name)."]
         if subjects.contains(where: { $0.above ?? $0.below != nil }) {
-            notes.append("The limits are those that the alarms have now.")
+            notes.append("The limits are those that the alarms have now, at all hours.")
         }
+        notes.append(
+            subjects.isEmpty ? "No value matches." : "A value counts until the next, or until that is long overdue.")
         if subjects.count > Self.reportedSeries {
             notes.append("\(subjects.count - Self.reportedSeries) more values are left out: choose a device.")
         }
@@ -69,24 +71,17 @@ extension GatewayBackend {
     }
 
     /// Without patterns: the main values, the counters, the relays, and all that alarms watch, which come first.
-    private func subjects(matching globs: [Glob]) async -> [Subject] {
-        let (context, core) = (parts.context, await parts.gateway.read { $0 })
-        let (catalogue, alarms) = (context.catalogue, parts.live.adjustedRules.alarms)
-        let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
+    private func subjects(matching globs: [Glob], since: Milliseconds) async -> [Subject] {
+        let (catalogue, alarms) = (parts.context.catalogue, parts.live.adjustedRules.alarms)
+        let hasPeers = await parts.gateway.read { $0.cluster != nil }
         var seen: Set<String> = []
-        let subjects = context.newestValues(of: core, among: entries, node: parts.node).compactMap {
-            value -> Subject? in
-            let series = value.reading.series
-            guard !series.device.isReport, !series.isUploadWindow, value.reading.value.asNumber != nil else {
-                return nil
-            }
-            let isFlag = if case .flag = value.reading.value { true } else { false }
-            let board = context.board(of: series.device, storedBy: value.owner)
+        let subjects = await candidates(matching: globs, since: since).compactMap { series, board, isFlag -> Subject? in
+            guard !series.device.isReport, !series.isUploadWindow else { return nil }
             let meaning = catalogue.meaning(of: series, on: board, isNumber: !isFlag).meaning
             let watching = alarms.filter { $0.window == nil && $0.hasThreshold && $0.matches(series) }
             let isUsual = meaning.role == .main || meaning.kind == .counter || series.metric == RelaySeries.metric
             guard !watching.isEmpty || (globs.isEmpty ? isUsual : meaning.role != .diagnostic) else { return nil }
-            let place = board.flatMap { core.cluster == nil ? nil : " on \($0)" } ?? ""
+            let place = board.flatMap { hasPeers ? " on \($0)" : nil } ?? ""
             guard seen.insert(series.description + place).inserted else { return nil }
             let name = catalogue.name(of: series.device) ?? series.device.rawValue
             return Subject(
@@ -96,6 +91,31 @@ extension GatewayBackend {
         }
         func rank(_ subject: Subject) -> Int { subject.above ?? subject.below == nil ? 1 : 0 }
         return subjects.sorted { (rank($0), $0.title) < (rank($1), $1.title) }
+    }
+
+    /// The numbers and flags of the devices in service, and of those that were retired since then. A successor has the history of its
+    /// predecessor.
+    private func candidates(matching globs: [Glob], since: Milliseconds) async -> [(
+        series: Series, board: String?, isFlag: Bool
+    )] {
+        let (context, core) = (parts.context, await parts.gateway.read { $0 })
+        let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
+        var all = context.newestValues(of: core, among: entries, node: parts.node).filter {
+            $0.reading.value.asNumber != nil
+        }.map { value in
+            let isFlag = if case .flag = value.reading.value { true } else { false }
+            return (
+                series: value.reading.series,
+                board: context.board(of: value.reading.series.device, storedBy: value.owner), isFlag: isFlag
+            )
+        }
+        for (device, end) in context.sharedCatalogue.retirements.all where end.successor == nil && end.time > since {
+            for (series, _) in await newestReadings(of: device)
+            where globs.isEmpty || globs.contains(where: { $0.matches(series) }) {
+                all.append((series, nil, false))
+            }
+        }
+        return all
     }
 
     private func table(of subject: Subject, _ month: ReportMonth, zoneName: String?, notes: inout [String])

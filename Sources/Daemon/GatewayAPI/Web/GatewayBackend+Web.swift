@@ -78,7 +78,7 @@ extension GatewayBackend {
                 json.member("read_token", credentials.readToken)
                 json.member("control_token", credentials.controlToken)
                 json.member(
-                    "phone_token", grants.phones.first { $0.name == name && $0.mayControl == mayControl }?.token)
+                    "phone_token", grants.phones.first { $0.isNamed(name) && $0.mayControl == mayControl }?.token)
                 json.member("fingerprint", credentials.certificate.fingerprint.hexText)
                 json.member("expires_t", credentials.certificate.validity.to * 1000)
             }
@@ -96,7 +96,7 @@ extension GatewayBackend {
     /// A name that exists keeps its token.
     private func add(_ phone: PhoneToken, to web: WebListener) async throws(ControlError) {
         let phones = try await web.grants().phones
-        if let known = phones.first(where: { $0.name == phone.name }) {
+        if let known = phones.first(where: { $0.isNamed(phone.name) }) {
             guard known.mayControl != phone.mayControl else { return }
             throw ControlError(
                 .conflict, "\(phone.name) has a token with the role \(known.role)", hint: "revoke it first")

@@ -30,6 +30,8 @@ struct PhoneToken: Hashable, Sendable {
         token = json.text("token")
     }
 
+    func isNamed(_ other: String?) -> Bool { name.lowercased() == other?.lowercased() }
+
     var text: String {
         var json = JSONWriter()
         json.object { json in

@@ -105,7 +105,7 @@ package final class WebListener: Sendable {
 
     /// Returns `false` if no phone has that name.
     func revoke(phone name: String) async throws(ControlError) -> Bool {
-        let keys = try await bucket.entries().filter { PhoneToken($0.text)?.name == name }.map(\.key)
+        let keys = try await bucket.entries().filter { PhoneToken($0.text)?.isNamed(name) == true }.map(\.key)
         for key in keys { try await bucket.set(key, to: nil) }
         return !keys.isEmpty
     }
