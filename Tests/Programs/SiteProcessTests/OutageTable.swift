@@ -29,7 +29,7 @@ final class OutageTable {
             ("MQTT", .numbered, stored("counter")), ("HTTP", .numbered, stored("station")),
             ("Modbus", .periodic(500), stored("meter")), ("energy", .growing, stored("derived")),
             ("heartbeat", .periodic(1000), site.lines(with: "phone heartbeat").map { (0, $0.time) }),
-            ("Home Assistant", .growing, printed("sensor.counter_value = ")),
+            ("Home Assistant", .growing, printed("sensor.plant_counter_value = ")),
             ("Sparkplug", .growing, printed("DDATA/plant/counter value ", suffix: "current")),
         ]
     }

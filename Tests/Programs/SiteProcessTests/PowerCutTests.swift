@@ -170,7 +170,7 @@ struct PowerCutTests {
             .dropFirst()
         #expect(series.count == 4 && series.allSatisfy { $0.contains("gateway=plant") }, "\(series)")
         let entities = Set(site.lines(with: "sensor.").map { $0.text.prefix { $0 != " " } })
-        #expect(entities == ["sensor.counter_value", "sensor.derived_energy"])
+        #expect(entities == ["sensor.plant_counter_value", "sensor.plant_derived_energy"])
         let nodes = Set(site.lines(with: "NBIRTH/").map { $0.text.prefix { $0 != " " } })
         #expect(nodes == ["NBIRTH/plant"])
         for board in site.boards {
