@@ -84,7 +84,8 @@ struct TraitGuess {
         let last = metric.split { !$0.isLetter }.last ?? ""
         let isAboutSensor =
             hasWord("linkquality", "rssi", "snr", "uptime", "tamper", "heap", "wifi", "update")
-            || has("last_seen", "device_temperature") || ["online", "availability", "lwt"].contains(metric)
+            || has("last_seen", "device_temperature", "power_outage_count", "trigger_count")
+            || ["online", "availability", "lwt"].contains(metric)
             || last.hasPrefix("batt") || has("battery.", "battery_low", "battery_ok", "battery_state")
         if isAboutSensor { return .diagnostic }
         if has("apparent", "reactive", "factor", "external", "setpoint", "calibration") { return .other }

@@ -1,7 +1,7 @@
 """A grower with a phone of her own, behind the shipped configuration of nginx: the morning, limits, times, a new alarm, a sensor that is replaced.
-Then the board that the proxy prefers dies."""
+Then the board that the proxy prefers dies, and she does it all again. The script prints the taps that each task takes from Home."""
 
-import base64
+import contextlib
 import datetime
 import http.server
 import json
@@ -100,8 +100,9 @@ midnight = datetime.datetime.fromtimestamp(TODAY).replace(hour=0, minute=0).time
 times = [midnight - DAY + step * HOUR / 2 for step in range(-2, 66)]
 north.store("air", [("temperature", "°C", 3.5 if t == midnight + 4 * HOUR else 9, t) for t in [*times, 0]])
 north.store("water", [("total", "m3", 100 + (t - times[0]) / DAY * 3, t) for t in times])
-north.store("old-probe", [("moisture", "%", 30, now() - 8 * HOUR)])
-north.store("new-probe", [("moisture", "%", 33, 0)])
+for kind in "probe", "stick":
+    north.store(f"old-{kind}", [("moisture", "%", 30, now() - 8 * HOUR)])
+    north.store(f"new-{kind}", [("moisture", "%", 33, 0)])
 phases = {f"{phase}_{name}": value for phase in "abc" for name, value in dict(act_power=700, current=3, voltage=230).items()}
 meter = {"method": "NotifyStatus", "params": {"em:0": phases | {"id": 0, "total_act_power": 2100}}}
 relays.client.publish("meter/events/rpc", json.dumps(meter))
@@ -123,11 +124,21 @@ def photograph(name):
 
 
 def choose(name, words):
-    Select(browser.evaluate("document.querySelector(`dialog [name=${arguments[0]}]`)", name)).select_by_visible_text(words)
+    browser.taps += 2
+    Select(browser.evaluate("document.querySelector(`main [name=${arguments[0]}], dialog [name=${arguments[0]}]`)", name)).select_by_visible_text(words)
 
 
 def set_time(name, value):
+    browser.taps += 2
     browser.evaluate("arguments[0].value = arguments[1]", browser.find(name), value)
+
+
+@contextlib.contextmanager
+def task(name):
+    use("Home")
+    browser.taps = 0
+    yield
+    print(f"{name}: {browser.taps} taps")
 
 
 def sees_the_morning():
@@ -139,57 +150,91 @@ def sees_the_morning():
     see("gate-z Door Closed", ".sections")
     see("meter Total power 2,100 W", ".sections")
     photograph("morning")
-    assert not browser.command("Page.getAppManifest")["errors"]
+    for is_wet in True, False:
+        relays.client.publish("zigbee2mqtt/floor", json.dumps(dict(water_leak=is_wet, power_outage_count=3)))
+        until("the leak is shown while it lasts", lambda is_wet=is_wet: ("floor-z reports water" in browser.text()) == is_wet)
+    until("its own counts are no values", lambda: "outage" not in browser.text())
     use("Seen")
     until("it has gone", lambda: "Since you last looked" not in browser.text())
 
 
+def can_install_the_page():
+    manifest = browser.command("Page.getAppManifest")
+    assert not manifest["errors"] and json.loads(manifest["data"])["display"] == "standalone", manifest
+
+
+def sees_the_consumption():
+    for span, bar in ("30 days", "day"), ("1 year", "month"):
+        with task(f"use by {bar}"):
+            use("water, Total")
+            use(span)
+            see(f"use per {bar}", ".legend")
+            photograph(f"use-by-{bar}")
+
+
 def changes_the_watering(start_time, end_time, state):
-    use("Home")
-    use("Adjust Watering")
-    set_time("From 1", start_time)
-    set_time("To 1", "23:00")
-    use("Save")
-    see("and may have 10 min to 2 h", "dialog")
-    photograph("adjust")
-    set_time("To 1", end_time)
-    use("Save")
+    with task("a watering time"):
+        use("Adjust Watering")
+        set_time("From 1", start_time)
+        set_time("To 1", end_time)
+        photograph("adjust")
+        use("Save")
     until("the valve follows", lambda: (relays.state("valve") or "OFF") == state)
     see(f"{start_time}–{end_time}", "[data-key^=valve]")
     photograph("cards")
 
 
-def changes_a_limit():
-    use("Alarms")
-    use("Limits and times")
+def is_stopped_at_slips():
+    use("Home")
+    use("Adjust Watering")
+    set_time("To 1", "23:00")
+    use("Save")
+    see("and may have 10 min to 2 h", "dialog")
+    use("Close")
+    browser.go("limits")
     use("Adjust Frost")
     browser.type("Below", "9" + Keys.ENTER)
     see("so the alarm would begin", "dialog")
-    browser.type("Below", "3,5" + Keys.ENTER)
-    see("Below 3.5 °C Changed by Anna")
-    see("The installer has set: Below 2 °C")
-    until("the other board has it", lambda: "alarm frost: below = 3.5, where the file has below = 2; set by Anna" in south.covey("site").stdout)
+    use("Close")
 
 
-def adds_an_alarm():
-    use("New alarm")
-    browser.type("Name", "Too <warm>")
-    choose("series", "air · Temperature (8\u00a0°C)")
-    choose("hold_s", "At once")
-    browser.type("Above", "30")
-    photograph("new-alarm")
-    use("Save")
-    see("Above 30 °C Made by Anna")
+def changes_a_limit(limit):
+    with task("a limit"):
+        use("More")
+        use("Limits and times")
+        use("Adjust Frost")
+        browser.type("Below", limit.replace(".", ","))
+        use("Save")
+    see(f"Below {limit} °C Changed by Anna")
+    until("south has it", lambda: f"alarm frost: below = {limit}, where the file has" in south.covey("site").stdout)
+
+
+def adds_an_alarm(name, limit, temperature):
+    with task("a new alarm"):
+        use("More")
+        use("Limits and times")
+        use("New alarm")
+        browser.type("Name", name)
+        choose("series", f"air · Temperature ({temperature}\u00a0°C)")
+        choose("hold_s", "At once")
+        browser.type("Above", limit)
+        photograph("new-alarm")
+        use("Save")
+    see(f"Above {limit} °C Made by Anna")
     photograph("limits")
 
 
-def replaces_a_sensor():
-    browser.go("device?id=old-probe")
-    use("Retire or replace")
-    choose("successor", "new-probe")
-    photograph("replace")
-    use("Replace it")
-    until("it is replaced", lambda: [each["successor"] for each in south.get("/v1/retired")] == ["new-probe"])
+def replaces_a_sensor(kind):
+    with task("replacing a sensor"):
+        use(f"old-{kind}")
+        use("Retire or replace")
+        choose("successor", f"new-{kind}")
+        photograph("replace")
+        use("Replace it")
+    until("it is replaced", lambda: f"new-{kind}" in [each["successor"] for each in south.get("/v1/retired")])
+
+
+def chooses_a_value():
     browser.go("device?id=meter")
     use("Name and values")
     use("Show Power A on Home")
@@ -201,39 +246,46 @@ def replaces_a_sensor():
 
 
 def tests_the_notifier():
-    use("More")
-    see("Signed in as Anna")
-    use("Notifications")
-    see("/farm-alarms")
-    use("Send a test to phone")
+    earlier = len(messages)
+    with task("how to subscribe, and a test"):
+        use("More")
+        see("Signed in as Anna")
+        use("Notifications")
+        see("/farm-alarms")
+        use("Send a test to phone")
+    until("the test arrives", lambda: any("this is a test" in message for message in messages[earlier:]))
     see("A test was sent")
     photograph("notifiers")
-    assert "this is a test" in messages[-1]
 
 
-def prints_the_report():
-    until("the report has her name", lambda: "by Anna" in south.covey("report", "--month", "2026-02", "--format", "csv").stdout)
-    use("More")
-    use("Monthly report")
-    see("report for 2026-01")
-    Select(browser.evaluate("document.querySelector('[name=month]')")).select_by_value("2026-02")
-    see("by Anna", ".report")
-    see("2026-02-18 3 0", ".report")
-    photograph("report")
-    if "PICTURES" in os.environ:
-        pathlib.Path(os.environ["PICTURES"], "report.pdf").write_bytes(base64.b64decode(browser.driver.print_page()))
-    use("Download CSV")
+def prints_the_report(alarm):
+    until("the report has the alarm", lambda: alarm in south.covey("report", "--month", "2026-02", "--format", "csv").stdout)
+    with task("this month's report"):
+        use("More")
+        use("Monthly report")
+        see("report for 2026-01")
+        choose("month", "February 2026")
+        see(alarm, ".report")
+        see("2026-02-18 3 0", ".report")
+        photograph("report")
+        use("Download CSV")
     [file] = until("it is downloaded", lambda: list(browser.downloads.glob("*.csv")))
     assert '"2026-02-18",3,0' in file.read_text("utf-8-sig")
-    use("Home")
+    file.unlink()
 
 
 sees_the_morning()
-changes_the_watering("09:00", "10:30", "ON")
-changes_a_limit()
-adds_an_alarm()
-replaces_a_sensor()
+can_install_the_page()
+sees_the_consumption()
+is_stopped_at_slips()
+changes_the_watering("09:00", "10:00", "ON")
+changes_a_limit("3.5")
+see("The installer has set: Below 2 °C")
+adds_an_alarm("Too <warm>", "30", 8)
+replaces_a_sensor("probe")
+chooses_a_value()
 tests_the_notifier()
+prints_the_report("frost")
 
 (folder / "site.toml").write_text(SITE.replace("below = 2", "below = 1"))
 applied = north.covey("site", "apply", folder / "site.toml")
@@ -248,7 +300,17 @@ until("the new alarm is told", lambda: any("ALARM Too-warm" in message for messa
 use("Acknowledge Too warm")
 until("the history has her name", lambda: south.get("/v1/alarms/history")["events"][-1]["text"].endswith(", by Anna"))
 
-prints_the_report()
+print("after the death of north")
+browser.driver.refresh()
+can_install_the_page()
+sees_the_consumption()
+changes_the_watering("09:00", "10:30", "ON")
+changes_a_limit("3")
+adds_an_alarm("Hot", "40", 35)
+replaces_a_sensor("stick")
+tests_the_notifier()
+prints_the_report("by Anna")
+use("Home")
 
 # No moment of a start has the values of the file.
 told, commands = len(messages), len(relays.messages)

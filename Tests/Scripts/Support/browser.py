@@ -19,6 +19,20 @@ FIND = """
     return nodes.find(node => nameOf(node) === wanted)
         ?? nodes.find(node => `${node.role === "switch" ? "switch " : ""}${nameOf(node)}`.startsWith(wanted) && !node.closest("nav"));
     """
+# Answers may move a control between aiming and tapping. Such a tap has no effect, and is repeated.
+AIM = f"""
+    const find = () => {{ {FIND} }};
+    window.hasMissed = false;
+    window.aim?.abort();
+    window.aim = new AbortController();
+    addEventListener("click", event => {{
+        const node = find();
+        window.hasMissed = !node?.contains(event.target) && !node?.labels?.[0]?.contains(event.target);
+        if (!window.hasMissed) return;
+        event.preventDefault();
+        event.stopPropagation();
+    }}, {{ capture: true, once: true, signal: window.aim.signal }});
+    """
 
 
 class Browser:
@@ -37,6 +51,7 @@ class Browser:
         shift = f"{{ const real = Date.now; Date.now = () => real() + {round(now() - time.time()) * 1000}; }}"
         self.command("Page.addScriptToEvaluateOnNewDocument", source=shift)
         self.uses_keyboard = False
+        self.taps = 0
         self.emulate("phone")
 
     def command(self, name: str, **parameters: Any) -> Any:
@@ -85,11 +100,20 @@ class Browser:
     def press(self, *keys: str) -> None:
         webdriver.ActionChains(self.driver, duration=0).send_keys(*keys).perform()
 
+    def hits(self, name: str) -> bool:
+        point = self.point(name)
+        self.driver.execute_script(AIM, name)
+        self.touch("touchStart", point)
+        self.touch("touchEnd")
+        self.settle()
+        return not self.evaluate("(window.aim?.abort(), window.hasMissed)")
+
     def focus(self, name: str) -> None:
         """Tabs to a control, or taps it."""
         if not self.uses_keyboard:
-            self.touch("touchStart", self.point(name))
-            return self.touch("touchEnd")
+            self.taps += 1
+            until(f"a tap hits {name}", lambda: self.hits(name))
+            return
         target = self.find(name)
         for _ in range(300):
             # 0 if it has the focus, and 2 if it comes before the element that has it.
@@ -105,7 +129,7 @@ class Browser:
         self.focus(name)
         if self.uses_keyboard:
             self.press(Keys.ENTER)
-        self.settle()
+            self.settle()
 
     def settle(self) -> None:
         """Waits until the page has handled the input, which may be a change of its address."""

@@ -42,6 +42,8 @@ function problemOf({ code, severity, subject, text, remedy, since_t, peer }) {
   };
 }
 
+const HAZARDS = new Map([["water_leak", "water"], ["smoke", "smoke"], ["carbon_monoxide", "carbon monoxide"]]);
+
 /**
  * The most urgent first.
  * @returns {Problem[]}
@@ -56,6 +58,16 @@ function problems() {
     found.unshift({ ...first, text: causes.size > 1 ? `${causes.size} gateways do not answer` : first.text, detail: [first.detail, ...new Set(details)].join(" ") });
   }
   const shown = allDevices().filter(device => !isHidden(device)), drained = shown.filter(device => hasLowBattery(device) && !isSilent(device));
+  for (const device of shown) {
+    // Such a sensor may have no alarm, and the page must not say that all is well.
+    const hazard = device.readings.find(reading => HAZARDS.has(reading.metric) && reading.value === true && !hasAlarm(reading));
+    if (hazard) {
+      found.unshift({
+        key: "hazard " + device.id, tone: "bad", href: deviceLink(device), text: `${device.name} reports ${HAZARDS.get(hazard.metric)}`,
+        detail: "No active alarm tells anybody of it.",
+      });
+    }
+  }
   if (drained.length) {
     found.push({
       key: "battery", tone: "warn", href: drained.length === 1 ? deviceLink(drained[0]) : link("devices"),

@@ -51,7 +51,7 @@ async function saveSettings(id, changes) {
 }
 
 /** @param {string} id */
-const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || id;
+const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || (id === "derived" ? "Calculated" : id);
 
 /** @param {{device: string, metric: string}} series */
 function labelOf({ device, metric }, { labels } = settingsOf(device)) {

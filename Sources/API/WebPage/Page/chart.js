@@ -115,6 +115,7 @@ function legendEntry(trace, index, range, isLoading) {
     element("dl", {}, fact("Lowest", lowest), fact("Highest", highest), sum && element("div", {}, element("dt", {}, sum.label), element("dd", {}, isLoading ? "…" : sum.text)),
       reading && element("div", {}, element("dt", {}, "Latest"),
       element(`dd.${trace.kind}.${isStale(reading) ? "stale" : "current"}`, {}, valueText(reading, reading.value), element("small", {}, ago(reading.t))))),
+    trace.kind === "counter" && element("small", {}, `Each bar is the use per ${barsFor(range).name}.`),
     isEmpty && note(trace.steps.length ? "No change in this time." : "No readings in this time."),
     limits.length > 0 && element("small", {}, "Alarm limits – " + limits.join("; ")), trace.notes.map(text => element("p.error", {}, sentence(text))),
     trace.texts.length > 0 && table(seriesTitle(series), ["Time", "Text"], trace.texts,

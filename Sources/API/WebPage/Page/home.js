@@ -39,7 +39,7 @@ function cardValues(device) {
   const chosen = device.readings.filter(reading => device.settings.shown.includes(reading.metric));
   if (chosen.length) return chosen;
   // The switch shows the state of a relay.
-  const all = device.readings.filter(reading => !relayOf(device) || reading.metric !== "switched");
+  const all = device.readings.filter(reading => !relayOf(device) || typeof reading.value !== "boolean");
   const measured = all.filter(reading => !isDiagnostic(reading)), main = measured.filter(reading => meaningOf(reading)?.role === "main");
   if (main.length && measured.length > VALUES_PER_CARD) return [...new Set([...main, ...mainCounters(device)])].slice(0, VALUES_PER_CARD);
   return (measured.length || relayOf(device) ? measured : all).slice(0, VALUES_PER_CARD);

@@ -73,7 +73,8 @@ function morningCard(devices) {
     ({ ...range, aggregate, series: readings.map(({ device, metric }) => ({ device, metric })) }))));
   const groups = kinds.map(({ title, range, readings, text }, index) => summaryGroup(title, readings.flatMap(reading => {
     const row = answers?.[index].find(({ device, metric }) => device === reading.device && metric === reading.metric);
-    const value = row && text({ unit: unitOf({ ...reading, gateway: "" }), ...row });
+    // A row takes its place before its answer comes, so that the switches below do not move under a finger.
+    const value = !answers && !summaries.error ? "…" : row && text({ unit: unitOf({ ...reading, gateway: "" }), ...row });
     return value ? [{ label: nameOf(reading.device), value, href: chartLink(reading, range) }] : [];
   })));
   const starts = (rules.value?.controls ?? []).filter(({ next_t }) => next_t).sort((one, other) => Number(one.next_t) - Number(other.next_t));

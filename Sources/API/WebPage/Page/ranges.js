@@ -3,6 +3,7 @@
 /** @typedef {{since: number, until: number, step: number, isLive: boolean}} TimeRange `until` is excluded. */
 
 const RECENT_RANGES = { "1 hour": 1, "24 hours": 24, "7 days": 168, "30 days": 720 };
+const COUNTER_RANGES = { "24 hours": 24, "7 days": 168, "30 days": 720, "1 year": 8760 };
 const NIGHT_BEGINS = 18, NIGHT_ENDS = 8;
 const SHORTEST_RANGE = MINUTE, LONGEST_RANGE = 3660 * DAY, MOST_STEPS = 400;
 const ROUND_LENGTHS = [
@@ -109,8 +110,8 @@ function chooseRange(range) {
 /** @param {TimeRange | null} range */
 function rangeChips(range) {
   return element("div.chips.ranges", { role: "group", "aria-label": "Time range" },
-    Object.entries(RECENT_RANGES).map(([label, hours]) => element("a", {
+    Object.entries(chosenSeries().some(isCounter) ? COUNTER_RANGES : RECENT_RANGES).map(([label, hours]) => element("a", {
       href: changedLink({ ...NO_RANGE, hours }), "aria-label": label, "aria-current": range?.isLive && hours === +(parameter("hours") || 24) && "true",
-    }, label.replace(/ hours?/, " h").replace(" days", " d"))),
+    }, label.replace(/ hours?/, " h").replace(" days", " d").replace(" year", " y"))),
     button("Day or night…", () => chooseRange(range), { "aria-current": range && !range.isLive && "true" }));
 }

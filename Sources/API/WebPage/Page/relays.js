@@ -176,7 +176,7 @@ function controlForm(control) {
   };
   const key = "control " + control.name;
   return element("div.control", { "data-key": key },
-    element("small", {}, sensor ? `Follows ${nameOf(sensor.device)}, ${isStale(sensor) ? "last" : "now"} ${valueText(sensor, sensor.value)}`
+    element("small", {}, sensor ? `Follows ${sensor.device === "derived" ? labelOf(sensor) : nameOf(sensor.device)}, ${isStale(sensor) ? "last" : "now"} ${valueText(sensor, sensor.value)}`
       : control.series ? `Follows ${control.series}, which has no value` : plainRule(control.name)),
     control.scheduled && element("small", {}, scheduleText(control)),
     form(key, (values, form) => whenAllowed(() => perform(key, () => saveSetpoints(control, values, form))), control.limits.map(row),

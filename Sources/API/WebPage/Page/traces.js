@@ -100,16 +100,16 @@ async function loadSteps(series, since, until, points) {
  */
 function barsFor({ since, until }) {
   const span = until - since, date = new Date(since);
-  if (span <= 6 * HOUR) return { every: "5min", since: since - since % (5 * MINUTE) };
-  if (span <= 3 * DAY) return { every: "1h", since: since - since % HOUR };
-  if (span <= 100 * DAY) return { every: "1d", since: atHour(since, 0) };
-  if (span <= 1500 * DAY) return { every: "1month", since: +new Date(date.getFullYear(), date.getMonth()) };
-  return { every: "1year", since: +new Date(date.getFullYear(), 0) };
+  if (span <= 6 * HOUR) return { every: "5min", name: "5 minutes", since: since - since % (5 * MINUTE) };
+  if (span <= 3 * DAY) return { every: "1h", name: "hour", since: since - since % HOUR };
+  if (span <= 100 * DAY) return { every: "1d", name: "day", since: atHour(since, 0) };
+  if (span <= 1500 * DAY) return { every: "1month", name: "month", since: +new Date(date.getFullYear(), date.getMonth()) };
+  return { every: "1year", name: "year", since: +new Date(date.getFullYear(), 0) };
 }
 
 /** @param {Series} series @param {{every: string, since: number}} bars @param {number} until */
-const loadIncreases = (series, bars, until) => loadWindows(series, "v1/query", {
-  ...bars, until, glob: globOf(`${series.device}/${series.metric}`), aggregate: "increase", time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+const loadIncreases = (series, { every, since }, until) => loadWindows(series, "v1/query", {
+  every, since, until, glob: globOf(`${series.device}/${series.metric}`), aggregate: "increase", time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
 });
 
 /** @param {Series} series */
