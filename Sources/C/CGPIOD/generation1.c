@@ -129,6 +129,21 @@ static int line_set_value(covey_gpio_line *line, bool is_active) {
     return library.gpiod_line_set_value(line->line, is_active);
 }
 
+static uint64_t nanoseconds(struct timespec time) {
+    return (uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec;
+}
+
+// Before Linux 5.7 an edge has the time of the wall clock, which is far beyond the time since the boot.
+static uint64_t monotonic(struct timespec edge) {
+    struct timespec since_boot, wall;
+    clock_gettime(CLOCK_MONOTONIC, &since_boot);
+    uint64_t time = nanoseconds(edge), now = nanoseconds(since_boot);
+    if (time <= now) return time;
+    clock_gettime(CLOCK_REALTIME, &wall);
+    uint64_t age = nanoseconds(wall) > time ? nanoseconds(wall) - time : 0;
+    return age < now ? now - age : now;
+}
+
 static int line_read_events(covey_gpio_line *line, struct covey_gpio_event *events, size_t capacity) {
     if (line->fd < 0 || capacity == 0) return 0;
     struct gpiod_line_event waiting[KERNEL_EVENTS];
@@ -136,9 +151,8 @@ static int line_read_events(covey_gpio_line *line, struct covey_gpio_event *even
     int count = library.gpiod_line_event_read_fd_multiple(line->fd, waiting, limit);
     if (count < 0) return errno == EAGAIN ? 0 : -1;
     for (int index = 0; index < count; index++) {
-        const struct timespec *time = &waiting[index].ts;
         events[index] = (struct covey_gpio_event){
-            .timestamp_ns = (uint64_t)time->tv_sec * 1000000000u + (uint64_t)time->tv_nsec,
+            .timestamp_ns = monotonic(waiting[index].ts),
             .is_rising = waiting[index].event_type == GPIOD_LINE_EVENT_RISING_EDGE,
         };
     }

@@ -49,6 +49,11 @@ package enum DeviceReach: Hashable, Sendable {
     case anyGateway
     /// One gateway must poll this server for all. The driver calls ``LocalPort/reached(_:)``.
     case polled(HostPort)
+    /// One of the gateways that have the program must run it for all. The driver calls ``LocalPort/reached(_:)``.
+    case program
+
+    /// `true` if reading the device is a duty in a site.
+    package var isDuty: Bool { self != .board && self != .anyGateway }
 }
 
 /// Where the values of a device come from.

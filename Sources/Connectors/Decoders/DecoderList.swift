@@ -4,12 +4,14 @@ extension DecoderKind {
     /// All formats, sorted by name. Each has a folder beside this file.
     package static let all: [DecoderKind] = [
         .chirpstack,
+        .columns,
         .dsmr,
         .esphome,
         .form,
         .json,
         .line,
         .number,
+        .points,
         .rtl433,
         .senml,
         .shelly,
@@ -18,6 +20,7 @@ extension DecoderKind {
         .text,
         .ttn,
         .victron,
+        .wmbusmeters,
         .zigbee2mqtt,
     ]
 }

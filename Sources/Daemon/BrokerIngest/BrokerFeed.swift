@@ -313,7 +313,9 @@ actor BrokerFeed {
             let now = clock.now
             let (entry, isNew) = directory.findOrMake(share.device, share.configured, now: now)
             if isNew { discovered(Discovery.Find(device: share.device, pattern: share.configured.id)) }
-            let outcome = await entry.device.process(share.messages, now: now)
+            let outcome = await entry.device.process(share.messages, now: now) { [gateway, device = share.device] in
+                await gateway.read { $0.newestReadings(of: device, includingCopies: true) }
+            }
             work.complete(share, outcome)
             log.device(share.device, outcome)
         }

@@ -51,10 +51,7 @@ package final class Intake: Sendable {
             confirm: { [directory] sample in Task { await directory[device]?.device.confirm(sample) } },
             heartbeat: heartbeat)
         port.lastValue = { [directory, gateway] metric in
-            let stored = await gateway.read { core in
-                core.latest.all.map(\.reading).filter { $0.series.device == device }
-                    .sorted { core.ring.clock.time(of: $0.stamp).time < core.ring.clock.time(of: $1.stamp).time }
-            }
+            let stored = await gateway.read { $0.newestReadings(of: device, includingCopies: false) }
             return await directory[device]?.device.lastSample(of: metric, stored: stored)
         }
         return port

@@ -45,6 +45,7 @@ extension GatewayConfiguration {
     }
 
     package func duty(of device: DeviceConfiguration) -> Duty? {
+        if site != nil, device.source.reach == .program { return Duty("device \(device.id)", variant: "program") }
         guard site != nil, case .polled(let server) = device.source.reach, isCommon(server) else { return nil }
         return Duty("device \(device.id)", variant: "\(server)", group: "\(server)")
     }
@@ -102,7 +103,7 @@ extension GatewayConfiguration {
     package func isOfSite(_ device: DeviceConfiguration) -> Bool {
         switch device.source.reach {
         case .board: false
-        case .polled: duty(of: device) != nil
+        case .polled, .program: duty(of: device) != nil
         case .anyGateway: site != nil && brokers.first { $0.name == device.mqtt?.broker }?.shared ?? true
         }
     }

@@ -44,9 +44,9 @@ package struct LocalFeed: LocalPort {
             ? nil : configuration.device(configuredAs: pattern).flatMap(configuration.duty(of:))
     }
 
-    /// Runs the driver. In a site, one that polls a server runs on one gateway at a time.
+    /// Runs the driver. In a site, one that polls a server or is a shared program runs on one gateway at a time.
     package func run(_ driver: any LocalDriver) async throws {
-        guard case .polled = parts.live.current.device(configuredAs: pattern)?.source.reach else {
+        guard parts.live.current.device(configuredAs: pattern)?.source.reach.isDuty == true else {
             return try await driver.run(self)
         }
         try await parts.site.duties.perform({ duty }) {
@@ -110,7 +110,11 @@ package struct LocalFeed: LocalPort {
     private func store(_ message: RoutedMessage, of entry: DeviceDirectory.Entry, waitsForDisk: Bool) async
         -> Rejection?
     {
-        let outcome = await entry.device.process([message], now: clock.now)
+        let outcome = await entry.device.process([message], now: clock.now) { [device = entry.device.id] in
+            let configuration = parts.live.current
+            let isOfSite = configuration.device(configuredAs: pattern).map(configuration.isOfSite) == true
+            return await parts.gateway.read { $0.newestReadings(of: device, includingCopies: isOfSite) }
+        }
         parts.log.device(entry.device.id, outcome)
         let lost = StreamCounts(lostIn: outcome.counts)
         let submission = Submission(

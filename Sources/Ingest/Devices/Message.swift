@@ -39,15 +39,23 @@ package struct Measurement: Hashable, Sendable {
         case earlier(Int64)
     }
 
+    /// Sensors with failures of their own.
+    package enum Sensor: Hashable, Sendable {
+        case ds18b20
+        case oneWireThermocouple
+    }
+
     package var metric: String
     package var unit: String?
     package var value: Value
+    /// `nil` unless the driver knows it.
+    package var sensor: Sensor?
     package var timing = Timing.current
     /// The device's own time for this value, if the message has one.
     package var deviceTime: Milliseconds?
     /// `stale` or `bad` if the sender says so.
     package var quality = Quality.good
-    /// The text from which a number or a flag was guessed. A series of texts keeps it.
+    /// The text from which the type was guessed. A series of texts keeps it.
     package var spelling: String?
 
     package init(
@@ -132,6 +140,11 @@ package struct Decoded: Hashable, Sendable {
     /// ``isLikelyBatch`` is set and they are no forecast.
     package var asBatch: [Measurement] = []
     package var isLikelyBatch = false
+    /// See ``ListPlaces``.
+    var elements: [ListElement] = []
+    var numberedPaths: [NumberedPath] = []
+    /// `true` if values may be those of one endpoint of a Zigbee device. See ``EndpointNames``.
+    package var hasEndpoints = false
 
     package init(measurements: [Measurement] = [], rejections: [Rejection] = [], missing: [PathSetting] = []) {
         self.measurements = measurements

@@ -1,21 +1,11 @@
-/// The spelling of units.
-package enum Units {
-    /// The usual spelling of a unit that follows a number in a text; `nil` if no sensor uses such a unit.
-    static func known(_ word: String) -> String? { spellings[word] ?? (symbols.contains(word) ? word : nil) }
+import Catalogue
 
+/// Finds the unit of a value in what its sender says. ``UnitTable`` has the units themselves.
+package enum Units {
     /// The usual spelling of a unit that a device announces; `nil` for an empty or blank one.
     package static func announced(_ unit: String?) -> String? {
-        unit.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : spellings[$0] ?? $0 }
+        unit.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : UnitTable.symbol(of: $0) ?? $0 }
     }
-
-    private static let symbols = Set(
-        """
-        °C °F K % V mV A mA W kW Wh kWh MWh VA kVA var Hz hPa Pa kPa mbar bar psi lx ppm ppb µg/m³ dB dBm mm cm m km m/s \
-        km/h mph ° l L ml m³ l/min L/min m³/h g kg s ms min h pH µS/cm mS/cm rpm W/m² mm/h
-        """.split(separator: " ").map(String.init))
-
-    private static let spellings = table(
-        "°C C ℃; °F F ℉; % %RH; lx lux; µg/m³ ug/m3 ug/m³ µg/m3; m³ m3; m³/h m3/h; W/m² W/m2; µS/cm uS/cm")
 
     // MARK: Units by the names of a format
 

@@ -16,6 +16,7 @@ package struct ModbusReader: Sendable {
     private var configured: ModbusPoller
     private let limits: ModbusLimits
     private let isSunSpec: Bool
+    private let bases: [Int]
     private var parts: [Part] = []
     private var serials: [String: [[UInt16]]] = [:]
     /// The names of parts that an earlier search has found, and the last one has not.
@@ -25,7 +26,9 @@ package struct ModbusReader: Sendable {
     /// Devices may ignore a wrong address, so each base is the first in turn.
     private var firstBase = 0
 
-    package init(_ registers: [ModbusRegister], limits: ModbusLimits, isSunSpec: Bool) {
+    /// - Parameter base: The address at which the SunSpec models begin; `nil` tries the usual ones.
+    package init(_ registers: [ModbusRegister], limits: ModbusLimits, isSunSpec: Bool, base: Int? = nil) {
+        bases = base.map { [$0] } ?? SunSpec.bases
         configured = ModbusPoller(registers, limits: limits)
         self.limits = limits
         self.isSunSpec = isSunSpec
@@ -38,7 +41,8 @@ package struct ModbusReader: Sendable {
             if nextSearch.map({ device.now >= $0 }) ?? true { try search(device) }
             if parts.isEmpty {
                 poll.reject(
-                    "the device has no SunSpec inverter, meter or battery; enable SunSpec there, and check unit_id")
+                    "the device has no SunSpec inverter, meter or battery; enable SunSpec there, and check unit_id and base_address"
+                )
             }
             for name in vanished.sorted() {
                 poll.reject("the SunSpec \(name) has vanished; restart the gateway if it was removed")
@@ -53,6 +57,7 @@ package struct ModbusReader: Sendable {
 
     private mutating func readParts(_ device: some ModbusDevice, into poll: inout ModbusPoll) {
         var found: [Measurement] = []
+        var absent: [String] = []
         for index in parts.indices {
             let part = parts[index].poller.poll(device)
             poll.transcript += part.transcript
@@ -62,6 +67,7 @@ package struct ModbusReader: Sendable {
             let id = part.decoded.measurements.first { $0.metric == Self.modelMetric }
             if id?.value == .number(Double(parts[index].model)) {
                 found += part.decoded.measurements.dropFirst()
+                absent += part.decoded.absent
             } else if part.failure == nil {
                 // Another part may have taken the place of one with the same model.
                 nextSearch = nil
@@ -73,13 +79,14 @@ package struct ModbusReader: Sendable {
         }
         let own = Set(configured.registers.map(\.metric))
         poll.decoded.measurements += found.filter { !own.contains($0.metric) }
+        poll.decoded.absent += absent.filter { !own.contains($0) }
     }
 
     private mutating func search(_ device: some ModbusDevice) throws(ModbusFailure) {
-        for _ in SunSpec.bases {
+        for _ in bases {
             let base = firstBase
-            firstBase = (firstBase + 1) % SunSpec.bases.count
-            guard let chain = try SunSpec(device, base: SunSpec.bases[base]) else { continue }
+            firstBase = (firstBase + 1) % bases.count
+            guard let chain = try SunSpec(device, base: bases[base]) else { continue }
             firstBase = base
             return adopt(chain, now: device.now)
         }

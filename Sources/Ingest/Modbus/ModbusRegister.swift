@@ -49,6 +49,10 @@ package struct ModbusRegister: Hashable, Sendable {
     package var order = Order.abcd
     /// Makes the value a flag. 0 is the least significant bit.
     package var bit: Int?
+    /// Makes the value the number in these bits. It has a sign if the ``layout`` has one.
+    package var bits: ClosedRange<Int>?
+    /// Makes the value a text.
+    package var names: [Int128: String] = [:]
     package var scale = 1.0
     /// A register of the same table with a power of ten, which may change at any time.
     package var scaleAddress: Int?
@@ -79,18 +83,23 @@ package struct ModbusRegister: Hashable, Sendable {
     package func measurement(of words: [UInt16], exponent: UInt16 = 0) throws(Rejection) -> Measurement? {
         if table.hasBits { return Measurement(metric: metric, value: .flag(words[0] != 0)) }
         if layout == .string { return try text(of: words).map { Measurement(metric: metric, value: .text($0)) } }
-        let bits = arranged(words).reduce(UInt64(0)) { $0 << 16 | UInt64($1) }
+        let content = arranged(words).reduce(UInt64(0)) { $0 << 16 | UInt64($1) }
         let number: Double
         if let range = layout.range {
-            let whole = Int128(bits) > range.upperBound ? Int128(bits) + 2 * range.lowerBound : Int128(bits)
-            if (missing ?? (bit == nil ? layout.usualMarkers : [])).contains(whole) { return nil }
-            if let bit { return Measurement(metric: metric, value: .flag(bits >> bit & 1 == 1)) }
+            let field = bits ?? 0...16 * layout.words - 1
+            let size = Int128(1) << field.count
+            let unsigned = Int128(content >> field.lowerBound) % size
+            let whole = range.lowerBound < 0 && unsigned >= size / 2 ? unsigned - size : unsigned
+            let markers = missing ?? (bit == nil && bits == nil ? layout.usualMarkers : [])
+            if markers.contains(whole) || markers.contains(unsigned) { return nil }
+            if let bit { return Measurement(metric: metric, value: .flag(content >> bit & 1 == 1)) }
+            if !names.isEmpty { return Measurement(metric: metric, value: .text(names[whole] ?? "code \(whole)")) }
             guard let exact = Double(exactly: whole) else {
                 throw Rejection(.notANumber, "\(place): \(whole) has more digits than a double can hold; check `type`")
             }
             number = exact
         } else {
-            number = layout == .f32 ? Double(decimal: Float(bitPattern: UInt32(bits))) : Double(bitPattern: bits)
+            number = layout == .f32 ? Double(decimal: Float(bitPattern: UInt32(content))) : Double(bitPattern: content)
             if number.isNaN || missing?.contains(where: { Double($0) == number }) == true { return nil }
         }
         let power = Int16(bitPattern: exponent)

@@ -81,8 +81,19 @@ package struct SunSpec: Sendable {
             let all = points.split(separator: ";").flatMap {
                 Self.registers(of: $0, prefix: prefix, at: model.address + 2)
             }
-            return (name(index), model, all.filter { $0.range.upperBound <= end && $0.scaleAddress ?? 0 < end })
+            let absent = Self.absentPhases(of: model)
+            let present = all.filter { register in
+                register.range.upperBound <= end && register.scaleAddress ?? 0 < end
+                    && !absent.contains { register.metric == prefix + $0 }
+            }
+            return (name(index), model, present)
         }
+    }
+
+    /// Inverters with one or two phases fill the points of the others with anything.
+    private static func absentPhases(of model: Model) -> [String] {
+        let phases = [101: ["l2", "l3"], 111: ["l2", "l3"], 102: ["l3"], 112: ["l3"]][model.id] ?? []
+        return phases.flatMap { ["current_" + $0, "voltage_" + $0] }
     }
 
     /// - Parameter row: `TYPE FACTOR UNIT NAME OFFSET NAME OFFSET …`, with `-` for no scale factor or no unit.
@@ -111,7 +122,7 @@ package struct SunSpec: Sendable {
             (
                 "inverter",
                 """
-                u16 4 A current 0 current_l1 1 current_l2 2 current_l3 3; u16 11 V voltage_l1 8 voltage_l2 9 voltage_l3 10;
+                u16 4 A current 0 current_l1 1 current_l2 2 current_l3 3; u16 11 V voltage_l1_l2 5 voltage_l1 8 voltage_l2 9 voltage_l3 10;
                 i16 13 W power 12; u16 15 Hz frequency 14; i16 17 VA apparent_power 16; i16 19 var reactive_power 18;
                 acc32 24 kWh energy_total 22; u16 26 A dc_current 25; u16 28 V dc_voltage 27; i16 30 W dc_power 29;
                 i16 35 °C temperature 31 heat_sink_temperature 32; u16 - - status 36
@@ -122,7 +133,7 @@ package struct SunSpec: Sendable {
                 "inverter",
                 """
                 f32 - A current 0 current_l1 2 current_l2 4 current_l3 6 dc_current 32; f32 - W power 20 dc_power 36;
-                f32 - V voltage_l1 14 voltage_l2 16 voltage_l3 18 dc_voltage 34; f32 - Hz frequency 22;
+                f32 - V voltage_l1_l2 8 voltage_l1 14 voltage_l2 16 voltage_l3 18 dc_voltage 34; f32 - Hz frequency 22;
                 f32 - VA apparent_power 24; f32 - var reactive_power 26; f32 - kWh energy_total 30;
                 f32 - °C temperature 38 heat_sink_temperature 40; u16 - - status 46
                 """

@@ -8,6 +8,8 @@ package struct HTTPCall: Sendable {
         package let body: [UInt8]
         /// What the status means to most receivers.
         package let outcome: SendOutcome
+        /// `true` if the server has refused the request, and offers digest authentication.
+        package var asksForDigest = false
     }
 
     /// `nil` only connects.

@@ -46,6 +46,7 @@ struct HTTPRequest: Sendable {
     var answerBytes = HTTPResponse.bodyBytes
     var tls = TLSFiles()
     var proxy: Proxy?
+    var digestLogin: (username: String, password: String)?
     var meter: TrafficMeter?
     /// `true` if the connection is to be kept as long as possible, and with few bytes.
     var isMetered = false

@@ -32,7 +32,8 @@ package final class HTTPSink: Sink {
         let endpoint = try configuration.endpoint()
         template = HTTPRequest(
             url: endpoint.url, headers: try configuration.fixedHeaders(format), timeout: configuration.timeout,
-            tls: try configuration.tlsFiles(endpoint), proxy: try configuration.proxySettings())
+            tls: try configuration.tlsFiles(endpoint), proxy: try configuration.proxySettings(),
+            digestLogin: configuration.usesDigest ? try configuration.login() : nil)
         token = Mutex(try configuration.authorization(format))
         try transport.open()
     }
@@ -163,7 +164,13 @@ package final class HTTPSink: Sink {
                 : answer.outcome(
                     for: nil, confirmation: configuration.confirmation,
                     acceptsPage: call.url.lowercased().hasPrefix("https:"), now: wallNow())
-            return HTTPCall.Answer(status: answer.status, body: answer.body, outcome: outcome)
+            let asksForDigest =
+                answer.status == 401
+                && answer.headers.fields.contains {
+                    $0.name.lowercased() == "www-authenticate" && $0.value.lowercased().contains("digest ")
+                }
+            return HTTPCall.Answer(
+                status: answer.status, body: answer.body, outcome: outcome, asksForDigest: asksForDigest)
         } catch {
             return HTTPCall.Answer(failure: await sink.reason(of: error))
         }

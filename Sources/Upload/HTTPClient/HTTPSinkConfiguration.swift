@@ -28,6 +28,8 @@ package struct HTTPSinkConfiguration: Hashable, Sendable {
     /// For basic authentication. The file is read as often as ``tokenFile``.
     package var username: String?
     package var passwordFile: String?
+    /// `true` for digest authentication in place of basic.
+    package var usesDigest = false
 
     /// The HTTP proxy, as `http://HOST:PORT`. The proxy variables of the environment are not used.
     package var proxy: String?
@@ -137,11 +139,15 @@ extension HTTPSinkConfiguration {
         return HTTPRequest.Proxy(url: proxy, username: proxyUsername, password: password)
     }
 
-    /// The value of the header `Authorization`; `nil` if none is configured.
+    func login() throws(HTTPSinkError) -> (username: String, password: String)? {
+        guard let username, let passwordFile else { return nil }
+        return (username, String(try Self.text(passwordFile).prefix { !$0.isNewline }))
+    }
+
+    /// The value of the header `Authorization`; `nil` if none is configured, or if libcurl computes it.
     func authorization(_ format: any HTTPFormat) throws(HTTPSinkError) -> String? {
-        if let username, let passwordFile {
-            let password = try Self.text(passwordFile).prefix { !$0.isNewline }
-            return "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
+        if let (username, password) = try login() {
+            return usesDigest ? nil : "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
         }
         guard let tokenFile else { return nil }
         let token = try Self.text(tokenFile).split(whereSeparator: \.isWhitespace).first

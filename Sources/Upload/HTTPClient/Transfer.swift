@@ -17,6 +17,8 @@ final class Transfer: @unchecked Sendable {
 
     typealias Completion = (Result<HTTPResponse, HTTPFailure>) -> Void
 
+    /// `CURLAUTH_DIGEST`, a macro that Swift cannot import.
+    private static let digestAuthentication = 2
     /// Limit in seconds for name resolution, connection and TLS handshake. A slow mobile link needs some seconds for
     /// each.
     static let connectSeconds = 20
@@ -119,6 +121,11 @@ final class Transfer: @unchecked Sendable {
         for (name, value) in request.headers.fields {
             // `Name:` would make libcurl omit the header, and `Name;` sends it without a value.
             headers = covey_curl_append(headers, value.isEmpty ? "\(name);" : "\(name): \(value)") ?? headers
+        }
+        if let login = request.digestLogin {
+            covey_curl_set_number(handle, CURLOPT_HTTPAUTH, Self.digestAuthentication)
+            covey_curl_set_text(handle, CURLOPT_USERNAME, login.username)
+            covey_curl_set_text(handle, CURLOPT_PASSWORD, login.password)
         }
         // Many receivers do not support `Expect: 100-continue`, and each request would wait a second for them.
         headers = covey_curl_append(headers, "Expect:") ?? headers

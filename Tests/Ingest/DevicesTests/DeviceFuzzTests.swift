@@ -35,7 +35,10 @@ import Testing
                 "tempf=41.5&dateutc=2026-12-26+04%3A00%3A00",
                 "/X\r\n\r\n1-0:1.8.1(012.5*kWh)\r\n0-2:24.2.1(261025023000W)(1*m3)\r\n!",
                 #"[{"friendly_name":"a","type":"EndDevice","definition":{"exposes":[{"type":"numeric","property":"t","unit":"°C","access":1}]}}]"#,
-                #"{"t":21.5,"last_seen":"2025-11-21T04:40:00Z"}"#,
+                #"{"t":21.5,"last_seen":"2025-11-21T04:40:00Z"}"#, "21.5;05;on",
+                #"{"points":[{"name":"t","value":85,"unit":"°C","kind":"counter","time":"2025-11-21T04:40:00Z"},{"name":"p","error":"1"}]}"#,
+                #"{"media":"water","meter":"iperl","name":"a","id":"1","total_m3":6.5,"flow_temperature_c":12,"status":"OK"}"#,
+                #"{"soil":[{"channel":"1","v":"05","u":"C"},{"channel":2,"id":1,"v":85}],"a":{"Power":1,"Endpoint":2}}"#,
             ]
         static let topics = literals(#""([\w.-]+(?:/[\w.:-]+)+)""#)
 
@@ -104,7 +107,12 @@ import Testing
 
     @Test(arguments: DecoderKind.all.filter { $0 != .sparkplug }) func `a decoder`(kind: DecoderKind) throws {
         var fuzzer = Fuzzer()
-        let decoder = kind.makeDecoder(DecoderSettings())
+        var settings = DecoderSettings()
+        settings.columns = ["temperature", "level", "fan"]
+        let decoder = kind.makeDecoder(settings)
+        settings.readsUnits = true
+        settings.paths = ["soil.1.v", "soil.channel=1.v", "soil.#0.v"].map { PathSetting(path: $0) }
+        let selecting = kind.makeDecoder(settings)
         let topics = Fuzzer.topics.filter { topic in
             !decoder.decode(message(#"{"a":1}"#, topic: topic)).rejections.contains { $0.reason == .unknownTopic }
         }
@@ -119,7 +127,7 @@ import Testing
             let payload = fuzzer.mutated(example.payload)
             try fuzzer.process(
                 Message(topic: example.topic, payload: payload, isRetained: fuzzer.number(below: 20) == 0),
-                with: decoder)
+                with: fuzzer.number(below: 5) == 0 ? selecting : decoder)
         }
         #expect(fuzzer.stored > 0)
     }

@@ -312,6 +312,9 @@ private struct Bench {
         let read = try? SensorFile(name: parts[1], folder: parts[0]).measurement(of: Array(content.utf8)) {
             siblings[$0].map { Array($0.utf8) }
         }
-        #expect(read?.value.asNumber == expected)
+        var state = DeviceState(id: DeviceID("a"), createdAt: start)
+        let decoded = Decoded(measurements: read.map { [$0] } ?? [])
+        let outcome = state.process([RoutedMessage(message: message(""), decoder: decoded, stamp: stamp())], now: start)
+        #expect(outcome.readings.first?.value.asNumber == expected)
     }
 }

@@ -89,8 +89,9 @@ class Broker:
         import paho.mqtt.client
 
         self.port = port = free_port()
-        self.messages = []
-        (folder / "mosquitto.conf").write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\nlog_dest none\nuser root\n")
+        self.messages, self.log = [], folder / f"broker-{port}.log"
+        logging = f"log_dest file {self.log}\nlog_type subscribe\n"
+        (folder / "mosquitto.conf").write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\n{logging}user root\n")
         start("/usr/sbin/mosquitto", "-c", "mosquitto.conf")
         self.client = client = paho.mqtt.client.Client()
         client.on_message = self.receive
@@ -111,6 +112,9 @@ class Broker:
             command_timeout = "1 min"
             exclusive = true
             """
+
+    def wait_for_subscriber(self, *topics):
+        until(f"{topics} have a subscriber", lambda: all(f" 1 {topic}\n" in self.log.read_text() for topic in topics))
 
     def receive(self, client, _, message):
         self.messages.append((message.topic, message.payload.decode(errors="replace")))

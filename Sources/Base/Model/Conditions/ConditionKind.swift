@@ -264,6 +264,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let sendersMixed = ConditionKind(
         "senders-mixed", .warning, "The values of several senders or topics are stored in one series.",
         remedy: "tell them apart in the [[device]], and reload; covey devices --watch shows the messages")
+    package static let pathAmbiguous = ConditionKind(
+        "path-ambiguous", .warning, "A number in `paths` may mean two elements of a list.",
+        remedy: "write the element as in probes.id=1.t, or its position as in probes.#1.t, and reload")
     package static let valuesRejected = ConditionKind(
         "values-rejected", .warning, "Some messages or values were rejected lately.",
         remedy: "covey devices shows the last error of each device")
@@ -320,7 +323,7 @@ package struct ConditionKind: Hashable, Sendable {
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,
         alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
-        deviceEmpty, sendersMixed, valuesRejected,
+        deviceEmpty, sendersMixed, pathAmbiguous, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
         adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified,

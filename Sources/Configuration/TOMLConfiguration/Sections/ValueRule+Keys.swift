@@ -15,6 +15,16 @@ extension ValueRule {
                 table.optional("map", numbers, "Numbers for texts and states, such as `{ eco = 0, boost = 1 }`.") ?? [:]
             rule.scale = table.value("scale", .number, default: 1, "The factor for each value.")
             rule.offset = table.value("offset", .number, default: 0, "Added after the factor.")
+            rule.loop = table.optional(
+                "current_loop", loopEnds,
+                "For a 4–20 mA sensor: its values at 4 and at 20 mA. A current of at most 3.6 or at least 21 mA is stored as `bad`."
+            )
+            let shunt = table.when(table.has("current_loop"), "with `current_loop`") {
+                table.optional(
+                    "shunt", .nonNegative, "The ohms of the resistor, if the input measures its voltage in V.")
+            }
+            if shunt == 0 { table.fault("shunt", "must be above 0") }
+            if let shunt, shunt > 0 { rule.scale *= 1000 / shunt }
             rule.minimum = table.optional("min", .number, "Lower values are rejected.")
             rule.maximum = table.optional("max", .number, "Higher values are rejected.")
             rule.rename = table.optional("rename", .metric, "The name under which the metric is stored.")
@@ -33,6 +43,17 @@ extension ValueRule {
             if rule.scale == 0 { table.fault("scale", "must not be 0") }
             if let low = rule.minimum, let high = rule.maximum, low > high { table.fault("min", "is above `max`") }
             return rule
+        }
+    }
+
+    private static var loopEnds: ValueType<CurrentLoop> {
+        ValueType(ValueForm("array of two numbers", .array(.number(nil)))) { item in
+            guard case .array(let items) = item.value, items.count == 2 else {
+                throw InvalidValue("must have the values at 4 and at 20 mA", suggestion: "for example [0, 250]")
+            }
+            let ends = try items.map { try Read.number($0, in: Bounds.amount) }
+            guard ends[0] != ends[1] else { throw InvalidValue("must have two different values") }
+            return CurrentLoop(low: ends[0], high: ends[1])
         }
     }
 

@@ -36,7 +36,7 @@ package enum SiteKeys {
             "url", "headers",
             "username", "password_file", "ca_file", "cert_file", "key_file", "proxy", "proxy_username",
             "proxy_password_file", "listen", "token_file", "wave", "period",
-            "amplitude", "mean", "noise", "seed",
+            "amplitude", "mean", "noise", "seed", "columns", "payload_units", "digest", "base_address",
         ],
         "upload": http + [
             "name", "sink", "only", "except", "required", "linger", "max_rate", "chunks_in_flight", "broker", "topic",

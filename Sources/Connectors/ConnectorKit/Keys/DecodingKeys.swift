@@ -10,13 +10,16 @@ extension ValueType<DecoderKind> {
 // The keys that say how payloads are decoded.
 extension TableReader {
     /// For a driver without topics.
-    package func payloadFormat() -> PayloadFormat {
-        let usable = DecoderKind.all.filter { $0.topicUse == .none }.map { "`\"\($0.name)\"`" }
+    ///
+    /// - Parameter isPolled: `true` if the messages are pages of a device.
+    package func payloadFormat(isPolled: Bool = false) -> PayloadFormat {
+        let usable = DecoderKind.all.filter { $0.topicUse == .none || isPolled && $0 == .shelly }
+        let names = usable.map { "`\"\($0.name)\"`" }.joined(separator: ", ")
         let decoder = value(
-            "decoder", ValueType.decoder.checked(usable.joined(separator: ", ")) { _ in }, default: .json,
+            "decoder", ValueType.decoder.checked(names) { _ in }, default: has("columns") ? .columns : .json,
             "The format of the messages.")
-        if decoder.topicUse != .none { fault("decoder", "\"\(decoder.name)\" needs the topics of driver = \"mqtt\"") }
-        var format = PayloadFormat(decoder, decoding: decoding(decoder))
+        if !usable.contains(decoder) { fault("decoder", "\"\(decoder.name)\" needs the topics of driver = \"mqtt\"") }
+        var format = PayloadFormat(decoder, decoding: decoding(decoder, readsUnits: isPolled))
         if let paths = devicePath() {
             format.naming = .payload(paths)
             if !isPattern { fault("device_path", "names devices, but `id` does not contain {device}") }
@@ -66,7 +69,10 @@ extension TableReader {
     /// - Parameters:
     ///   - decoder: `nil` if it is missing or invalid.
     ///   - hasManyMetrics: `true` if the topic may name the metric, so that a plain value may have several units.
-    package func decoding(_ decoder: DecoderKind?, hasManyMetrics: Bool = false) -> DecoderSettings {
+    ///   - readsUnits: The default of `payload_units`.
+    package func decoding(_ decoder: DecoderKind?, hasManyMetrics: Bool = false, readsUnits: Bool = false)
+        -> DecoderSettings
+    {
         var keys = decoder?.keys ?? Set(DecoderKind.Key.allCases)
         if decoder?.isPlain == true, !hasManyMetrics { keys.remove(.units) }
         func read<Value>(_ key: DecoderKind.Key, _ body: (String) -> Value?) -> Value? {
@@ -92,11 +98,24 @@ extension TableReader {
             read(.paths) {
                 optional(
                     $0, PathSetting.list, unset: "every number, flag and short text",
-                    "The values to read: `[\"meta.rssi\"]`, `{ signal = \"meta.rssi\" }`, or `{ signal = { path = \"meta.rssi\", unit = \"dBm\", kind = \"number\" } }`."
+                    "The values to read: `[\"meta.rssi\"]`, `{ signal = \"meta.rssi\" }`, or `{ signal = { path = \"meta.rssi\", unit = \"dBm\", kind = \"number\" } }`. `probes.id=2.t` selects an element of a list by a member, and `probes.#0.t` by its position."
                 )
             } ?? []
         settings.units =
             read(.units) { optional($0, Self.units, "Units by metric, such as `{ temperature = \"°C\" }`.") } ?? [:]
+        settings.readsUnits =
+            read(.payloadUnits) {
+                value(
+                    $0, .flag, default: readsUnits,
+                    "A member such as `unit` or `u` gives the unit of the value beside it, and is no reading.")
+            } ?? false
+        settings.columns =
+            read(.columns) {
+                let help = "The metric of each column. An empty text skips one."
+                return decoder == nil
+                    ? optional($0, Self.columns, help)
+                    : required($0, Self.columns, example: #"["temperature", "humidity"]"#, help)
+            } ?? []
         let local = DecoderKind.all.filter(\.sendsLocalTime).map(\.name).joined(separator: ", ")
         settings.zone =
             read(.timeZone) {
@@ -118,6 +137,21 @@ extension TableReader {
         settings.baseTopic =
             read(.baseTopic) { value($0, .text, default: usualBase, "As in the settings of Zigbee2MQTT.") } ?? usualBase
         return settings
+    }
+
+    private static var columns: ValueType<[String]> {
+        ValueType(ValueForm("array of texts", .array(.text)), write: { TOMLText.array($0.map(TOMLText.quoted)) }) {
+            item in
+            guard case .array(let items) = item.value, (1...Bounds.metrics).contains(items.count) else {
+                throw InvalidValue(
+                    "must be an array of 1 to \(Bounds.metrics) names", suggestion: #"["temperature", "humidity"]"#)
+            }
+            let names = try items.map { if case .string("") = $0.value { "" } else { try Read.text($0) } }
+            let metrics = names.filter { !$0.isEmpty }
+            try metrics.forEach(Names.checkMetric)
+            guard Set(metrics).count == metrics.count else { throw InvalidValue("has a name twice") }
+            return names
+        }
     }
 
     private static var units: ValueType<[String: String]> {

@@ -66,7 +66,7 @@ struct DSMRDecoder: Decoder {
     {
         if text.isEmpty { return nil }
         let digits = text.prefix { $0 != "*" }
-        guard digits.allSatisfy({ $0.isNumber || $0 == "." || $0 == "-" }), let number = Double(digits) else {
+        guard case (let number, nil)? = try? PlainValue.number(Array(digits.utf8)) else {
             throw Rejection(.notANumber, "\(excerpt(name.utf8)): \(excerpt(text.utf8)) is not a number")
         }
         return Measurement(
@@ -82,19 +82,17 @@ struct DSMRDecoder: Decoder {
         guard let utc = Milliseconds(iso8601: local), let first = Milliseconds(iso8601: local, zone: zone) else {
             return nil
         }
-        // The letter tells the two hours apart that have one name when summer time ends.
-        let offsets = [-7200, 7200].map { (shift: Int64) in
-            let seconds = utc.rawValue / 1000 + shift
-            return (seconds - zone.unixTime(local: seconds)) * 1000
-        }
-        guard offsets[0] > offsets[1], text.count == 13 else { return first }
-        return Milliseconds(utc.rawValue - offsets[text.last == "S" ? 0 : 1])
+        // The letter decides, as Nordic meters keep standard time all year.
+        let offsets = [-182, -91, 0, 91].map { zone.offset(at: utc.rawValue / 1000 + $0 * 86_400) }
+        guard text.count == 13, let offset = text.last == "S" ? offsets.max() : offsets.min() else { return first }
+        return Milliseconds(utc.rawValue - Int64(offset) * 1000)
     }
 
     private static func lines(of payload: [UInt8]) throws(Rejection) -> [Line] {
         guard payload.count <= Limits.payloadBytes, let start = payload.firstIndex(of: UInt8(ascii: "/")),
             let end = payload[start...].firstIndex(of: UInt8(ascii: "!")),
-            payload[start...end].allSatisfy({ $0 < 0x7F && $0 > 0 })
+            // Some meters fill unused fields with the byte FF. Without a checksum, only ASCII shows that the line is set up right.
+            payload[start...end].allSatisfy({ $0 < 0x7F && $0 > 0 }) || hasRightChecksum(payload[start...], end: end)
         else {
             throw Rejection(
                 .malformed, "\(excerpt(payload)) is no whole telegram: check baud, data_bits, parity and the cable")
@@ -116,13 +114,18 @@ struct DSMRDecoder: Decoder {
         let digits = payload[(end + 1)...].prefix { $0 > 0x20 }
         // Versions 2 and 3 have no checksum, and neither a version nor a time.
         guard digits.isEmpty, !lines.contains(where: { ["0.2.8", "96.1.4", "1.0.0"].contains($0.code) }) else {
-            guard UInt16(String(decoding: digits, as: UTF8.self), radix: 16) == crc16(payload[start...end], initial: 0)
-            else {
+            guard hasRightChecksum(payload[start...], end: end) else {
                 throw Rejection(.malformed, "the telegram's checksum \(excerpt(digits)) is wrong: check the cable")
             }
             return lines
         }
         return lines
+    }
+
+    /// - Parameter end: The place of `!`.
+    private static func hasRightChecksum(_ telegram: ArraySlice<UInt8>, end: Int) -> Bool {
+        let digits = String(decoding: telegram[(end + 1)...].prefix { $0 > 0x20 }, as: UTF8.self)
+        return UInt16(digits, radix: 16) == crc16(telegram[...end], initial: 0)
     }
 
     /// By OBIS code, without the medium.

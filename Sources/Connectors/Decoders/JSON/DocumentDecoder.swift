@@ -17,10 +17,12 @@ package struct DocumentDecoder: Decoder {
 
     package init(_ settings: DecoderSettings = DecoderSettings()) {
         self.settings = settings
-        rules = LeafRules(
+        var rules = LeafRules(
             paths: settings.paths.map(LeafRules.NamedPath.init),
             metadataPaths: settings.timePath.map { [Array($0.utf8)] } ?? [],
             times: settings.timePath == nil ? Self.usualTimes : [])
+        rules.readsUnits = settings.readsUnits
+        self.rules = rules
     }
 
     package func decode(_ message: Message) -> Decoded {
@@ -90,7 +92,7 @@ package struct DocumentDecoder: Decoder {
 
 extension DecoderKind {
     package static let json = DecoderKind(
-        "json", keys: [.paths, .units, .timeZone, .timePath], make: { DocumentDecoder($0) })
+        "json", keys: [.paths, .units, .timeZone, .timePath, .payloadUnits], make: { DocumentDecoder($0) })
 }
 
 extension Units {

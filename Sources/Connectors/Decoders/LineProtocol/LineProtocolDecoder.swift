@@ -73,8 +73,12 @@ struct LineProtocolDecoder: Decoder {
         case "f", "F", "false", "False", "FALSE": return .flag(false)
         default:
             let isInteger = text.hasSuffix("i") || text.hasSuffix("u")
-            if let value = JSONValue.number(isInteger ? String(text.dropLast()) : text).scalar { return value }
-            throw Rejection(.notANumber, "\(excerpt(field.utf8)): \(excerpt(text.utf8)) is not a value")
+            let digits = isInteger ? String(text.dropLast()) : text
+            switch TextNumber(digits) {
+            case .number(let number, nil), .code(let number): return .number(number)
+            case .inexact: return .text(digits)
+            default: throw Rejection(.notANumber, "\(excerpt(field.utf8)): \(excerpt(text.utf8)) is not a value")
+            }
         }
     }
 }

@@ -55,7 +55,8 @@ struct SenMLDecoder: Decoder {
         }
         let time = seconds < Self.firstAbsoluteTime ? nil : Milliseconds(milliseconds)
         let timing: Measurement.Timing = time != nil ? .atDeviceTime : seconds == 0 ? .current : .earlier(-milliseconds)
-        let unit = (fields["u"] ?? fields["bu"])?.string.map { Units.senml[$0] ?? $0 }
+        // `C` and `F` are coulomb and farad in RFC 8428.
+        let unit = (fields["u"] ?? fields["bu"])?.string.flatMap { ["C", "F"].contains($0) ? $0 : Units.announced($0) }
         let other = (fields["vb"] ?? fields["vs"] ?? fields["vd"])?.scalar
 
         for (metric, unit, value) in [(name, unit, sum("v")), (name, nil, other), (name + ".sum", nil, sum("s"))] {
@@ -68,10 +69,4 @@ struct SenMLDecoder: Decoder {
 extension DecoderKind {
     package static let senml = DecoderKind(
         "senml", make: { _ in SenMLDecoder() })
-}
-
-extension Units {
-    /// RFC 8428, section 12.1. `C` and `F` are coulomb and farad there.
-    fileprivate static let senml = table(
-        "°C Cel; % %RH %EL; m² m2; m³ m3; m/s² m/s2; m³/s m3/s; W/m² W/m2; µg/m³ ug/m3")
 }

@@ -10,8 +10,10 @@ import Model
 /// | `ID/status/COMPONENT` | as for `NotifyStatus` |
 /// | `ID/online` | `online` |
 /// | `shellies/ID/relay/0/power` (Gen 1) | `relay.0.power` |
+/// | none, as it is the answer to a poll | as for `NotifyStatus`; `meters.0.power` of Gen 1 |
 struct ShellyDecoder: Decoder {
     private static let skipped: Set<String> = ["id", "ts", "by_minute", "minute_ts"]
+    private static let skippedInStatus: Set<String> = ["counters", "timestamp", "time", "unixtime", "serial"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
     /// From Gen 2 on, a notification has only what has changed. Temperatures are left out, as they may be those of a dead probe.
@@ -21,7 +23,8 @@ struct ShellyDecoder: Decoder {
     /// A switch also has a temperature, which is that of its own circuit. Gen 1 counts its energy from each boot.
     private static let traits = TraitTable(patterns: [
         "*aenergy.total": SeriesTraits(kind: .counter), "*counts.total": SeriesTraits(kind: .counter),
-        "relay.?.energy": SeriesTraits(kind: .counter), "em:*.total_act_power": SeriesTraits(role: .main),
+        "*relay.?.energy": SeriesTraits(kind: .counter), "*meters.?.total*": SeriesTraits(kind: .counter),
+        "em:*.total_act_power": SeriesTraits(role: .main),
         "em:*": SeriesTraits(role: .other), "humidity:*.rh": SeriesTraits(quantity: "humidity", role: .main),
         "temperature:*.tF": SeriesTraits(role: .other), "switch:*.temperature.*": diagnostic,
         "cover:*.temperature.*": diagnostic, "cloud.*": diagnostic, "mqtt.*": diagnostic, "sys.*": diagnostic,
@@ -29,13 +32,18 @@ struct ShellyDecoder: Decoder {
     ])
     private static let diagnostic = SeriesTraits(role: .diagnostic)
 
+    /// `switch:0` if a poll asks for only that component, and otherwise empty.
+    let component: String
+
     func decode(_ message: Message) -> Decoded {
         let levels = TopicFilter.split(message.topic)
         return Decoded { () throws(Rejection) in
             var decoded = Decoded()
-            decoded.sentOnChange = Self.sentOnChange
+            decoded.sentOnChange = message.topic.isEmpty ? nil : Self.sentOnChange
             decoded.traits = Self.traits
-            if levels.suffix(2) == ["events", "rpc"] {
+            if message.topic.isEmpty {
+                try status(JSONValue(payload: message.payload), &decoded)
+            } else if levels.suffix(2) == ["events", "rpc"] {
                 try notification(JSONValue(payload: message.payload), &decoded)
             } else if levels.count > 2, levels[levels.count - 2] == "status" {
                 try decoded.add(
@@ -48,6 +56,25 @@ struct ShellyDecoder: Decoder {
             }
             return decoded
         }
+    }
+
+    /// The answer to `/rpc/Shelly.GetStatus`, to `/rpc/Switch.GetStatus?id=0` and the like, or to `/status` of Gen 1.
+    private func status(_ json: JSONValue, _ decoded: inout Decoded) throws(Rejection) {
+        if let reason = (json["error"] ?? json)["message"]?.string, (json["error"] ?? json)["code"] != nil {
+            throw Rejection(.readFailed, "the Shelly answers \(excerpt(reason.utf8)): check `url`")
+        }
+        let isFirstGeneration = json["wifi_sta"] != nil
+        try decoded.add(
+            json["result"] ?? json, as: component, skipping: Self.skipped.union(Self.skippedInStatus),
+            units: isFirstGeneration ? Units.shellyGen1Status : Units.shelly)
+        Self.rejectMarkers(in: &decoded)
+    }
+
+    /// Gen 1 gives 999 for a probe that has failed.
+    private static func rejectMarkers(in decoded: inout Decoded) {
+        let isMarker = { (found: Measurement) in found.value == .number(999) && ["°C", "°F"].contains(found.unit) }
+        decoded.rejections += decoded.measurements.filter(isMarker).map(Rejection.marker)
+        decoded.measurements.removeAll(where: isMarker)
     }
 
     private func notification(_ json: JSONValue, _ decoded: inout Decoded) throws(Rejection) {
@@ -75,23 +102,23 @@ struct ShellyDecoder: Decoder {
         let name = path.joined(separator: ".")
         if payload.first == UInt8(ascii: "{") || payload.first == UInt8(ascii: "[") {
             try decoded.add(JSONValue(payload: payload), as: name, units: Units.shelly)
-            let isMarker = { (found: Measurement) in found.value == .number(999) && ["°C", "°F"].contains(found.unit) }
-            decoded.rejections += decoded.measurements.filter(isMarker).map(Rejection.marker)
-            return decoded.measurements.removeAll(where: isMarker)
+            return Self.rejectMarkers(in: &decoded)
         }
         guard var measurement = try PlainValue.optional(payload, metric: name) else {
             return decoded.addAbsent(name)
         }
         let quantity = path.last { Int($0) == nil } ?? ""
+        // A custom prefix with slashes comes before the component.
+        let component = path.dropLast().last ?? ""
         let hasMarker = quantity.contains("temperature") || quantity.contains("humidity")
         switch measurement.value {
         case .number(999) where hasMarker, .number(-1) where quantity == "battery" || quantity == "lux":
             throw .marker(measurement)
-        case .number where name != "sensor.temperature":
+        case .number where path.suffix(2) != ["sensor", "temperature"]:
             measurement.unit = Units.shellyGen1[String(quantity)]
         // A roller is `open`, `close` or `stop`, a door `open` or `close`, and an overloaded relay is off.
-        case .flag where path.first == "roller": measurement.value = try PlainValue.text(PlainValue.trimmed(payload))
-        case .text("close") where path.first != "roller", .text("overpower") where path.first == "relay":
+        case .flag where component == "roller": measurement.value = try PlainValue.text(PlainValue.trimmed(payload))
+        case .text("close") where component != "roller", .text("overpower") where component == "relay":
             measurement.value = .flag(false)
         default: break
         }
@@ -102,7 +129,7 @@ struct ShellyDecoder: Decoder {
 extension DecoderKind {
     package static let shelly = DecoderKind(
         "shelly", topicUse: .metrics, topics: { _ in ["{device}/events/rpc", "shellies/{device}/+/#"] },
-        make: { _ in ShellyDecoder() })
+        make: { ShellyDecoder(component: $0.metric ?? "") })
 }
 
 extension Units {
@@ -111,6 +138,14 @@ extension Units {
         """
         W power; var reactive_power; V voltage adc; A current; Wmin energy returned_energy; Wh total total_returned; \
         °C temperature ext_temperature; °F temperature_f ext_temperature_f; % humidity ext_humidity battery pos; lx lux
+        """)
+
+    /// A `meter` counts in watt-minutes, and an `emeter` in watt-hours.
+    fileprivate static let shellyGen1Status = table(
+        """
+        W power; var reactive; V voltage; A current; °C tC; °F tF; % hum hum.value bat.value current_pos; lx lux.value; \
+        dBm rssi; s uptime; Wmin meters.0.total meters.1.total meters.2.total meters.3.total; \
+        Wh emeters.0.total emeters.1.total emeters.2.total total_returned
         """)
 
     /// By the end of the path, without the phase.

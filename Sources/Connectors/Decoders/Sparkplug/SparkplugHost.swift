@@ -54,8 +54,9 @@ package struct SparkplugHost: Sendable {
         var node = nodes.removeValue(forKey: topic.node) ?? Node()
         defer { nodes[topic.node] = node }
         if topic.isNode, topic.kind == .death {
-            // The will of an earlier connection may come after the birth of the next.
-            let isLate = node.session != nil && node.session != payload[SparkplugPayload.session]
+            // The will of an earlier connection may come after the birth of the next. Some nodes number only their births.
+            let session = payload[SparkplugPayload.session]
+            let isLate = node.session != nil && session != nil && node.session != session
             if isLate { return (Decoded(), nil) }
             var levels = TopicFilter.split(message.topic)
             levels[2] = "DDEATH"

@@ -75,6 +75,7 @@ package struct TasmotaDecoder: Decoder {
         }
         var decoded = Decoded(leaves, time: time, units: settings.units, unit: units.unit)
         decoded.traits = Self.traits
+        decoded.hasEndpoints = decoded.measurements.contains { $0.metric.utf8.suffix(8).elementsEqual("Endpoint".utf8) }
         return decoded
     }
 }
@@ -88,7 +89,7 @@ private struct PayloadUnits {
     mutating func apply(_ remark: LeafCollector.Metadata) {
         guard case .text(let unit) = remark.value, (1...Limits.unitBytes).contains(unit.utf8.count) else { return }
         if remark.path.suffix(8).elementsEqual("TempUnit".utf8) {
-            temperature = unit == "C" || unit == "F" ? "°" + unit : unit
+            temperature = Units.announced(unit)
         } else if remark.path.suffix(9).elementsEqual("SpeedUnit".utf8) {
             speed = unit
         } else {

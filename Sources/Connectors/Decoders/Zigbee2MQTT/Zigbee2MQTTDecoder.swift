@@ -62,15 +62,12 @@ package struct Zigbee2MQTTDecoder: Decoder {
         guard settings.paths.isEmpty || settings.paths.contains(where: { $0.path == metric }) else { return Decoded() }
         let setting = settings.paths.first { $0.path == metric }
         let name = setting?.metric ?? metric
-        var value = try PlainValue.text(text)
-        var unit: String?
-        if !IdentifyingName.matches(path), let read = try? PlainValue.read(text) { (value, unit) = read }
-        let leaf = LeafCollector.Found(path: path, metric: name, unit: setting?.unit ?? unit, value: value)
-        return Decoded(measurements: [
-            Measurement(
-                metric: name, unit: settings.units[name] ?? leaf.unit ?? Self.unit(for: leaf), value: value,
-                spelling: String(decoding: text, as: UTF8.self))
-        ])
+        var found =
+            IdentifyingName.matches(path)
+            ? Measurement(metric: name, value: try PlainValue.text(text)) : try PlainValue.guess(text, metric: name)
+        let leaf = LeafCollector.Found(path: path, metric: name, unit: setting?.unit ?? found.unit, value: found.value)
+        found.unit = settings.units[name] ?? leaf.unit ?? Self.unit(for: leaf)
+        return Decoded(measurements: [found])
     }
 
     private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {

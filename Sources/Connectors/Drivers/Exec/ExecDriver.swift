@@ -10,14 +10,17 @@ struct ExecDriver: LocalDriver {
 
     func run(_ port: any LocalPort) async throws {
         guard let interval = settings.interval else {
+            // Another gateway takes a shared device from one whose program does not run.
+            defer { if !Task.isCancelled { port.reached(false) } }
             try await runOnce(port)
             throw DriverFailure("\(settings.command[0]) has ended: set `interval` for a program that prints and exits")
         }
         try await port.every(interval) {
             do {
-                if try await runOnce(port) == 0 { await port.readFailed("\(settings.command[0]) has printed nothing") }
+                if try await runOnce(port) == 0 { throw DriverFailure("\(settings.command[0]) has printed nothing") }
             } catch {
                 try Task.checkCancellation()
+                port.reached(false)
                 await port.readFailed("\(error)")
             }
         }
@@ -39,7 +42,8 @@ struct ExecDriver: LocalDriver {
         }
         func deliver(_ messages: [[UInt8]]) async {
             for message in messages where message.contains(where: { $0 > 0x20 }) {
-                await port.deliver(message, settings.format)
+                let rejection = await port.deliver(Message(topic: "", payload: message), settings.format)
+                port.reached(rejection?.reason != .readFailed || rejection?.failedMetric != nil)
                 count += 1
                 if settings.interval == nil { waited = .zero }
             }
@@ -78,5 +82,5 @@ struct ExecDriver: LocalDriver {
 }
 
 extension DecoderKind {
-    var readsJSON: Bool { [.json, .senml, .rtl433, .chirpstack, .ttn].contains(self) }
+    var readsJSON: Bool { [.json, .senml, .rtl433, .chirpstack, .ttn, .points, .wmbusmeters].contains(self) }
 }

@@ -21,6 +21,7 @@ struct ExecSettings: DriverConnector {
     var devices: [String]
     /// See ``ServicePath/hint``.
     var failureHint: String
+    private var isShared: Bool
 
     init?(_ table: TableReader) {
         command =
@@ -45,6 +46,9 @@ struct ExecSettings: DriverConnector {
         table.show("timeout", timeout.map { TOMLText.quoted(TOMLText.exact($0)) })
         self.timeout = timeout
         devices = table.optional("devices", .list(of: .deviceFile), "What the sandbox must let the program open.") ?? []
+        isShared = table.value(
+            "shared", .flag, default: false,
+            "In a site, only one of the gateways that have a shared device with this `id` runs the program.")
         table.requireNaming(format)
         if command.isEmpty { return nil }
     }
@@ -63,6 +67,8 @@ struct ExecSettings: DriverConnector {
     }
 
     var input: DeviceInput { .local(ExecDriver(settings: self)) }
+
+    var reach: DeviceReach { isShared ? .program : .board }
 
     var sandbox: SandboxNeeds {
         // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.

@@ -8,14 +8,10 @@ import Posix
 struct FileDriver: LocalDriver {
     let settings: FileSettings
 
-    /// What a DS18B20 reports after a loss of power, in °C.
-    private static let powerOnValue = 85.0
-
     func run(_ port: any LocalPort) async throws {
         let level = settings.path.split(separator: "/").firstIndex(of: "{device}")
         let pattern = settings.path.split(separator: "{device}", omittingEmptySubsequences: false).joined(
             separator: "*")
-        var temperatures: [String: Double] = [:]
         // The device of each file that has matched.
         var known: [String: String?] = [:]
         try await port.every(settings.interval) {
@@ -24,7 +20,6 @@ struct FileDriver: LocalDriver {
                 let count = paths.isEmpty ? "no file matches" : "more than \(Limits.readingsPerMessage) files match"
                 return await port.readFailed("\(count) \(pattern)\(paths.isEmpty ? settings.failureHint : "")")
             }
-            temperatures = temperatures.filter { paths.contains($0.key) }
             if known.count > 2 * Limits.readingsPerMessage { known = [:] }
             for path in paths { known.updateValue(level.map { Self.deviceName(of: path, at: $0) }, forKey: path) }
             for (name, all) in Dictionary(grouping: known.keys.sorted(), by: { known[$0] ?? nil }) {
@@ -38,7 +33,7 @@ struct FileDriver: LocalDriver {
                     let present = group.filter(paths.contains)
                     decoded.add { () throws(Rejection) in
                         let path = try Self.only(of: group, present: present)
-                        return try read(path, last: &temperatures[path], raw: &raw)
+                        return try read(path, raw: &raw)
                     }
                 }
                 await port.deliver(decoded, raw: raw, from: name)
@@ -66,7 +61,7 @@ struct FileDriver: LocalDriver {
         return path
     }
 
-    private func read(_ path: String, last: inout Double?, raw: inout [UInt8]) throws(Rejection) -> Measurement {
+    private func read(_ path: String, raw: inout [UInt8]) throws(Rejection) -> Measurement {
         let file = Self.file(at: path)
         let folder = "/" + path.split(separator: "/").dropLast().joined(separator: "/")
         let content: [UInt8]
@@ -81,13 +76,6 @@ struct FileDriver: LocalDriver {
             }
         } catch {
             throw Rejection(error.reason, "\(path): \(error.detail)")
-        }
-        if file.isOneWire, let value = measurement.value.asNumber {
-            // A boiler does reach this temperature, but not in one step.
-            guard value != Self.powerOnValue || last.map({ abs($0 - value) < 5 }) == true else {
-                throw Rejection(.readFailed, "\(path): 85 °C is the sensor's value after a reset: check its power")
-            }
-            last = value
         }
         measurement.metric = settings.metric ?? measurement.metric
         measurement.unit = settings.unit ?? measurement.unit

@@ -78,10 +78,9 @@ package struct SensorFile {
             number = (number + (try attribute("_offset") ?? 0)).scaled(by: scale)
         }
         number = number.scaled(by: factor(for: number, sibling: sibling))
-        guard !isOneWire || (mayBeThermocouple ? -270...1800 : -55...125).contains(number) else {
-            throw Rejection(.readFailed, "\(number) °C is beyond the sensor's range: check its power and wiring")
-        }
-        return Measurement(metric: metric, unit: unit ?? read.unit, value: .number(number))
+        var measurement = Measurement(metric: metric, unit: unit ?? read.unit, value: .number(number))
+        if isOneWire { measurement.sensor = mayBeThermocouple ? .oneWireThermocouple : .ds18b20 }
+        return measurement
     }
 
     /// The kernel's driver of the BME680 gives percent in place of thousandths, and before Linux 6.10 hPa in place of kPa.

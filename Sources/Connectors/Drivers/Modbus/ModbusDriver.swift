@@ -37,5 +37,7 @@ struct ModbusDriver: LocalDriver {
 }
 
 extension ModbusProfile {
-    package var reader: ModbusReader { ModbusReader(registers, limits: limits, isSunSpec: isSunSpec) }
+    package var reader: ModbusReader {
+        ModbusReader(registers, limits: limits, isSunSpec: isSunSpec, base: sunSpecBase)
+    }
 }

@@ -10,6 +10,8 @@ package struct ModbusProfile: Hashable, Sendable {
     package var registers: [ModbusRegister] = []
     /// `true` if the device describes further registers itself.
     var isSunSpec = false
+    /// `nil` for the usual ones.
+    var sunSpecBase: Int?
 }
 
 extension ModbusProfile {

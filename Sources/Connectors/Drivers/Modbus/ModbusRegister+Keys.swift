@@ -80,7 +80,8 @@ extension ModbusRegister {
             table.optional(
                 "bit", .integer(0...(table.has("bit") ? bits : 64) - 1), "Reads one bit as a flag. 0 is the lowest.")
         }
-        table.when(layout != .string && !table.has("bit"), "with numbers") {
+        table.when(layout.range != nil && !table.has("bit"), "with whole numbers, without `bit`") { readField(table) }
+        table.when(layout != .string && !table.has("bit") && !table.has("names"), "with numbers") {
             scale = table.value("scale", .number, default: 1, "The factor for the value.")
             scaleAddress = table.optional(
                 "scale_address", .integer(0...65_535),
@@ -92,10 +93,70 @@ extension ModbusRegister {
             traits.role = table.optional("role", .choice, unset: "by name", "As in `rules`.")
             return ()
         }
+        if ["°C", "°F"].contains(unit), layout == .u16, !table.has("type"), self.bits == nil, !table.has("missing") {
+            table.note(
+                "unit",
+                "is that of a temperature, but without `type` the register has no sign, so a frost cannot be read",
+                suggestion: #"write type = "i16", or type = "u16" if the device's manual says so"#)
+        }
         missing = table.when(layout != .string, "with numbers and bits") {
             table.optional(
                 "missing", markers, unset: "the lowest of a signed type, the highest of u32 and u64, and NaN",
                 "The raw values that mean that there is no value.")
+        }
+    }
+
+    private mutating func readField(_ table: TableReader) {
+        let byte = table.optional(
+            "byte", ValueType<Byte>.choice, "Reads only that byte of the number's lowest 16 bits.")
+        bits =
+            table.optional("bits", bitRange, "Reads the number in these bits, such as `[4, 7]`. 0 is the lowest.")
+            ?? byte.map { $0 == .high ? 8...15 : 0...7 }
+        if table.has("bits") { table.reject("byte", because: "cannot be used with `bits`") }
+        names =
+            table.optional(
+                "names", Self.codeNames,
+                "Texts for codes, such as `{ 0 = \"off\", 1 = \"heating\" }`. Another code is stored as `code 7`.")
+            ?? [:]
+    }
+
+    private enum Byte: String, CaseIterable {
+        case high, low
+    }
+
+    private var bitRange: ValueType<ClosedRange<Int>> {
+        let last = Int64(16 * layout.words - 1)
+        return ValueType(ValueForm("array of the lowest and the highest bit", .array(.integer(0...63)))) { item in
+            guard case .array(let items) = item.value, items.count == 2 else {
+                throw InvalidValue("must have the lowest and the highest bit", suggestion: "for example [4, 7]")
+            }
+            // Manuals often name the highest bit first.
+            let ends = try items.map { try Read.integer($0, in: 0...last) }.sorted()
+            return ends[0]...ends[1]
+        }
+    }
+
+    private static var codeNames: ValueType<[Int128: String]> {
+        ValueType(ValueForm("table of texts", .table(.text))) { item in
+            guard case .table(let table) = item.value, (1...Bounds.metrics).contains(table.entries.count) else {
+                throw InvalidValue(
+                    "must be a table of 1 to \(Bounds.metrics) texts", suggestion: #"{ 0 = "off", 1 = "heating" }"#)
+            }
+            var names: [Int128: String] = [:]
+            for entry in table.entries {
+                guard
+                    let code = entry.key.hasPrefix("0x") ? Int128(entry.key.dropFirst(2), radix: 16) : Int128(entry.key)
+                else {
+                    throw InvalidValue(
+                        "has \(quoted(entry.key)), which is no code", suggestion: #"write it first: 0 = "off""#)
+                }
+                let name = try Read.text(entry.item)
+                try Names.checkMetric(name)
+                guard names.updateValue(name, forKey: code) == nil else {
+                    throw InvalidValue("has the code \(code) twice")
+                }
+            }
+            return names
         }
     }
 
@@ -112,8 +173,9 @@ extension ModbusRegister {
         guard isWritable else { return }
         let (lowest, highest) = (limits?.0 ?? -.greatestFiniteMagnitude, limits?.1 ?? .greatestFiniteMagnitude)
         guard lowest <= highest else { return table.fault("min", "must not be above `max`") }
-        if layout == .string || bit != nil || scaleAddress != nil || scale == 0 {
-            table.fault("writable", "needs a number without `bit` and `scale_address`, or a coil")
+        if layout == .string || bit != nil || bits != nil || !names.isEmpty || scaleAddress != nil || scale == 0 {
+            table.fault(
+                "writable", "needs a number without `bit`, `bits`, `byte`, `names` and `scale_address`, or a coil")
         }
         if !Names.isName(metric, of: "-_.", limit: 64) || ["on", "off", "override"].contains(metric) {
             table.fault(
@@ -172,5 +234,9 @@ extension ModbusRegister {
         u16 uint16 U16 UINT16 word; u32 uint32 U32 UINT32 dword; u64 uint64 U64 UINT64; f32 float float32 FLOAT32 real; \
         f64 double float64 FLOAT64; string str text ascii
         """
-    ).mapValues { "did you mean \"\($0)\"?" }
+    ).mapValues { "did you mean \"\($0)\"?" }.merging(
+        Units.table("u16 u8 uint8 byte; i16 i8 s8 int8").mapValues {
+            "write type = \"\($0)\", and byte = \"high\" or \"low\""
+        }
+    ) { $1 }
 }

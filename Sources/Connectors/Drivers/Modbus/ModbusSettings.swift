@@ -39,6 +39,11 @@ package struct ModbusSettings: DriverConnector {
         let template = ModbusTemplate(table)
         templatePath = template?.path
         profile = ModbusProfile(table, template: template?.profile, needsRegisters: !table.has("template"))
+        profile.sunSpecBase = table.when(table.peek("template") == "sunspec", "with template sunspec") {
+            table.optional(
+                "base_address", .integer(0...65_530), unset: "40000, 0 and 50000 are tried",
+                "The address of the marker `SunS`, counted from 0.")
+        }
         if framing == .rtu, !(1...247).contains(profile.unit.id) {
             table.fault("unit_id", "must be a whole number from 1 to 247 for RTU, not \(profile.unit.id)")
         }

@@ -15,11 +15,16 @@ struct URLDriver: LocalDriver {
         try await withThrowingTaskGroup(of: Void.self) { group in
             // A request may take longer than a heartbeat.
             group.addTask { try await port.every(.seconds(10)) {} }
+            var request = settings.request
             try await port.every(settings.interval) {
                 var call = HTTPCall("GET", url: settings.request.url)
                 // One byte beyond the limit shows that the payload is too long.
                 call.answerBytes = Limits.payloadBytes + 1
-                let answer = await HTTPSink.perform(call, with: settings.request, by: Self.transport)
+                var answer = await HTTPSink.perform(call, with: request, by: Self.transport)
+                if answer.asksForDigest, !request.usesDigest, request.username != nil {
+                    request.usesDigest = true
+                    answer = await HTTPSink.perform(call, with: request, by: Self.transport)
+                }
                 try Task.checkCancellation()
                 port.reached(answer.status != 0)
                 if let fault = Self.fault(of: answer) {
@@ -50,8 +55,8 @@ struct URLDriver: LocalDriver {
             return Rejection(
                 .readFailed, "status \(answer.status); redirects are not followed, so set `url` to the new place")
         case (401, _), (403, _):
-            return Rejection(
-                .readFailed, "status \(answer.status); check the login, which can be a token or basic, but not digest")
+            let keys = answer.asksForDigest ? "username and password_file" : "token_file, or username and password_file"
+            return Rejection(.readFailed, "status \(answer.status); check the login: \(keys)")
         default: return Rejection(.readFailed, "status \(answer.status); check `url`")
         }
     }

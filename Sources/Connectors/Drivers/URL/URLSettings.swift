@@ -1,4 +1,5 @@
 import ConnectorKit
+import Decoders
 import Devices
 import HTTPClient
 import Model
@@ -20,14 +21,32 @@ struct URLSettings: DriverConnector {
     init?(_ table: TableReader) {
         let request = HTTPSinkConfiguration(
             table, example: "http://10.0.0.9/status", mayCompress: false, mayConfirm: false)
-        format = table.payloadFormat()
+        let usesDigest = table.when(table.has("username"), "with `username`") {
+            table.value(
+                "digest", .flag, default: false,
+                "Uses only digest authentication, so that the password is never sent. Otherwise that is tried if the basic login is refused."
+            )
+        }
+        format = table.payloadFormat(isPolled: true)
         table.requireNaming(format)
         interval = table.interval()
         isShared = table.isShared()
         guard let request else { return nil }
         self.request = request
+        self.request.usesDigest = usesDigest ?? false
+        if format.decoder == .shelly { format.decoding.metric = Self.component(in: request.url) }
         // A device that trickles would delay the next reading.
         self.request.timeout = .total(request.timeout.patience)
+    }
+
+    /// `switch:0` for `/rpc/Switch.GetStatus?id=0` of a Shelly; `nil` if the URL asks for the whole device.
+    private static func component(in url: String) -> String? {
+        let parts = url.lowercased().split(separator: "?", maxSplits: 1)
+        guard let method = parts[0].split(separator: "/").last, method.hasSuffix(".getstatus"),
+            method != "shelly.getstatus"
+        else { return nil }
+        let id = parts.dropFirst().first?.split(separator: "&").first { $0.hasPrefix("id=") }?.dropFirst(3)
+        return method.prefix { $0 != "." } + (id.map { ":" + $0 } ?? "")
     }
 
     /// The rest of the URL may have a key, and so is never part of a message.

@@ -16,6 +16,13 @@ package struct NewestValue: Sendable {
 }
 
 extension GatewayCore {
+    /// The newest reading of each series of a device, the oldest first.
+    package func newestReadings(of device: DeviceID, includingCopies: Bool) -> [Reading] {
+        let tables = includingCopies ? [latest, copiedLatest] : [latest]
+        return tables.flatMap(\.allEntries).map(\.stored.reading).filter { $0.series.device == device }
+            .sorted { ring.clock.time(of: $0.stamp).time < ring.clock.time(of: $1.stamp).time }
+    }
+
     /// The table behind `latest`, the page and the retained topics. A series of the site comes once, whichever gateways have
     /// stored it. Those come first, and then the series of each gateway.
     ///

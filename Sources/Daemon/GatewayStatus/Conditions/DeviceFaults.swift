@@ -12,6 +12,8 @@ package struct DeviceFaults: Sendable {
     package var stale: [DeviceID] = []
     /// Devices in which several senders share a series.
     package var mixed: [(device: DeviceID, notice: DeviceNotice)] = []
+    /// Devices with a path that may mean two elements of a list.
+    package var ambiguous: [(device: DeviceID, notice: DeviceNotice)] = []
     package var lastRejections: [DeviceID: Rejection] = [:]
     /// Announcements that give no device or not all of its values, by their topics.
     package var announcements: [(topic: String, fault: Rejection)] = []
@@ -23,7 +25,11 @@ package struct DeviceFaults: Sendable {
 
     package mutating func add(_ device: DeviceID, _ health: DeviceHealth) {
         if health.isStale { stale.append(device) }
-        if let notice = health.mixing { mixed.append((device, notice)) }
+        switch health.mixing {
+        case nil: break
+        case let notice? where notice.isAboutPath: ambiguous.append((device, notice))
+        case let notice?: mixed.append((device, notice))
+        }
         guard let fault = health.lastRejection else {
             if !health.hasDecoded, health.emptyMessages >= Self.emptyLimit { empty.append(device) }
             return
@@ -58,6 +64,10 @@ package struct DeviceFaults: Sendable {
             + mixed.conditions(.sendersMixed, others: { "several senders share the series of \($0) more devices" }) {
                 device, notice in
                 Condition(.sendersMixed, device.rawValue, "device \(device): \(notice)")
+            }
+            + ambiguous.conditions(.pathAmbiguous, others: { "\($0) more devices have an ambiguous path" }) {
+                device, notice in
+                Condition(.pathAmbiguous, device.rawValue, "device \(device): \(notice)")
             }
             + announcements.conditions(.entityUnreadable, others: { "\($0) more announcements cannot be read" }) {
                 topic, fault in

@@ -34,7 +34,7 @@ package struct Batch {
 
     private struct Element {
         let json: JSONValue
-        let name: (text: String, rank: Int)?
+        let name: ElementName?
         let time: (key: String, value: Milliseconds)?
         /// What else may tell elements apart, by key.
         let labels: [String: String]
@@ -49,11 +49,8 @@ package struct Batch {
     ]
     /// In these, a whole number in `id` counts the records.
     private static let journalKeys: Set<String> = ["history", "records", "datalog", "log"]
-    /// Members that say whose values a record has.
-    private static let senderKeys = words(
-        "sensor channel ch device node mac serial sn probe location room zone phase port pin")
     /// Members that may tell elements apart.
-    private static let labelKeys = senderKeys.union(
+    private static let labelKeys = ElementName.senderKeys.union(
         words(
             "type kind key tag tagname metric variable address addr index idx no nr unit label source topic path antenna"
         ))
@@ -98,7 +95,7 @@ package struct Batch {
         let isJournal =
             Self.journalKeys.contains(path.last?.lowercased() ?? "")
             && elements.allSatisfy { $0.json["id"]?.integer != nil && $0.time != nil }
-            && Set(elements.map(\.name?.text)).count == elements.count
+            && Set(elements.map(\.name?.value)).count == elements.count
             && Set(elements.map(\.time?.value)).count == elements.count
         guard
             let found = elements.allSatisfy({ $0.name != nil }) && !isJournal
@@ -111,12 +108,7 @@ package struct Batch {
     }
 
     private func element(_ json: JSONValue, isHistory: Bool) -> Element {
-        let names = json.members.compactMap { member -> (text: String, rank: Int)? in
-            guard let rank = ElementName.rank(Array(member.name.utf8)[...]), member.value.scalar != nil else {
-                return nil
-            }
-            return (member.value.plain, rank)
-        }
+        let name = ElementName(of: json)
         let times = json.members.compactMap { member -> (key: String, value: Milliseconds)? in
             guard Self.timeKeys.contains(member.name.lowercased()), let value = member.value.scalar,
                 let time = DeviceTime.read(value, zone: zone),
@@ -130,16 +122,17 @@ package struct Batch {
             json.members.filter { Self.labelKeys.contains($0.name.lowercased()) }
             + (json["tags"]?.members ?? []).prefix(32)
         return Element(
-            json: json, name: names.min { $0.rank < $1.rank }, time: times.first,
+            json: json, name: name?.isInSeriesNames == true ? name : nil, time: times.first,
             labels: Dictionary(labels.map { ($0.name, $0.value.plain) }) { first, _ in first })
     }
 
     /// For each element, the values of the labels in which the elements of its name differ.
     private static func qualifiers(of elements: [Element]) -> [[String]] {
-        let keys = Dictionary(grouping: elements, by: \.name?.text).mapValues(varyingLabels)
+        let keys = Dictionary(grouping: elements, by: \.name?.value).mapValues(varyingLabels)
         return elements.map { element in
-            element.labels.filter { keys[element.name?.text]?.contains($0.key) == true }.sorted { $0.key < $1.key }.map(
-                \.value)
+            element.labels.filter { keys[element.name?.value]?.contains($0.key) == true }.sorted { $0.key < $1.key }
+                .map(
+                    \.value)
         }
     }
 
@@ -152,10 +145,10 @@ package struct Batch {
     /// Elements with different names need no help.
     private func named(_ elements: [Element], at path: [String]) -> [Record]? {
         let names = zip(elements, Self.qualifiers(of: elements)).map {
-            (path + [$0.name?.text ?? ""] + $1).joined(separator: ".")
+            (path + [$0.name?.value ?? ""] + $1).joined(separator: ".")
         }
         var records = zip(names, elements).map { Record(name: $0, json: $1.json, time: $1.time?.value) }
-        guard Set(elements.map(\.name?.text)).count < elements.count else { return nil }
+        guard Set(elements.map(\.name?.value)).count < elements.count else { return nil }
         guard Set(names).count < names.count else { return records }
         if elements.allSatisfy({ $0.time != nil }) {
             guard Set(zip(names, elements).map { "\($1.time?.value.rawValue ?? 0) \($0)" }).count == names.count else {
@@ -165,7 +158,9 @@ package struct Batch {
             return records
         }
         // Two probes may have one name, but not one id. The values keep their order, a millisecond apart.
-        guard elements.allSatisfy({ $0.name?.rank == 0 && $0.json["v"] ?? $0.json["value"] != nil }) else { return nil }
+        guard elements.allSatisfy({ $0.name?.rank == .id && $0.json["v"] ?? $0.json["value"] != nil }) else {
+            return nil
+        }
         var later: [String: Int64] = [:]
         for index in records.indices.reversed() {
             if let count = later[names[index]] { records[index].timing = .earlier(count) }
@@ -203,7 +198,8 @@ package struct Batch {
     /// The parts of a record's name. As far as possible they do not depend on the other records of its message.
     private static func owner(of element: Element, varying: Set<String>) -> [String] {
         var labels = element.labels.filter {
-            senderKeys.contains($0.key.lowercased()) || varying.contains($0.key) || element.json["tags"]?[$0.key] != nil
+            ElementName.senderKeys.contains($0.key.lowercased()) || varying.contains($0.key)
+                || element.json["tags"]?[$0.key] != nil
         }
         // A member `value` does not say what it measures, so a text beside it does.
         if ["v", "value", "val"].contains(where: { element.json[$0] != nil }) {
@@ -220,7 +216,7 @@ package struct Batch {
             guard let text = member.value.string, !stateKeys.contains(member.name.lowercased()),
                 !timeKeys.contains(member.name.lowercased())
             else { return false }
-            return TextNumber(text.utf8) == .none
+            return if case .number = TextNumber(text) { false } else { TextNumber(text) != .ambiguous }
         }
     }
 

@@ -1,16 +1,57 @@
 import Model
 
-/// The name of an object in an array: the short text or whole number of its member `id`, `name`, `value_type`, or
-/// one that ends in `Id`, `ID` or `_id`, such as `gatewayId`. Sensors on a bus, or stations that received a message, may change their
-/// position in an array, but not their names.
-enum ElementName {
+/// The member that tells an object from the others of its list. Sensors on a bus, or stations that received a message, may change
+/// their position in a list, but not this member.
+package struct ElementName: Hashable, Sendable {
+    /// The kinds of such members, the best first.
+    enum Rank: Comparable {
+        case id, name
+        /// Such as `gatewayId` or `sensor_id`.
+        case otherID
+        case valueType
+        /// One of ``senderKeys``.
+        case sender
+    }
+
+    let key: String
+    /// A short text or a whole number.
+    let value: String
+    let rank: Rank
+
+    /// Members that say whose values an element has.
+    static let senderKeys = Set(
+        "sensor channel ch device node mac serial sn probe location room zone phase port pin".split(separator: " ").map(
+            String.init))
+
+    /// `true` if the decoder `json` puts the value into the names of series, in place of the position.
+    var isInSeriesNames: Bool { rank != .sender }
+
+    /// As a part of a path: `channel=2`.
+    var selector: String { key + "=" + value }
+
+    init?(key: String, value: String) {
+        guard let rank = Self.rank(ArraySlice(key.utf8)), (1...Self.lengthLimit).contains(value.utf8.count) else {
+            return nil
+        }
+        self.key = key
+        self.value = value
+        self.rank = rank
+    }
+
+    init?(of element: JSONValue) {
+        let names = element.members.compactMap {
+            $0.value.scalar == nil ? nil : Self(key: $0.name, value: $0.value.plain)
+        }
+        guard let best = names.min(by: { $0.rank < $1.rank }) else { return nil }
+        self = best
+    }
+
     /// Longer values are not names.
     private static let lengthLimit = 64
 
-    /// Searches the direct members of the object that begins at `start`: first choice is `id`, then `name`, then the
-    /// others. Accepts any bytes, as the scanner reports malformed JSON.
-    static func find(in bytes: [UInt8], at start: Int) -> ArraySlice<UInt8>? {
-        var best: (rank: Int, name: ArraySlice<UInt8>)?
+    /// Searches the direct members of the object that begins at `start`. Accepts any bytes, as the scanner reports malformed JSON.
+    static func find(in bytes: [UInt8], at start: Int) -> ElementName? {
+        var best: ElementName?
         var position = start + 1
         var depth = 1
         /// The last text, if it can be a key.
@@ -23,8 +64,10 @@ enum ElementName {
                 continue
             case UInt8(ascii: ":") where depth == 1:
                 position += 1
-                if let rank = key.flatMap(rank), rank < best?.rank ?? .max, let name = value(in: bytes, at: position) {
-                    best = (rank, name)
+                if let key, let rank = rank(key), best.map({ rank < $0.rank }) != false,
+                    let name = value(in: bytes, at: position)
+                {
+                    best = Self(key: String(decoding: key, as: UTF8.self), value: String(decoding: name, as: UTF8.self))
                 }
                 continue
             case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
@@ -33,19 +76,18 @@ enum ElementName {
             }
             position += 1
         }
-        return best?.name
+        return best
     }
 
-    static func rank(_ key: ArraySlice<UInt8>) -> Int? {
-        func isKey(_ word: StaticString) -> Bool {
-            key.count == word.utf8CodeUnitCount && zip(key, 0...).allSatisfy { $0 | 0x20 == word.utf8Start[$1] }
+    private static func rank(_ key: ArraySlice<UInt8>) -> Rank? {
+        let lowered = key.count <= 8 ? String(decoding: key, as: UTF8.self).lowercased() : ""
+        if lowered == "id" { return .id }
+        if lowered == "name" { return .name }
+        if key.elementsEqual("value_type".utf8) { return .valueType }
+        if ["Id", "ID", "_id"].contains(where: { key.suffix($0.utf8.count).elementsEqual($0.utf8) }) {
+            return .otherID
         }
-        if isKey("id") { return 0 }
-        if isKey("name") { return 1 }
-        if key.elementsEqual("value_type".utf8) { return 3 }
-        let end = key.suffix(2)
-        return end.elementsEqual("Id".utf8) || end.elementsEqual("ID".utf8) || key.suffix(3).elementsEqual("_id".utf8)
-            ? 2 : nil
+        return senderKeys.contains(lowered) ? .sender : nil
     }
 
     /// Returns the bytes between the quotes, and moves `position` behind the closing quote.
@@ -78,4 +120,12 @@ enum ElementName {
         else { return nil }
         return digits
     }
+}
+
+/// An element of a list that has a name of its own, but whose series are named by its position.
+package struct ListElement: Hashable, Sendable {
+    /// The beginning of the metrics of the list's elements: `probes.`
+    var list: String
+    let position: Int
+    let name: ElementName
 }

@@ -22,7 +22,7 @@ struct JSONScanner {
         let firstKey: Int
         var count = 0
         /// Names that elements of this array already use.
-        var names: Set<ArraySlice<UInt8>> = []
+        var names: Set<String> = []
     }
 
     /// The bytes of a string, either in the document or in `unescaped`.
@@ -96,12 +96,12 @@ struct JSONScanner {
     private mutating func member(of frame: Frame, _ visitor: inout some JSONVisitor) throws(Rejection) {
         frames[frames.count - 1].count += 1
         if frame.isArray {
-            if elementNames == .own, position < bytes.count, bytes[position] == UInt8(ascii: "{"),
-                let name = ElementName.find(in: bytes, at: position),
-                frames[frames.count - 1].names.insert(name).inserted
-            {
-                extendPath(with: name)
+            let isObject = position < bytes.count && bytes[position] == UInt8(ascii: "{")
+            let name = isObject && elementNames == .own ? ElementName.find(in: bytes, at: position) : nil
+            if let name, name.isInSeriesNames, frames[frames.count - 1].names.insert(name.value).inserted {
+                extendPath(with: name.value.utf8)
             } else {
+                if let name, !name.isInSeriesNames { visitor.element(name, position: frame.count, of: path) }
                 extendPath(with: String(frame.count).utf8)
             }
         } else {

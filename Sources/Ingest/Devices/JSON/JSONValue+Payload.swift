@@ -77,7 +77,7 @@ extension Decoded {
         if var value = json.scalar {
             var unit: String?
             let spelling = json.string
-            if case .text(let text) = value, case .number(let number, let written) = TextNumber(text.utf8),
+            if case .text(let text) = value, case .number(let number, let written) = TextNumber(text),
                 !IdentifyingName.matches(Array(name.utf8))
             {
                 (value, unit) = (.number(number), written)
@@ -97,6 +97,9 @@ extension Decoded {
         for (index, element) in json.elements.enumerated() {
             // SenseCAP's codec lists whichever quantities were measured.
             let place = element["measurementId"]?.plain ?? String(index)
+            if element["measurementId"] == nil, let own = ElementName(of: element) {
+                elements.append(ListElement(list: prefix, position: index, name: own))
+            }
             try add(element, as: prefix + place, time: time, skipping: skipped, units: units)
         }
     }
@@ -122,15 +125,13 @@ extension PlainValue {
         return try guess(bytes, metric: metric)
     }
 
-    /// For a text of unknown type. Digits such as `00123` and `04E12` are an identifier, and stay a text.
+    /// For a text of unknown type. Digits such as `00123` and `04E12` may be an identifier, and stay a text.
     package static func guess(_ bytes: [UInt8], metric: String) throws(Rejection) -> Measurement {
-        let isCode =
-            bytes.count > 4 && (bytes[0] == UInt8(ascii: "0") || bytes.contains { $0 | 0x20 == UInt8(ascii: "e") })
-            && bytes.allSatisfy { (0x30...0x39).contains($0) || $0 | 0x20 == UInt8(ascii: "e") }
-        guard !isCode, let read = try? read(bytes) else {
-            return Measurement(metric: metric, value: try text(bytes))
+        let spelling = String(decoding: bytes, as: UTF8.self)
+        if let flag = flag(bytes) { return Measurement(metric: metric, value: .flag(flag), spelling: spelling) }
+        guard case .number(let number, let unit) = TextNumber(bytes[...]) else {
+            return Measurement(metric: metric, value: try text(bytes), spelling: spelling)
         }
-        return Measurement(
-            metric: metric, unit: read.unit, value: read.value, spelling: String(decoding: bytes, as: UTF8.self))
+        return Measurement(metric: metric, unit: unit, value: .number(number), spelling: spelling)
     }
 }

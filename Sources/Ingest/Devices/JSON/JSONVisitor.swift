@@ -25,6 +25,13 @@ protocol JSONVisitor {
 
     /// Called when an object or array begins at `path`, except for the document itself.
     mutating func container(isArray: Bool, at path: [UInt8])
+
+    /// Called before an element whose path has its position although it has a name, unless all paths have positions.
+    mutating func element(_ name: ElementName, position: Int, of list: [UInt8])
+}
+
+extension JSONVisitor {
+    func element(_ name: ElementName, position: Int, of list: [UInt8]) {}
 }
 
 /// Quotes text for a message: one line, at most 40 bytes of the text.

@@ -2,7 +2,8 @@
 package final class DecoderKind: Sendable {
     /// Keys of `[[device]]` that only some formats use.
     package enum Key: String, Sendable, CaseIterable {
-        case metric, unit, paths, units, tags
+        case metric, unit, paths, units, tags, columns
+        case payloadUnits = "payload_units"
         case timeZone = "time_zone"
         case timePath = "time_path"
         case baseTopic = "base_topic"

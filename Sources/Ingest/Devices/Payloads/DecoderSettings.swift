@@ -9,7 +9,7 @@ package enum ValueKind: String, Hashable, Sendable, CaseIterable {
 
 /// A value of a JSON document that the configuration selects.
 package struct PathSetting: Hashable, Sendable {
-    /// Dotted path, with array elements by their index from 0: `meta.rssi`, `probes.0.value`.
+    /// Dotted path, such as `meta.rssi`. ``DocumentLists`` has the forms for the elements of lists.
     package let path: String
     /// The reading's metric; `nil` uses the path.
     package let metric: String?
@@ -46,6 +46,10 @@ package struct DecoderSettings: Hashable, Sendable {
     package var hasManyTopics = false
     /// `json`: `true` for pages, which often have the settings of a device beside its values.
     package var dropsCredentials = false
+    /// `json`: `true` gives a value the unit that stands beside it.
+    package var readsUnits = false
+    /// `columns`: the metric of each column, or an empty text for one that is skipped.
+    package var columns: [String] = []
     /// `line`: the tags whose values are part of a name; `nil` for all.
     package var tags: [String]?
     /// `zigbee2mqtt`: its `base_topic`.

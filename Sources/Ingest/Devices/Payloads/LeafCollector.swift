@@ -10,6 +10,8 @@ package struct LeafRules: Sendable {
     var times: [[UInt8]] = []
     /// `true` reads `"ON"` and `"OFF"` as flags and not as text.
     var readsOnOff = false
+    /// `true` gives a value the unit that stands beside it.
+    package var readsUnits = false
 
     package init(
         paths: [NamedPath] = [], metadataPaths: [[UInt8]] = [], times: [[UInt8]] = [], readsOnOff: Bool = false
@@ -21,12 +23,14 @@ package struct LeafRules: Sendable {
     }
 
     package struct NamedPath: Sendable {
-        let bytes: [UInt8]
+        var bytes: [UInt8]
         let setting: PathSetting
+        fileprivate let mayHaveElement: Bool
 
         package init(_ setting: PathSetting) {
             bytes = Array(setting.path.utf8)
             self.setting = setting
+            mayHaveElement = DocumentLists.isNeeded(by: setting.path)
         }
     }
 }
@@ -39,7 +43,7 @@ package struct LeafCollector: JSONVisitor {
         package let path: [UInt8]
         let metric: String
         /// The unit that the configuration gives for this path, or that follows the number in the text.
-        package let unit: String?
+        package fileprivate(set) var unit: String?
         package let value: Value
         /// See ``Measurement/spelling``.
         fileprivate var spelling: String?
@@ -66,6 +70,9 @@ package struct LeafCollector: JSONVisitor {
     package private(set) var rejections: [Rejection] = []
     /// The members without a value: sensors that are not ready send `null`, an empty text or `nan`.
     fileprivate var absent: [String] = []
+    fileprivate var elements: [ListElement] = []
+    fileprivate var numberedPaths: [NumberedPath] = []
+    private var units = UnitMembers()
 
     /// Configured paths that the document lacks.
     var missing: [PathSetting] { rules.paths.indices.filter { !isSeen[$0] }.map { rules.paths[$0].setting } }
@@ -73,12 +80,23 @@ package struct LeafCollector: JSONVisitor {
     /// Reads the whole document. Throws if the document as a whole gives nothing. Faults of single members are in
     /// `rejections`.
     package static func collect(_ payload: [UInt8], rules: LeafRules) throws(Rejection) -> LeafCollector {
-        var collector = LeafCollector(rules)
+        var resolved = rules
+        var numbered: [NumberedPath] = []
+        if rules.paths.contains(where: \.mayHaveElement), payload.contains(UInt8(ascii: "[")) {
+            let lists = try DocumentLists(payload)
+            for (index, named) in rules.paths.enumerated() where named.mayHaveElement {
+                resolved.paths[index].bytes = Array(lists.resolve(named.setting.path, numbered: &numbered).utf8)
+            }
+        }
+        var collector = LeafCollector(resolved)
+        collector.numberedPaths = numbered
         try JSONScanner.scan(payload, elements: rules.paths.isEmpty ? .own : .indexes, into: &collector)
+        collector.applyUnits()
         if collector.isSeen.contains(false) {
             // A configured path may also use the names of array elements, as readings without configured paths do.
             var named = LeafCollector(rules)
             try JSONScanner.scan(payload, elements: .own, into: &named)
+            named.applyUnits()
             collector.add(named)
         }
         let isEmpty = collector.found.isEmpty && collector.rejections.isEmpty && rules.paths.isEmpty
@@ -101,7 +119,28 @@ package struct LeafCollector: JSONVisitor {
         }
     }
 
+    /// A member that has given its unit to a value is no reading, unless a path selects it.
+    private mutating func applyUnits() {
+        guard !units.isEmpty else { return }
+        var used: Set<[UInt8]> = []
+        for index in found.indices where found[index].unit == nil {
+            guard case .number = found[index].value, let member = units.member(beside: found[index].path) else {
+                continue
+            }
+            found[index].unit = member.unit
+            used.insert(member.path)
+        }
+        if rules.paths.isEmpty { found.removeAll { used.contains($0.path) } }
+    }
+
+    mutating func element(_ name: ElementName, position: Int, of list: [UInt8]) {
+        guard rules.paths.isEmpty, elements.count < Limits.valuesPerMessage else { return }
+        let prefix = list.isEmpty ? "" : String(decoding: list, as: UTF8.self) + "."
+        elements.append(ListElement(list: prefix, position: position, name: name))
+    }
+
     mutating func leaf(_ leaf: JSONLeaf, at path: [UInt8]) throws(Rejection) {
+        if rules.readsUnits, case .text(let text) = leaf { units.add(text, at: path) }
         if rules.metadataPaths.contains(where: { $0 == path }) { return remark(leaf, at: path) }
         if rules.times.contains(where: { $0 == path }), let value = plainValue(of: leaf) {
             times.append(Metadata(path: path, value: value))
@@ -139,7 +178,8 @@ package struct LeafCollector: JSONVisitor {
     // MARK: Values
 
     private mutating func add(_ leaf: JSONLeaf, at path: [UInt8], as setting: PathSetting? = nil) {
-        let metric = setting?.metric ?? (path.isEmpty ? "value" : String(decoding: path, as: UTF8.self))
+        let metric =
+            setting?.metric ?? setting?.path ?? (path.isEmpty ? "value" : String(decoding: path, as: UTF8.self))
         switch leaf {
         case .null: return addAbsent(metric)
         case .text(let text) where text.isEmpty: return addAbsent(metric)
@@ -207,7 +247,7 @@ package struct LeafCollector: JSONVisitor {
                     if text.elementsEqual("ON".utf8) { return (.flag(true), nil) }
                     if text.elementsEqual("OFF".utf8) { return (.flag(false), nil) }
                 }
-                if text[text.startIndex] <= UInt8(ascii: "9"), !IdentifyingName.matches(path),
+                if !(0x3A...0x7F).contains(text[text.startIndex]), !IdentifyingName.matches(path),
                     case .number(let number, let unit) = TextNumber(text)
                 {
                     return (.number(number), unit)
@@ -257,5 +297,7 @@ extension Decoded {
         }
         self.init(measurements: measurements, rejections: leaves.rejections, missing: leaves.missing)
         absent = leaves.absent
+        elements = leaves.elements
+        numberedPaths = leaves.numberedPaths
     }
 }

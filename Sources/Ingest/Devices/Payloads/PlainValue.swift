@@ -11,24 +11,17 @@ package enum PlainValue {
 
     /// Reads a finite number, with optional white space around it and an optional unit after it.
     package static func number(_ text: some Collection<UInt8>) throws(Rejection) -> (value: Double, unit: String?) {
-        let bytes = trimmed(text)
-        var position = 0
-        switch JSONNumber.scan(bytes, at: &position, end: bytes.count, strict: false) {
-        case .value(let number) where position == bytes.count: return (number, nil)
-        case .unrepresentable where position == bytes.count:
-            throw Rejection(.notANumber, "\(excerpt(bytes)) is beyond a double's range")
-        case .inexact where position == bytes.count:
-            throw Rejection(.notANumber, "\(excerpt(bytes)) has more digits than a double can hold")
-        default: break
-        }
+        let bytes = ArraySlice(text)
+        let fault: String
         switch TextNumber(bytes) {
         case .number(let number, let unit): return (number, unit)
-        case .ambiguous:
-            throw Rejection(
-                .notANumber,
-                "\(excerpt(bytes)) is ambiguous: the comma may separate decimals or thousands; send a decimal point")
-        case .none: throw Rejection(.notANumber, "\(excerpt(bytes)) is neither a finite number nor a state")
+        case .code(let number): return (number, nil)
+        case .unrepresentable: fault = "is beyond a double's range"
+        case .inexact: fault = "has more digits than a double can hold"
+        case .ambiguous: fault = "is ambiguous: the comma may separate decimals or thousands; send a decimal point"
+        case .none: fault = "is neither a finite number nor a state"
         }
+        throw Rejection(.notANumber, "\(excerpt(trimmed(bytes))) \(fault)")
     }
 
     /// A plain text payload without the white space around it.

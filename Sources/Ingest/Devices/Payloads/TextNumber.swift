@@ -1,51 +1,79 @@
-/// A number in a text: `21.5`, also with a decimal comma or a unit after it.
-enum TextNumber: Equatable {
-    /// `unit`: the unit in the text, in the spelling of the other decoders.
+import Catalogue
+
+/// The grammar of numbers in texts, for all drivers and formats.
+///
+/// A number may have a sign, leading zeros, a decimal point or comma, an exponent, and a unit of ``UnitTable`` after it.
+package enum TextNumber: Equatable {
+    /// `unit` is the unit in the text, in its usual spelling.
     case number(Double, unit: String?)
+    /// Digits that may be an identifier: `007`, `04E12`, `+4917612345`, or more than 15 of them.
+    case code(Double)
     /// `1,234` is 1.234 in one country and 1234 in another.
     case ambiguous
-    /// Anything else, such as `007` or `1.2.3`, which are identifiers.
+    /// It is beyond the range of a double.
+    case unrepresentable
+    /// A whole number with more digits than a double can hold.
+    case inexact
     case none
 
-    /// Text with more digits is an identifier, such as a serial number or a card's id, not a measurement.
-    private static let maxDigits = 15
+    private static let mostDigits = 15
+    /// With a plus, so many digits are a phone number.
+    private static let phoneDigits = 7
+    private static let minusSign: [UInt8] = [0xE2, 0x88, 0x92]
 
-    init(_ text: some Collection<UInt8>) {
-        let bytes = PlainValue.trimmed(text)
-        var index = bytes.first == UInt8(ascii: "-") ? 1 : 0
-        let whole = bytes[index...].prefix(while: Self.isDigit)
-        index = whole.endIndex
-        var fraction = bytes[index..<index]
-        var separator: UInt8?
-        if index < bytes.count, bytes[index] == UInt8(ascii: ".") || bytes[index] == UInt8(ascii: ",") {
-            separator = bytes[index]
-            fraction = bytes[(index + 1)...].prefix(while: Self.isDigit)
-            index = fraction.endIndex
+    package init(_ text: ArraySlice<UInt8>) {
+        var bytes = PlainValue.trimmed(text)
+        if bytes.first == Self.minusSign[0], bytes.starts(with: Self.minusSign) {
+            bytes.replaceSubrange(..<Self.minusSign.count, with: [UInt8(ascii: "-")])
         }
-        let isNumber =
-            !whole.isEmpty && (whole.count == 1 || whole.first != UInt8(ascii: "0"))
-            && (separator == nil || !fraction.isEmpty) && whole.count + fraction.count <= Self.maxDigits
-        let unit = Self.unit(bytes[index...])
-        guard isNumber, unit != nil || index == bytes.count else {
+        let hasSign = bytes.first == UInt8(ascii: "-") || bytes.first == UInt8(ascii: "+")
+        let whole = bytes.dropFirst(hasSign ? 1 : 0).prefix(while: Self.isDigit).indices
+        var isAmbiguous = false
+        if !whole.isEmpty, whole.upperBound < bytes.count, bytes[whole.upperBound] == UInt8(ascii: ",") {
+            let decimals = bytes[(whole.upperBound + 1)...].prefix(while: Self.isDigit).count
+            if decimals > 0 { bytes[whole.upperBound] = UInt8(ascii: ".") }
+            isAmbiguous = decimals == 3 && bytes[whole.lowerBound] != UInt8(ascii: "0")
+        }
+        var end = 0
+        let scanned = JSONNumber.scan(bytes, at: &end, end: bytes.count, strict: false)
+        let unit = end == 0 ? nil : Self.unit(in: bytes[end...])
+        guard end == bytes.count || unit != nil else {
             self = .none
             return
         }
-        if separator == UInt8(ascii: ","), fraction.count == 3, whole.first != UInt8(ascii: "0") {
-            self = .ambiguous
-            return
+        switch scanned {
+        case .malformed: self = .none
+        case .unrepresentable: self = .unrepresentable
+        case .inexact: self = .inexact
+        case .value where isAmbiguous: self = .ambiguous
+        case .value(let number) where !Self.isCode(bytes[..<end], whole: whole): self = .number(number, unit: unit)
+        case .value(let number) where unit == nil: self = .code(number)
+        // `04F` is hexadecimal, and no temperature.
+        case .value where end + 1 == bytes.count && "ACF".utf8.contains(bytes[end]): self = .none
+        case .value(let number): self = .number(number, unit: unit)
         }
-        let digits = (bytes.first == UInt8(ascii: "-") ? "-" : "") + String(decoding: whole, as: UTF8.self)
-        let number = Double(fraction.isEmpty ? digits : digits + "." + String(decoding: fraction, as: UTF8.self))
-        self = number.map { .number($0, unit: unit) } ?? .none
     }
 
-    private static func isDigit(_ byte: UInt8) -> Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) }
+    package init(_ text: String) { self.init(ArraySlice(text.utf8)) }
 
-    /// The unit after a number and optional spaces; `nil` if no sensor uses such a unit.
-    private static func unit(_ text: ArraySlice<UInt8>) -> String? {
-        let rest = text.drop { $0 == 0x20 }
-        guard !rest.isEmpty, rest.count <= 8 else { return nil }
-        return Units.known(String(decoding: rest, as: UTF8.self))
+    private static func isDigit(_ byte: UInt8) -> Bool { byte &- UInt8(ascii: "0") < 10 }
+
+    /// - Parameter whole: The place of the digits before a point or an exponent.
+    private static func isCode(_ number: ArraySlice<UInt8>, whole: Range<Int>) -> Bool {
+        guard whole.upperBound == number.endIndex else {
+            return whole.lowerBound == 0 && number.allSatisfy { isDigit($0) || $0 | 0x20 == UInt8(ascii: "e") }
+        }
+        if whole.count > mostDigits { return true }
+        if number.first == UInt8(ascii: "+") { return whole.count >= phoneDigits }
+        return whole.count > 1 && number.first == UInt8(ascii: "0")
+    }
+
+    /// The unit after a number and optional spaces; `nil` if it is unknown.
+    private static func unit(in text: ArraySlice<UInt8>) -> String? {
+        guard !text.isEmpty, text.count <= 24 else { return nil }
+        let rest = String(decoding: text, as: UTF8.self)
+        // `10d` is the name of an icon of the weather.
+        return ["d", "J"].contains(rest) ? nil : UnitTable.symbol(of: String(rest.drop(while: \.isWhitespace)))
     }
 }
 

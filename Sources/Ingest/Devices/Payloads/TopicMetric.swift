@@ -64,6 +64,9 @@ struct TopicMetricDecoder: Decoder {
         rename(&decoded.measurements, after: name)
         rename(&decoded.asBatch, after: name)
         decoded.absent = decoded.absent.map { self.metric($0, after: name) }
+        for index in decoded.elements.indices where !naming.isForValueOnly {
+            decoded.elements[index].list = name + "." + decoded.elements[index].list
+        }
         return decoded
     }
 

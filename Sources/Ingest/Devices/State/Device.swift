@@ -2,8 +2,7 @@ package import Catalogue
 package import Environment
 package import Model
 
-/// The actor that owns one ``DeviceState``. A batch costs one hop. The methods never suspend, so the actor is not
-/// re-entered.
+/// The actor that owns one ``DeviceState``. A batch costs one hop. No method suspends while it changes the state.
 package actor Device {
     package nonisolated let id: DeviceID
     private let budget: SeriesBudget
@@ -32,8 +31,16 @@ package actor Device {
     package func adopt(_ policy: DevicePolicy, now: MonotonicInstant) { state.adopt(policy, now: now) }
 
     /// See ``DeviceState/process(_:now:crashGuard:)``.
-    package func process(_ messages: [RoutedMessage], now: MonotonicInstant) -> DeviceOutcome {
-        reported(state.process(messages, now: now, crashGuard: crashGuard))
+    ///
+    /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:)``. Few devices need them, and only once.
+    package func process(
+        _ messages: [RoutedMessage], now: MonotonicInstant, stored: @Sendable () async -> [Reading] = { [] }
+    ) async -> DeviceOutcome {
+        if state.needsRecall(for: messages) {
+            let readings = await stored()
+            state.recall(readings)
+        }
+        return reported(state.process(messages, now: now, crashGuard: crashGuard))
     }
 
     /// See ``DeviceState/process(samples:now:)``.

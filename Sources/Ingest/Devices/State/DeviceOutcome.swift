@@ -46,9 +46,15 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
     case severalSenders(metric: String)
     /// A series has values from this origin and from another.
     case severalOrigins(metric: String, origin: String)
+    /// A configured path may mean the element at its position, or the `other` one.
+    case ambiguousPath(NumberedPath, other: String)
+    /// A new element of a list continues the series of one that has left.
+    case elementReplaced(series: String, former: String, new: ElementName)
     case typeChanged(metric: String)
     /// Values that do not fit the type of their series go to another.
     case otherType(metric: String, sibling: String)
+
+    package var isAboutPath: Bool { if case .ambiguousPath = self { true } else { false } }
 
     /// One line, with the action to take if there is one.
     package var description: String {
@@ -70,6 +76,12 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
         case .severalOrigins(let metric, let origin):
             "several senders share the series \(metric), the latest is \(excerpt(origin.utf8)): "
                 + "use {device} in `id`, or {metric} in `topic`"
+        case .ambiguousPath(let path, let other):
+            "the path \(path.path) reads \(path.byName), but may mean \(other): write one of these in `paths`, "
+                + "or \(path.byPosition) for whichever element has that position"
+        case .elementReplaced(let series, let former, let new):
+            "\(excerpt(new.selector.utf8)) continues the series \(series) of \(excerpt(former.utf8)): "
+                + "reload if it replaces that one, or select the elements in `paths`"
         case .otherType(let metric, let sibling):
             "values of \(metric) that have another type than that series are stored as \(sibling)"
         case .typeChanged(let metric):
@@ -137,6 +149,6 @@ package struct DeviceHealth: Sendable {
     /// The last sign of life here, and the last that a peer has reported; `nil` if there was none since the start.
     package let activeAt: MonotonicInstant?
     package let activeOnPeerAt: MonotonicInstant?
-    /// Set if several senders share a series.
+    /// Set if several senders share a series, or if a path is ambiguous.
     package let mixing: DeviceNotice?
 }

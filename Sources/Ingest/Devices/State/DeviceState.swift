@@ -25,6 +25,7 @@ package struct DeviceState: Sendable {
     /// `true` once a message has given a value.
     private var hasDecoded = false
     private var times = MessageTimes()
+    private var screen = ValueScreen()
     private var source: SourceWatch
     private var declared: DeclaredTraits
     /// Retained values of series that have no reading yet, by slot.
@@ -62,9 +63,20 @@ package struct DeviceState: Sendable {
         declared.replace(rules: policy.rules)
         mixing = nil
         series.forgetSenders()
+        screen.forgetPaths()
     }
 
     // MARK: Input
+
+    /// `true` if ``recall(_:)`` should come before these messages.
+    package func needsRecall(for messages: [RoutedMessage]) -> Bool {
+        messages.contains { screen.needsRecall(for: $0.message.payload) }
+    }
+
+    /// Learns which element of a list, and which endpoint, has which series.
+    ///
+    /// - Parameter stored: The newest reading of each series of this device, the oldest first.
+    package mutating func recall(_ stored: [Reading]) { screen.recall(stored) }
 
     /// Decodes and processes messages. A retained message is an old state that the broker has stored, not a new
     /// reading. It is not counted, and shown only until there is a reading.
@@ -80,8 +92,14 @@ package struct DeviceState: Sendable {
             let isSetAside = crashGuard?.isSetAside(input.message) ?? false
             var decoded =
                 isSetAside ? Decoded(rejections: [.setAside(input.message)]) : input.decoder.decode(input.message)
-            if !decoded.asBatch.isEmpty, isBatch(decoded, input) { decoded.measurements = decoded.asBatch }
-            ErrorMarkers.remove(from: &decoded)
+            if !decoded.asBatch.isEmpty, isBatch(decoded, input) {
+                decoded.measurements = decoded.asBatch
+                decoded.elements = []
+            }
+            if let notice = screen.apply(to: &decoded, of: input, series), mixing == nil {
+                mixing = notice
+                outcome.notices.append(notice)
+            }
             let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
@@ -136,7 +154,8 @@ package struct DeviceState: Sendable {
                 continue
             }
             let reading = Reading(
-                series: series[found].series, stamp: sample.stamp, value: value.value, quality: sample.quality)
+                series: series[found].series, stamp: sample.stamp, value: value.value,
+                quality: value.quality == .bad ? .bad : sample.quality)
             if let reason = rule?.reasonToDrop(reading, after: series[found].latest) {
                 drop(reading, in: found, for: reason, &outcome)
                 markActive(age: .zero, &outcome, now)
@@ -347,7 +366,7 @@ package struct DeviceState: Sendable {
             if let before {
                 outcome.notices.append(.unitChanged(metric: metric, from: series[before].series.unit, to: unit))
             }
-            if case .text(let text) = value, TextNumber(text.utf8) == .ambiguous {
+            if case .text(let text) = value, TextNumber(text) == .ambiguous {
                 outcome.notices.append(.ambiguousNumber(metric: metric, text: text))
             }
             return slot

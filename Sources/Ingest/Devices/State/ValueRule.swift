@@ -8,6 +8,7 @@ package struct ValueRule: Hashable, Sendable {
     package var map: [String: Double] = [:]
     package var scale = 1.0
     package var offset = 0.0
+    package var loop: CurrentLoop?
     package var minimum: Double?
     package var maximum: Double?
     package var rename: String?
@@ -32,28 +33,49 @@ package struct ValueRule: Hashable, Sendable {
     package var fingerprint: String {
         let numbers = [scale, offset, minimum, maximum, deadband, minimumInterval?.inSeconds].map { "\($0 ?? .nan)" }
         let words = map.map { "\($0.key)=\($0.value)" }.sorted() + (isSentOnChange.map { ["on_change=\($0)"] } ?? [])
-        let conversion = traits.unit.map { ["convert_to=\($0)"] } ?? []
+        let conversion =
+            (traits.unit.map { ["convert_to=\($0)"] } ?? [])
+            + (loop.map { ["current_loop=\($0.low),\($0.high)"] } ?? [])
         return ([pattern.pattern, rename ?? "", unit ?? ""] + numbers + words + conversion).joined(separator: " ")
     }
 
-    func convert(_ measurement: inout Measurement) throws(Rejection) {
+    /// `true` if the rule computes with the values, which says that they are numbers.
+    var needsNumbers: Bool {
+        map.isEmpty && (scale != 1 || offset != 0 || loop != nil || minimum ?? maximum != nil || unit != nil)
+    }
+
+    /// Returns the fault of a current loop, if it has one. The value is then `bad`.
+    @discardableResult
+    func convert(_ measurement: inout Measurement) throws(Rejection) -> Rejection? {
+        var loopFault: Rejection?
         if let raw = try number(of: measurement) {
-            let number = raw.scaled(by: scale, offset: offset)
-            if let minimum, number < minimum {
-                throw Rejection(.outOfRange, "\(excerpt(measurement.metric.utf8)): \(number) is below min = \(minimum)")
-            }
-            if let maximum, number > maximum {
-                throw Rejection(.outOfRange, "\(excerpt(measurement.metric.utf8)): \(number) is above max = \(maximum)")
-            }
-            measurement.value = .number(number)
+            var number = raw.scaled(by: scale, offset: offset)
             // The device's unit is wrong for a scaled value.
-            measurement.unit = unit ?? (scale.magnitude == 1 ? measurement.unit : nil)
+            let scaledUnit = scale.magnitude == 1 ? measurement.unit : nil
+            if let loop {
+                let current = try CurrentLoop.milliamperes(number, unit: scaledUnit, of: measurement.metric)
+                number = loop.value(at: current)
+                loopFault = CurrentLoop.fault(at: current, of: measurement.metric)
+            }
+            if loopFault == nil { try checkLimits(number, of: measurement.metric) } else { measurement.quality = .bad }
+            measurement.value = .number(number)
+            measurement.unit = unit ?? (loop == nil ? scaledUnit : nil)
             if let target = traits.unit, let conversion = UnitConversion(from: measurement.unit, to: target) {
                 measurement.value = .number(conversion(number))
                 measurement.unit = target
             }
         }
         if let rename { measurement.metric = rename }
+        return loopFault
+    }
+
+    private func checkLimits(_ number: Double, of metric: String) throws(Rejection) {
+        if let minimum, number < minimum {
+            throw Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is below min = \(minimum)")
+        }
+        if let maximum, number > maximum {
+            throw Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is above max = \(maximum)")
+        }
     }
 
     /// The number that this rule converts to a stored one. A stored number in another unit is from before the rule.
@@ -76,7 +98,8 @@ package struct ValueRule: Hashable, Sendable {
     }
 
     func reasonToDrop(_ reading: Reading, after last: Reading?) -> DropReason? {
-        guard let last, !reading.predates(last) else { return nil }
+        // A failure and its end must be known at once.
+        guard let last, !reading.predates(last), (reading.quality == .bad) == (last.quality == .bad) else { return nil }
         // The time of a stale reading is that of its arrival: hours of a broker's queue come within a second.
         if let minimumInterval, reading.quality != .stale,
             .microseconds(abs(reading.stamp.uptime.rawValue - last.stamp.uptime.rawValue)) < minimumInterval
@@ -104,7 +127,7 @@ extension [ValueRule] {
         guard let rule = first(where: { $0.rename == metric }) ?? rule(for: metric) else { return SeriesTraits() }
         var traits = rule.traits
         // Earlier readings without a unit have the same scale only if the rule has none.
-        if rule.scale == 1, rule.offset == 0 { traits.impliedUnit = rule.unit }
+        if rule.scale == 1, rule.offset == 0, rule.loop == nil { traits.impliedUnit = rule.unit }
         traits.unit = traits.unit ?? rule.unit
         if rule.deadband != nil { traits.isSentOnChange = traits.isSentOnChange ?? true }
         return traits
@@ -120,7 +143,7 @@ extension [ValueRule] {
         for var measurement in exchange(&decoded.measurements, with: []) {
             let rule = rule(for: measurement.metric)
             do throws(Rejection) {
-                try rule?.convert(&measurement)
+                if let fault = try rule?.convert(&measurement) { decoded.rejections.append(fault) }
                 decoded.measurements.append(measurement)
                 applied.append(rule)
             } catch {

@@ -1,0 +1,53 @@
+import Decoders
+import Devices
+import Model
+import Testing
+
+@Suite("Values that pass every decoder")
+struct PlausibilityTests {
+    /// Sends one member with these values, and returns what is stored.
+    private func stored(_ metric: String, _ values: [String], every seconds: Int64 = 1, rule: ValueRule? = nil)
+        -> [Value]
+    {
+        var state = DeviceState(id: DeviceID("boiler"), createdAt: start)
+        let messages = values.enumerated().map { index, value in
+            RoutedMessage(
+                message: message("{\"\(metric)\":\(value)}"), decoder: DocumentDecoder(),
+                stamp: stamp(Int64(index) * seconds * 1000),
+                rules: rule.map { [$0] } ?? [])
+        }
+        return state.process(messages, now: start).readings.map(\.value)
+    }
+
+    @Test func `a DS18B20 reaches 85 degrees only as fast as a boiler`() {
+        #expect(stored("DS18B20.Temperature", ["85", "70", "85", "85", "85"]) == [.number(70)])
+        #expect(stored("DS18B20.Temperature", ["70", "85", "85"], every: 300) == [70, 85, 85].map(Value.number))
+    }
+
+    @Test func `another sensor is believed if it stays at 85 degrees`() {
+        #expect(stored("temperature", ["85", "60", "85"]) == [85, 60, 85].map(Value.number))
+        #expect(stored("temperature", ["20", "85", "85", "85", "85"]) == [20, 85, 85].map(Value.number))
+        #expect(stored("target_temperature", ["20", "85"]) == [20, 85].map(Value.number))
+        #expect(stored("humidity", ["20", "85"]) == [20, 85].map(Value.number))
+    }
+
+    @Test func `a temperature is judged after its scale`() {
+        var rule = ValueRule("temp")
+        rule.scale = 0.001
+        #expect(stored("temp", ["-26240", "45000"], rule: rule) == [-26.24, 45].map(Value.number))
+        #expect(stored("temp", ["-26240", "-512", "45000"]) == [-512, 45_000].map(Value.number))
+        #expect(stored("color_temp", ["6500.5"]) == [.number(6500.5)])
+        rule.scale = 0.1
+        rule.unit = "°C"
+        #expect(stored("temp", ["65486", "215"], rule: rule) == [.number(21.5)])
+    }
+
+    @Test func `digits with a leading zero are numbers only if something says so`() {
+        #expect(stored("card", [#""0123""#]) == [.text("0123")])
+        #expect(stored("serial", [#""12""#, #""05""#]) == [.text("12"), .text("05")])
+        #expect(stored("count", [#""12""#, #""05""#]) == [12, 5].map(Value.number))
+        var rule = ValueRule("raw")
+        rule.scale = 2
+        #expect(stored("raw", [#""05""#], rule: rule) == [.number(10)])
+    }
+}
