@@ -90,6 +90,7 @@ add() {
 add "$program" usr/bin/covey 755
 add "$plugin" usr/lib/covey/stamps.so
 add Deploy/install-stamps usr/lib/covey/install-stamps 755
+Deploy/install-adapters.sh "$stage/usr"
 add Deploy/covey.service usr/lib/systemd/system/covey.service
 add Deploy/covey-outputs.service usr/lib/systemd/system/covey-outputs.service
 add Deploy/covey-setup.service usr/lib/systemd/system/covey-setup.service
@@ -133,7 +134,7 @@ Maintainer: $maintainer
 Installed-Size: $(find "$stage/usr" -type f -printf '%s\n' | awk '{ size += int(($1 + 1023) / 1024) } END { print size }')
 Depends: $(echo "$libraries" | sed 's/$/,/' | tr '\n' ' ')systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles
 Recommends: ca-certificates, libavahi-client3, libcurl4, libgpiod3 | libgpiod2, libqrencode4, tzdata
-Suggests: avahi-daemon, bluez, keepalived, libpq5, librdkafka1, modemmanager, mosquitto, polkitd
+Suggests: avahi-daemon, bluez, keepalived, libpq5, librdkafka1, modemmanager, mosquitto, polkitd, python3, python3-venv, snmp
 Section: net
 Priority: optional
 Description: sensor gateway that stores readings before it uploads them

@@ -1,0 +1,1 @@
+"""BACnet/IP, through bacpypes3."""

@@ -1,0 +1,1 @@
+"""SNMP, through the programs of net-snmp."""
