@@ -45,11 +45,12 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd debian-archive-keyring \
     curl postgresql pgbouncer influxdb prometheus victoria-metrics kcat rtl-433 zbar-tools gnumeric socat python3-venv python3-dbus python3-gi \
     python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
-    python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
+    python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools snmp snmpd \
+    shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
-.PHONY: lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
+.PHONY: bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
@@ -67,6 +68,7 @@ help:
 	@echo "make install  into DESTDIR=/ PREFIX=/usr, with unit, users, udev rule and a first config"
 	@echo "make bench    the figures of Documentation/Reference/Benchmarks.md"
 	@echo "make bench-covey  clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)"
+	@echo "make bench-adapters  processor time and memory of covey-adapter, for 1,000 points of each protocol"
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
@@ -114,13 +116,16 @@ run: setup-run
 	@exec "$$($(SWIFT) build $(DEMO) --show-bin-path)/covey-demo"
 
 # The kernel with a simulated GPIO chip that the tests boot, and their Python packages; made once.
-lab: lab-kernel lab-python
+lab: lab-kernel lab-python lab-adapters
 
 lab-kernel: setup-test
 	MAKEFLAGS= Tests/Lab/build-uml-kernel.sh "$(CACHE)/uml"
 
 lab-python: setup-test
 	Tests/Lab/install-python.sh "$(CACHE)/python"
+
+lab-adapters: setup-test
+	COVEY_ADAPTER_LIBRARIES="$(CACHE)/adapters" Deploy/adapters/covey-adapter install bacnet opcua snmp
 
 lint:
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks Examples
@@ -158,7 +163,7 @@ phase/%:
 test:
 	@mkdir -p $(BUILD) && rm -f $(PHASES)
 	@$(MAKE) --no-print-directory phase/setup-test && \
-	    $(MAKE) --no-print-directory -j 2 $(addprefix phase/,test-program lint lint-scripts lab-python lab-kernel) && \
+	    $(MAKE) --no-print-directory -j 2 $(addprefix phase/,test-program lint lint-scripts lab-python lab-adapters lab-kernel) && \
 	    $(MAKE) --no-print-directory -j 1 phase/test-gpiod2 phase/test-jobs; \
 	    code=$$?; printf '\nThe phases (linters and lab run beside test-program):\n'; cat $(PHASES); printf '%5d s  in all\n' $$SECONDS; exit $$code
 
@@ -222,7 +227,7 @@ CUTS    ?= 20
 board: board-kernel $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
-	        first-reading three-commands own-broker power-cut outputs sandbox drivers clock-1970 full-disk cluster site relays \
+	        first-reading three-commands own-broker power-cut outputs sandbox drivers adapters clock-1970 full-disk cluster site relays \
 	        broker-repair later-years crashes-and-backup && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade && \
@@ -332,6 +337,7 @@ install: release
 	install -D -m 755 $(BUILD)/covey $(DESTDIR)$(PREFIX)/bin/covey
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/covey $(BUILD)/stamps.so
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/covey Deploy/install-stamps
+	Deploy/install-adapters.sh $(DESTDIR)$(PREFIX)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey{,-outputs,-setup}.service Deploy/covey-setup.path
 	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
@@ -383,6 +389,9 @@ bench-covey: setup-test
 	    $(SUDO) env "$$page" ./covey-benchmark repair $(REPAIRS) && \
 	    $(SUDO) env "$$page" ./covey-benchmark state && \
 	    $(SUDO) env "$$page" ./membership-benchmark $(SECONDS) $(KILLS) $(SIZES)
+
+bench-adapters: lab-adapters
+	Benchmarks/Adapters/adapters.py "$(CACHE)/adapters"
 
 MINUTES ?= 30
 soak: setup-test

@@ -37,6 +37,7 @@ if [ -z "${COVEY_BOARD_TREE:-}" ]; then
     [ -x "$kernel" ] || fail "there is no kernel $kernel; run 'make board-kernel' first"
     COVEY_BOARD_TREE=$("$here/fetch-debian.sh" "${COVEY_BOARD_SUITE:-trixie}" ${COVEY_BOARD_CACHE:+"$COVEY_BOARD_CACHE"})
     export COVEY_BOARD_TREE kernel
+    [[ " $* " != *" adapters "* ]] || "$here/fetch-adapters.sh" "$COVEY_BOARD_TREE"
 
     # Everything runs in namespaces, which the kernel clears when this script ends, even if it is killed: processes, network
     # and disks. User-mode Linux runs the programs of a board as processes of this machine. If its own process ended alone,

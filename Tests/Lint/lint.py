@@ -16,6 +16,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = "Sources/API/WebPage/Page/"
+ADAPTERS = "Deploy/adapters/covey_adapter/"
 SUFFIXES = {".py": "python", ".sh": "shell", ".js": "javascript", ".mjs": "javascript"}
 # Debian's ESLint finds its modules only in this way if Node.js is not Debian's.
 ENVIRONMENT = {**os.environ, "NODE_PATH": "/usr/share/nodejs"}
@@ -73,10 +74,13 @@ def check(root, exempt, ruff):
     # The page's files use each other's names without imports. TypeScript finds those that none of them defines.
     joined = ["--parser-options", "sourceType:script", "--rule", "no-undef: off", "--rule", "no-unused-vars: [error, {vars: local}]"]
     mypy = ["/usr/bin/mypy", "--strict", "--scripts-are-modules", "--follow-imports", "silent", "--cache-dir", os.devnull]
+    # The files of a package are checked together. The libraries of the adapters are not installed for mypy, and count as untyped.
+    package = [name for name in python if name.startswith(ADAPTERS)]
     findings = {
         "exempt.txt": "".join(f"{name} does not exist: change its path, or remove it\n" for name in sorted(exempt - scripts.keys())),
         "Ruff": run(root, [ruff, "check", "--no-cache", "--config", HERE / "ruff.toml"], python),
-        "mypy": "".join(run(root, mypy, [name]) for name in python if not name.startswith("Tests/")),
+        "mypy": "".join(run(root, mypy, [name]) for name in python if not name.startswith(("Tests/", ADAPTERS))),
+        "mypy, adapters": run(root, [*mypy, "--no-site-packages", "--ignore-missing-imports"], package),
         "ShellCheck": run(root, ["/usr/bin/shellcheck", "--external-sources", "--source-path", "SCRIPTDIR"], shell),
         "ESLint": run(root, eslint, [name for name in javascript if name not in page])
         + run(root, eslint + joined, [name for name in javascript if name in page]),
@@ -90,6 +94,7 @@ def check_examples(ruff):
     faulty = {
         "Ruff": ("Tests/unused.py", "import os\n"),
         "mypy": ("Deploy/untyped.py", "def double(number):\n    return 2 * number\n"),
+        "mypy, adapters": (ADAPTERS + "mistyped.py", 'count: int = "1"\n'),
         "ShellCheck": ("Deploy/unquoted", "#!/bin/sh\nrm $1\n"),
         "ESLint": (PAGE + "unreachable.js", "function one() {\n  return 1;\n  return 2;\n}\n"),
         "TypeScript": (PAGE + "mistyped.js", '/** @type {number} */\nconst count = "1";\n'),

@@ -181,7 +181,8 @@ def main():
             print(*sorted({target_of(name) for name in expand(names)}))
         case ["--setup", *names] if names:
             kernel = {"lab-kernel" for name in names if matches(name, ["GPIO"])}
-            print(*sorted({setup_of(target_of(name)) for name in expand(names)} | kernel))
+            adapters = {"lab-adapters" for name in names if matches(name, ["Adapters"])}
+            print(*sorted({setup_of(target_of(name)) for name in expand(names)} | kernel | adapters))
         case [build, logs, *names]:
             sys.exit(report(run_all(find_jobs(pathlib.Path(build).resolve(), expand(names)), pathlib.Path(logs).resolve())))
         case _:
