@@ -31,6 +31,10 @@ struct PlausibilityTests {
         #expect(stored("humidity", ["20", "85"]) == [20, 85].map(Value.number))
     }
 
+    @Test func `a marker is a value if the temperature has approached it`() {
+        #expect(stored("temperature", ["21", "327.7", "326", "327.7"]) == [21, 326, 327.7].map(Value.number))
+    }
+
     @Test func `a temperature is judged after its scale`() {
         var rule = ValueRule("temp")
         rule.scale = 0.001

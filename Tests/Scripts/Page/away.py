@@ -125,7 +125,7 @@ def photograph(name):
 
 def choose(name, words):
     browser.taps += 2
-    Select(browser.evaluate("document.querySelector(`main [name=${arguments[0]}], dialog [name=${arguments[0]}]`)", name)).select_by_visible_text(words)
+    Select(browser.evaluate("document.querySelector(`select[name=${arguments[0]}]`)", name)).select_by_visible_text(words)
 
 
 def set_time(name, value):

@@ -257,7 +257,8 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "check the power and the connection of the sensor")
     package static let deviceRejected = ConditionKind(
         "device-rejected", .warning, "All messages of a device so far were rejected.",
-        remedy: "compare decoder and paths of its [[device]] with what the sensor sends")
+        remedy:
+            "remove the cause that is named, or compare decoder and paths of its [[device]] with what the sensor sends")
     package static let deviceEmpty = ConditionKind(
         "device-empty", .warning, "A device has sent three or more messages, and none had a value.",
         remedy: "check the sensor for null values, and the keys that its [[device]] or its announcement names")

@@ -43,7 +43,9 @@ struct ExecDriver: LocalDriver {
         func deliver(_ messages: [[UInt8]]) async {
             for message in messages where message.contains(where: { $0 > 0x20 }) {
                 let rejection = await port.deliver(Message(topic: "", payload: message), settings.format)
-                port.reached(rejection?.reason != .readFailed || rejection?.failedMetric != nil)
+                let hasFailed = rejection?.reason == .readFailed && rejection?.failedMetric == nil
+                // An adapter says so if another gateway would fail too.
+                port.reached(!hasFailed || JSONValue(message)?["reached"] == .flag(true))
                 count += 1
                 if settings.interval == nil { waited = .zero }
             }

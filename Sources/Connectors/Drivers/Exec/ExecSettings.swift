@@ -71,8 +71,12 @@ struct ExecSettings: DriverConnector {
     var reach: DeviceReach { isShared ? .program : .board }
 
     var sandbox: SandboxNeeds {
+        // Our own adapters work in the sandbox as it is.
+        if command[0].split(separator: "/").last == "covey-adapter", devices.isEmpty {
+            return SandboxNeeds(files: command)
+        }
         // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.
-        SandboxNeeds(
+        return SandboxNeeds(
             devices: devices, files: command,
             directives: ["MemoryDenyWriteExecute=no"] + (devices.isEmpty ? [] : ["RestrictAddressFamilies=AF_NETLINK"]))
     }

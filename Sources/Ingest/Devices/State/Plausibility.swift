@@ -80,7 +80,9 @@ struct Plausibility: Sendable {
     private mutating func fault(
         of found: Measurement, _ number: Double, rule: ValueRule?, after earlier: Earlier?, resets count: Int
     ) -> Rejection? {
-        if Self.isMarker(found, number) { return .marker(found) }
+        // A kiln does pass 327.7 °C.
+        let isApproached = number > 300 && earlier.map { ($0.number - number).magnitude < 5 } == true
+        if Self.isMarker(found, number), !isApproached { return .marker(found) }
         var converted = found
         // A rule's `min` and `max` say what is possible, and the rule rejects the rest.
         do { try rule?.convert(&converted) } catch { return nil }
