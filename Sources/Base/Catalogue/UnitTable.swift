@@ -24,13 +24,13 @@ package enum UnitTable {
         temperature °C|C|℃|Cel|degC °F|F|℉|degF=5/9 K; power W mW=1e-3 kW=1e3 MW=1e6 J/h=1/3600 MJ/h=1000/3.6; \
         energy Wh mWh=1e-3 kWh=1e3 MWh=1e6 GWh=1e9 Wmin=1/60 J=1/3600 kJ=1/3.6 MJ=1000/3.6 GJ=1e6/3.6; \
         apparent_power VA kVA=1e3; reactive_power var kvar=1e3; reactive_energy varh kvarh=1e3; \
-        voltage V mV=1e-3 kV=1e3; current A mA=1e-3; frequency Hz kHz=1e3; \
+        voltage V mV=1e-3 kV=1e3; current A mA=1e-3 µA|uA=1e-6; frequency Hz kHz=1e3; \
         pressure Pa hPa=100 kPa=1e3 mbar=100 cbar=1e3 bar=1e5 psi=6894.757293168 inHg=3386.38864034 mmHg=133.322387415; \
         volume L l mL=1e-3 ml=1e-3 m³|m3=1e3 gal=3.785411784 ft³=28.316846592; \
         volume_flow_rate L/min l/min L/h=1/60 l/h=1/60 L/s=60 m³/h|m3/h=1000/60 m³/s|m3/s=6e4 gal/min=3.785411784; \
-        distance m mm=1e-3 cm=1e-2 km=1e3 in=0.0254 ft=0.3048; speed m/s km/h=1/3.6 mph=0.44704 kn=1852/3600; \
+        distance m mm=1e-3 cm=1e-2 km=1e3 in=0.0254 ft=0.3048; speed m/s km/h=1/3.6 mph=0.44704 kn|knots=1852/3600; \
         precipitation_intensity mm/h|mm/Hr|mm/hr in/h|in/Hr|in/hr=25.4; weight g kg=1e3 lb=453.59237; \
-        duration s ms=1e-3 min=60 h=3600 d=86400; conductivity µS/cm|uS/cm mS/cm=1e3; illuminance lx|lux; \
+        duration s ms=1e-3 min=60 h=3600 d=86400; conductivity µS/cm|uS/cm mS/cm=1e3; illuminance lx|lux klx|Klux=1e3; \
         irradiance W/m²|W/m2; signal_strength dBm; \
         - %|%RH|%EL ppm ppb µg/m³|ug/m3|ug/m³|µg/m3 dB ° pH rpm m²|m2 m/s²|m/s2 Ω Ah kVAh
         """

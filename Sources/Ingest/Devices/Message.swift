@@ -140,6 +140,8 @@ package struct Decoded: Hashable, Sendable {
     /// ``isLikelyBatch`` is set and they are no forecast.
     package var asBatch: [Measurement] = []
     package var isLikelyBatch = false
+    /// The metrics that are current loops, each with its fault if it has one.
+    var loops: [String: Rejection?] = [:]
     /// See ``ListPlaces``.
     var elements: [ListElement] = []
     var numberedPaths: [NumberedPath] = []

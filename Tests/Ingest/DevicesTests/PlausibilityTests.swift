@@ -41,6 +41,8 @@ struct PlausibilityTests {
         #expect(stored("temp", ["-26240", "45000"], rule: rule) == [-26.24, 45].map(Value.number))
         #expect(stored("temp", ["-26240", "-512", "45000"]) == [-512, 45_000].map(Value.number))
         #expect(stored("color_temp", ["6500.5"]) == [.number(6500.5)])
+        #expect(stored("low_temp_kwh", ["4567.8"]) == [.number(4567.8)])
+        #expect(stored("tempf", ["45", "85"]) == [45, 85].map(Value.number))
         rule.scale = 0.1
         rule.unit = "°C"
         #expect(stored("temp", ["65486", "215"], rule: rule) == [.number(21.5)])

@@ -18,7 +18,8 @@ def polled(name, *answers, keys=(), path=""):
 
 def probes(*channels):
     # A name with an escape names no series.
-    return json.dumps({"soil": [{"channel": str(channel), "name": f"Süd {channel}", "humidity": f"{value}%"} for channel, value in channels]}).encode()
+    elements = [{"channel": str(channel), "name": f"Süd {channel}", "humidity": f"{value}%"} for channel, value in channels]
+    return json.dumps({"soil": elements}).encode()
 
 
 def values(series):
@@ -58,7 +59,9 @@ broker.wait_for_subscriber("tele/bridge/SENSOR", "shellies/office/#", "spBv1.0/g
 
 # A probe keeps its series when another leaves the list, also after a restart. So does an endpoint.
 soil += [probes((1, 20), (2, 60)), probes((2, 61))]
-publish("tele/bridge/SENSOR", zigbee(1, Power=1), zigbee(2, Power=0))
+publish("tele/bridge/SENSOR", zigbee(1, Power=1), zigbee(2, Power=0), zigbee(1, Dimmer=10))
+publish("tele/bridge/SENSOR", {"DS18B20": {"Temperature": 84.9}, "t": "12", "TempUnit": "C"})
+expect(gateway, {"bridge/t": 12})
 expect(gateway, {"soil/soil.1.humidity": (61, "%"), "bridge/ZbReceived.0x1A2B.Power": 1, "bridge/ZbReceived.0x1A2B.Power2": 0})
 
 expect(gateway, {"numbered/one": 22, "selected/one": 11, "selected/two": 22, "selected/first": 11})
@@ -94,7 +97,9 @@ expect(gateway, {"node/online": False})
 gateway.stop()
 gateway.start()
 soil += [probes((2, 62)), probes((3, 90), (1, 21))]
-publish("tele/bridge/SENSOR", zigbee(2, Power=1), zigbee(1, Power=0))
+publish("tele/bridge/SENSOR", zigbee(2, Power=1, Dimmer=20), zigbee(1, Power=0))
+publish("tele/bridge/SENSOR", {"DS18B20": {"Temperature": 85}, "t": "05", "TempUnit": "C"})
+expect(gateway, {"bridge/DS18B20.Temperature": (85, "°C"), "bridge/t": 5, "bridge/ZbReceived.0x1A2B.Dimmer2": 20})
 expect(gateway, {"soil/soil.0.humidity": (21, "%"), "bridge/ZbReceived.0x1A2B.Power": 0, "bridge/ZbReceived.0x1A2B.Power2": 1})
 assert [values(f"soil/soil.{place}.humidity") for place in range(3)] == [[20, 21], [60, 61, 62], [90]]
 assert values("bridge/*.Power") == [1, 0]

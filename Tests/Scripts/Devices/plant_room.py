@@ -49,6 +49,10 @@ def heater_is(wanted):
     until(f"the heater is {wanted}", lambda: [text for topic, text in broker.messages if topic == "cmnd/heater/POWER" and text][-1:] == [wanted])
 
 
+def failed_loops():
+    return [found["text"] for found in gateway.get("/v1/status")["conditions"] if found["code"] == "loop-failed"]
+
+
 def set_input(millivolts):
     (folder / "next").write_text(f"{millivolts * 2}\n")
     (folder / "next").rename(folder / "in_voltage0_raw")
@@ -73,6 +77,7 @@ gateway = Gateway("north", broker.toml + "".join([
         'rules.voltage0 = { rename = "flow", current_loop = [-50, 150], shunt = 150, unit = "°C", min = -20, min_interval = "1 h" }',
     ),
     device("m-{device}", "mqtt", 'decoder = "wmbusmeters"'),
+    '[[notify]]\nname = "phone"\ntopic = "site/faults"\nfault_delay = "1 s"\n',
     '[[control]]\nname = "tracing"\ndevice = "heater"\nseries = "pipe/flow"\non_below = 3\noff_above = 5\nmax_age = "2 h"\n',
 ]))
 
@@ -90,15 +95,19 @@ expect(gateway, {"boiler/outside": -5, "boiler/load": 42, "boiler/stage": 5, "bo
 expect(gateway, {"boiler/pressure": (5, "bar"), "pipe/flow": (0, "°C")})
 words[3] = 22_000
 until("the short circuit is stored", lambda: readings(gateway, "boiler/pressure")[-1].get("quality") == "bad")
-assert "at 22.0 mA the loop is shorted" in str(state(gateway, "boiler"))
+until("the phone is told", lambda: any("at 22.0 mA the loop is shorted" in text for topic, text in broker.messages if topic == "site/faults"))
+assert failed_loops()
+words[3] = 12_000
+until("the condition has ended", lambda: not failed_loops())
 
-# Neither `min`, `min_interval` nor `max_age` may delay the reaction to a broken wire.
+# Neither `min`, `min_interval` nor `max_age` may delay the reaction to a broken wire, or to a value below `min`.
 heater_is("ON")
-set_input(0)
-heater_is("OFF")
-set_input(1200)
-heater_is("ON")
-assert [found.get("quality", "good") for found in readings(gateway, "pipe")] == ["good", "bad", "good"]
+for millivolts in 0, 700:
+    set_input(millivolts)
+    heater_is("OFF")
+    set_input(1200)
+    heater_is("ON")
+until("all is stored", lambda: [found["quality"] for found in readings(gateway, "pipe")] == ["good", "bad", "good", "bad", "good"])
 
 TELEGRAM = {
     "_": "telegram", "media": "cold water", "meter": "kamwater", "name": "well", "id": "01234567", "total_m3": 6.5, "target_m3": 6.25,

@@ -63,6 +63,9 @@ package struct ConditionKind: Hashable, Sendable {
         "device-unreadable", .degraded,
         "The last three messages of a device were rejected, or its driver finds nothing.",
         remedy: "check the sensor, and its [[device]] in the configuration")
+    package static let loopFailed = ConditionKind(
+        "loop-failed", .degraded, "The current of a 4–20 mA sensor is beyond its range.",
+        remedy: "check the wires, the supply and the sensor")
     package static let sinkUnavailable = ConditionKind(
         "sink-unavailable", .degraded, "A receiver does not accept batches.",
         remedy: "check the receiver and the uplink: readings are kept, and sent when it is back")
@@ -309,7 +312,7 @@ package struct ConditionKind: Hashable, Sendable {
         diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
         subscriptionRefused,
         brokerSilent,
-        messagesDoubled, messagesLost, deviceUnreadable, sinkUnavailable, backlogGrowing, uploadBudgetLow,
+        messagesDoubled, messagesLost, deviceUnreadable, loopFailed, sinkUnavailable, backlogGrowing, uploadBudgetLow,
         uploadNotBegun, topicsCollide, readingsRefused,
         readingsEvicted,
         readingsDamaged,

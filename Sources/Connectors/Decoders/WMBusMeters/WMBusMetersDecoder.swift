@@ -43,6 +43,11 @@ struct WMBusMetersDecoder: Decoder {
                 if member.value == .null || isFailed {
                     decoded.dropped.add(1, .noValue)
                     decoded.addAbsent(member.name)
+                } else if member.value == .text(""), words.contains(where: Self.stateWords.contains) {
+                    // Some drivers have an empty status while all is well.
+                    decoded.add {
+                        Measurement(metric: member.name, value: .text("OK"), deviceTime: json["timestamp"]?.time)
+                    }
                 } else if var value = member.value.scalar {
                     if unit != nil, case .text(let text) = value, case .number(let number, nil) = TextNumber(text) {
                         value = .number(number)

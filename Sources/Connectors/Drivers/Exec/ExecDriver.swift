@@ -8,16 +8,22 @@ import Model
 struct ExecDriver: LocalDriver {
     let settings: ExecSettings
 
+    /// The least time between two starts of a shared program that keeps running.
+    private static let restartInterval = Duration.seconds(3)
+
     func run(_ port: any LocalPort) async throws {
-        guard let interval = settings.interval else {
-            // Another gateway takes a shared device from one whose program does not run.
-            defer { if !Task.isCancelled { port.reached(false) } }
+        let ended = DriverFailure(
+            "\(settings.command[0]) has ended: set `interval` for a program that prints and exits")
+        // The failures of a shared program are those of its device, as they must outlast the moves of the duty.
+        guard let interval = settings.interval ?? (settings.reach == .program ? Self.restartInterval : nil) else {
             try await runOnce(port)
-            throw DriverFailure("\(settings.command[0]) has ended: set `interval` for a program that prints and exits")
+            throw ended
         }
         try await port.every(interval) {
             do {
-                if try await runOnce(port) == 0 { throw DriverFailure("\(settings.command[0]) has printed nothing") }
+                let count = try await runOnce(port)
+                if settings.interval == nil { throw ended }
+                if count == 0 { throw DriverFailure("\(settings.command[0]) has printed nothing") }
             } catch {
                 try Task.checkCancellation()
                 port.reached(false)
@@ -43,7 +49,7 @@ struct ExecDriver: LocalDriver {
         func deliver(_ messages: [[UInt8]]) async {
             for message in messages where message.contains(where: { $0 > 0x20 }) {
                 let rejection = await port.deliver(Message(topic: "", payload: message), settings.format)
-                let hasFailed = rejection?.reason == .readFailed && rejection?.failedMetric == nil
+                let hasFailed = rejection != nil && rejection?.failedMetric == nil
                 // An adapter says so if another gateway would fail too.
                 port.reached(!hasFailed || JSONValue(message)?["reached"] == .flag(true))
                 count += 1

@@ -14,6 +14,7 @@ package struct DeviceFaults: Sendable {
     package var mixed: [(device: DeviceID, notice: DeviceNotice)] = []
     /// Devices with a path that may mean two elements of a list.
     package var ambiguous: [(device: DeviceID, notice: DeviceNotice)] = []
+    package var failedLoops: [(device: DeviceID, fault: Rejection)] = []
     package var lastRejections: [DeviceID: Rejection] = [:]
     /// Announcements that give no device or not all of its values, by their topics.
     package var announcements: [(topic: String, fault: Rejection)] = []
@@ -25,6 +26,7 @@ package struct DeviceFaults: Sendable {
 
     package mutating func add(_ device: DeviceID, _ health: DeviceHealth) {
         if health.isStale { stale.append(device) }
+        if let fault = health.failedLoop { failedLoops.append((device, fault)) }
         switch health.mixing {
         case nil: break
         case let notice? where notice.isAboutPath: ambiguous.append((device, notice))
@@ -43,7 +45,7 @@ package struct DeviceFaults: Sendable {
     }
 
     /// Devices whose rejections have a condition of their own.
-    var reported: Set<DeviceID> { Set((unreadable + rejected).map(\.device)) }
+    var reported: Set<DeviceID> { Set((unreadable + rejected + failedLoops).map(\.device)) }
 
     var conditions: [Condition] {
         unreadable.conditions(.deviceUnreadable, others: { "no message of \($0) more devices can be read" }) {
@@ -54,6 +56,10 @@ package struct DeviceFaults: Sendable {
                 device, fault in
                 Condition(
                     .deviceRejected, device.rawValue, "all messages of device \(device) were rejected: \(fault.detail)")
+            }
+            + failedLoops.conditions(.loopFailed, others: { "a current loop of \($0) more devices has failed" }) {
+                device, fault in
+                Condition(.loopFailed, device.rawValue, "device \(device): \(fault.detail)")
             }
             + empty.conditions(.deviceEmpty, others: { "the messages of \($0) more devices have had no value" }) {
                 Condition(.deviceEmpty, $0.rawValue, "the messages of device \($0) have had no value so far")

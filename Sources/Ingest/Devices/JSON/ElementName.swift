@@ -9,7 +9,7 @@ package struct ElementName: Hashable, Sendable {
         /// Such as `gatewayId` or `sensor_id`.
         case otherID
         case valueType
-        /// One of ``senderKeys``.
+        /// One of ``senderKeys``, or an address.
         case sender
     }
 
@@ -87,7 +87,7 @@ package struct ElementName: Hashable, Sendable {
         if ["Id", "ID", "_id"].contains(where: { key.suffix($0.utf8.count).elementsEqual($0.utf8) }) {
             return .otherID
         }
-        return senderKeys.contains(lowered) ? .sender : nil
+        return senderKeys.contains(lowered) || ["address", "addr", "lsid"].contains(lowered) ? .sender : nil
     }
 
     /// Returns the bytes between the quotes, and moves `position` behind the closing quote.

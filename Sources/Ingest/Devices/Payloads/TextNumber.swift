@@ -82,7 +82,8 @@ package enum IdentifyingName {
     private static let ends = [
         "id", "serial", "version", "firmware", "ver", "fw", "sw", "hw", "mac", "address", "addr", "name", "model",
         "code",
-        "key", "ssid", "ip", "phone", "tag", "text", "action", "build", "release", "number",
+        "serial_no", "serialno", "sn", "imei", "iccid", "key", "ssid", "ip", "phone", "tag", "text", "action", "build",
+        "release", "number",
     ]
 
     /// `path`: a dotted path. Only the end of it is compared.

@@ -151,4 +151,6 @@ package struct DeviceHealth: Sendable {
     package let activeOnPeerAt: MonotonicInstant?
     /// Set if several senders share a series, or if a path is ambiguous.
     package let mixing: DeviceNotice?
+    /// The fault of a current loop whose last value is `bad`.
+    package var failedLoop: Rejection?
 }

@@ -33,6 +33,8 @@ package struct DeviceState: Sendable {
     /// Number of messages that lacked each configured path, while the path has never had a value.
     private var absences: [String: Int] = [:]
     private var mixing: DeviceNotice?
+    /// By metric.
+    private var failedLoops: [String: Rejection] = [:]
     package var recent = RecentMessages()
 
     /// Number of messages that must lack a configured path before it is reported.
@@ -62,6 +64,7 @@ package struct DeviceState: Sendable {
         source.adopt(policy)
         declared.replace(rules: policy.rules)
         mixing = nil
+        failedLoops = [:]
         series.forgetSenders()
         screen.forgetPaths()
     }
@@ -214,6 +217,9 @@ package struct DeviceState: Sendable {
         _ decoded: Decoded, _ rules: [ValueRule?], _ input: RoutedMessage, _ outcome: inout DeviceOutcome,
         _ now: MonotonicInstant
     ) {
+        for (metric, fault) in decoded.loops where failedLoops.count < SeriesTable.limit || fault == nil {
+            failedLoops[metric] = fault
+        }
         for rejection in decoded.rejections { reject(rejection, &outcome, now) }
         if !decoded.measurements.isEmpty { unreadInRow = 0 } else if !decoded.rejections.isEmpty { unreadInRow += 1 }
         outcome.counts.received += decoded.dropped.total
@@ -471,6 +477,7 @@ package struct DeviceState: Sendable {
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {
         activeOnPeerAt = now
         source.forgetFailures()
+        failedLoops = [:]
         guard staleSince != nil else { return nil }
         staleSince = nil
         return .fresh
@@ -497,7 +504,8 @@ package struct DeviceState: Sendable {
         DeviceHealth(
             lastRejection: lastRejection?.rejection, isUnreadable: unreadable != nil,
             hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
-            isStale: staleSince != nil, activeAt: lastReadingAt, activeOnPeerAt: activeOnPeerAt, mixing: mixing)
+            isStale: staleSince != nil, activeAt: lastReadingAt, activeOnPeerAt: activeOnPeerAt, mixing: mixing,
+            failedLoop: failedLoops.min { $0.key < $1.key }?.value)
     }
 
     /// Retained values of series that have no reading yet.

@@ -5,7 +5,7 @@ import Model
 /// The endpoint that sends a value first has the plain name, so a device with one endpoint has only plain names. Each other adds its
 /// number: `Power2`.
 struct EndpointNames: Sendable {
-    private static let key = "Endpoint"
+    static let key = "Endpoint"
     /// Members that concern the whole device.
     private static let common: Set<Substring> = ["Endpoint", "Device", "Name", "LinkQuality"]
 
@@ -14,11 +14,16 @@ struct EndpointNames: Sendable {
     /// The metrics that were stored before the start.
     private var stored: Set<String> = []
 
-    static func isPossible(in payload: [UInt8]) -> Bool {
-        payload.indices.contains { payload[$0] == UInt8(ascii: "E") && payload[$0...].starts(with: key.utf8) }
+    /// The values of the last stored message belong to its endpoint.
+    mutating func recall(_ readings: [Reading]) {
+        stored = Set(readings.map(\.series.metric))
+        for last in readings where last.series.metric.hasSuffix(Self.key) {
+            let prefix = last.series.metric.dropLast(Self.key.count)
+            for reading in readings where reading.stamp == last.stamp && reading.series.metric.hasPrefix(prefix) {
+                owners[reading.series.metric] = last.value.asNumber.flatMap { Int(exactly: $0) }
+            }
+        }
     }
-
-    mutating func recall(_ readings: [Reading]) { stored = Set(readings.map(\.series.metric)) }
 
     mutating func apply(to measurements: inout [Measurement]) {
         func object(of metric: String) -> Substring { metric.dropLast(metric.split(separator: ".").last?.count ?? 0) }

@@ -11,7 +11,11 @@ struct ListPlaces: Sendable {
     private static let lastingKeys = ["channel", "ch"]
 
     /// A new element with one of these is reported if it continues the series of another.
-    private static let probeKeys = ["sensor", "probe", "serial", "sn"]
+    private static let probeKeys = ["sensor", "probe", "serial", "sn", "address", "addr", "lsid"]
+    /// In these lists, a channel is that of a radio.
+    private static let radioLists: Set<Substring> = [
+        "wifi", "wlan", "ap", "aps", "networks", "radio", "rx", "gateways",
+    ]
 
     /// The name of the element at each place, by the list and the member that has the names: `soil.channel`.
     private var owners: [String: [Int: String]] = [:]
@@ -53,7 +57,8 @@ struct ListPlaces: Sendable {
         for (list, elements) in lists {
             // The name of a list within an element changes with the position of that element, so it is left alone.
             guard !lists.contains(where: { $0.key != list && list.hasPrefix($0.key) }),
-                Set(elements.map(\.name.key)).count == 1, Set(elements.map(\.name.identity)).count == elements.count
+                Self.radioLists.isDisjoint(with: lowercasedWords(of: list)), Set(elements.map(\.name.key)).count == 1,
+                Set(elements.map(\.name.identity)).count == elements.count
             else { continue }
             let moves = place(elements, notice: &notice)
             if moves.isEmpty { continue }

@@ -21,6 +21,10 @@ struct Plausibility: Sendable {
     /// A whole number without a unit may count hundredths of a degree.
     private static let lowestWholeNumber = -10_000.0
 
+    /// Words that may follow `temp` in the name of a temperature.
+    private static let placeWords = Set(
+        "in out inside outside indoor outdoor int ext air water soil room flow return c value current sensor probe"
+            .split(separator: " "))
     /// The ends of 16 bits in tenths and hundredths, and the marker of weather stations.
     private static let common: Set<Double> = [
         327.67, 327.7, -327.68, -327.7, 655.35, 3276.7, -3276.8, 6553.5, -999, -999.9, -9999,
@@ -90,7 +94,8 @@ struct Plausibility: Sendable {
         if let celsius = Self.celsius(of: found), Self.isLeapToResetValue(celsius, found, of: sensor, after: earlier) {
             resets[found.metric] = count + 1
             guard sensor != nil || count < Self.resetsRejected else { return nil }
-            return .failure(of: found, "is the value of a DS18B20 after a reset: check its power")
+            let advice = sensor == nil ? "it is stored if it stays" : "check its power"
+            return .failure(of: found, "is also what a DS18B20 sends after a reset: \(advice)")
         }
         if let sensor, found.unit != nil, let celsius = Self.celsius(of: found),
             !(sensor == .ds18b20 ? -55...125 : -270...1800).contains(celsius)
@@ -107,14 +112,14 @@ struct Plausibility: Sendable {
             highest = .infinity
         }
         guard !(lowest...highest).contains(celsius) else { return nil }
-        let remedy = celsius > 0 ? #"a Modbus register may need type = "i16"; else check"# : "check the sensor, and"
-        return .failure(of: converted, "is no possible temperature: \(remedy) its `scale`", metric: found.metric)
+        let remedy = #"check the sensor, its `scale` and its `unit`; a Modbus register may need type = "i16""#
+        return .failure(of: converted, "is no possible temperature: \(remedy)", metric: found.metric)
     }
 
     /// `nil` unless it is a temperature. One without a unit counts as °C.
     private static func celsius(of measurement: Measurement) -> Double? {
         guard let number = measurement.value.asNumber else { return nil }
-        guard let unit = measurement.unit else { return isTemperature(words(of: measurement)) ? number : nil }
+        guard let unit = measurement.unit else { return isCelsius(words(of: measurement)) ? number : nil }
         return unit == "K" ? nil : UnitConversion(from: unit, to: "°C")?(number)
     }
 
@@ -136,8 +141,11 @@ struct Plausibility: Sendable {
         lowercasedWords(of: measurement.metric.split(separator: ".").suffix(2).joined(separator: "."))
     }
 
-    private static func isTemperature(_ words: [Substring]) -> Bool {
-        words.contains { $0.hasPrefix("temp") && !$0.hasPrefix("templ") && !$0.hasPrefix("tempo") }
+    private static func isTemperature(_ words: [Substring]) -> Bool { words.contains { $0.hasPrefix("temp") } }
+
+    /// `temp_hours` and `tempf` are not.
+    private static func isCelsius(_ words: [Substring]) -> Bool {
+        ["temp", "tempc", "temperature"].contains(words.last { !placeWords.contains($0) })
             && !words.contains { $0.hasPrefix("colo") }
     }
 

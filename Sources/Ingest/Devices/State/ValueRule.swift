@@ -55,9 +55,13 @@ package struct ValueRule: Hashable, Sendable {
             if let loop {
                 let current = try CurrentLoop.milliamperes(number, unit: scaledUnit, of: measurement.metric)
                 number = loop.value(at: current)
-                loopFault = CurrentLoop.fault(at: current, of: measurement.metric)
+                // An input that ends at 20 mA shows a short circuit only by a value above `max`.
+                loopFault =
+                    CurrentLoop.fault(at: current, of: measurement.metric) ?? limitFault(number, of: measurement.metric)
+                if loopFault != nil { measurement.quality = .bad }
+            } else if let fault = limitFault(number, of: measurement.metric) {
+                throw fault
             }
-            if loopFault == nil { try checkLimits(number, of: measurement.metric) } else { measurement.quality = .bad }
             measurement.value = .number(number)
             measurement.unit = unit ?? (loop == nil ? scaledUnit : nil)
             if let target = traits.unit, let conversion = UnitConversion(from: measurement.unit, to: target) {
@@ -69,13 +73,12 @@ package struct ValueRule: Hashable, Sendable {
         return loopFault
     }
 
-    private func checkLimits(_ number: Double, of metric: String) throws(Rejection) {
+    private func limitFault(_ number: Double, of metric: String) -> Rejection? {
         if let minimum, number < minimum {
-            throw Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is below min = \(minimum)")
+            return Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is below min = \(minimum)")
         }
-        if let maximum, number > maximum {
-            throw Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is above max = \(maximum)")
-        }
+        guard let maximum, number > maximum else { return nil }
+        return Rejection(.outOfRange, "\(excerpt(metric.utf8)): \(number) is above max = \(maximum)")
     }
 
     /// The number that this rule converts to a stored one. A stored number in another unit is from before the rule.
@@ -143,7 +146,9 @@ extension [ValueRule] {
         for var measurement in exchange(&decoded.measurements, with: []) {
             let rule = rule(for: measurement.metric)
             do throws(Rejection) {
-                if let fault = try rule?.convert(&measurement) { decoded.rejections.append(fault) }
+                let fault = try rule?.convert(&measurement)
+                if let fault { decoded.rejections.append(fault) }
+                if rule?.loop != nil { decoded.loops.updateValue(fault, forKey: measurement.metric) }
                 decoded.measurements.append(measurement)
                 applied.append(rule)
             } catch {
