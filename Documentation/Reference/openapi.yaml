@@ -976,6 +976,7 @@ components:
         value: {}
         revision: { type: [string, 'null'] }
         conflicts: { type: array }
+        age_ms: { type: integer, description: 'For how long this gateway has had the value. Only in the answer to a GET of one key.' }
         session: { type: [string, 'null'] }
     Outcome:
       type: object

@@ -19,8 +19,15 @@ enum CommandSuggestion {
         if let index = names.firstIndex(of: word) {
             return complaint(Array(words.dropFirst()), in: children[index], before: path + " " + word)
         }
-        let near = Suggestion.nearest(to: word, among: names).map { "did you mean \(path) \($0)?" }
-        let all = "the commands are " + names.joined(separator: ", ")
+        let shown = children.filter { $0.configuration.shouldDisplay }.map { $0._commandName }
+        let near = Suggestion.nearest(to: word, among: shown).map { "did you mean \(path) \($0)?" }
+        // Another word after `covey devices` is a name to list.
+        if command.configuration.defaultSubcommand?._commandName == "list" {
+            return near.map {
+                "unknown command \"\(cut(word, to: 40))\"; \($0) To list that name, write \(path) list NAME"
+            }
+        }
+        let all = "the commands are " + shown.joined(separator: ", ")
         return "unknown command \"\(cut(word, to: 40))\"; \(near ?? all)"
     }
 }

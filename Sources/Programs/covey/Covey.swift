@@ -11,20 +11,53 @@ struct Covey: AsyncParsableCommand {
         commandName: "covey",
         abstract: "A gateway daemon for sensors: stores readings until they are uploaded.",
         discussion: """
+            Examples:
+              sudo covey init                      set up this board, and find sensors
+              sudo covey web                       show a code that signs a phone in
+              covey latest 'tank*'                 the newest values of these devices
+              covey query meter --since yesterday --until today --every 1d
+              covey override pump on --for 10min   run a pump by hand
+              sudo covey backup /root/site.backup  all that a new card needs
+
             Exit codes: 0 success, 1 failure or a problem found, 2 invalid request, 3 no daemon answers.
             """,
         version: programVersion,
-        subcommands: [
-            RunCommand.self, CheckCommand.self, StatusCommand.self, InitCommand.self, DoctorCommand.self,
-            WebCommand.self,
-            BackupCommand.self, RestoreCommand.self, BoardSetupCommand.self,
-            DevicesCommand.self, PeersCommand.self, UploadsCommand.self, QueryCommand.self, ReportCommand.self,
-            RingCommand.self,
-            LatestCommand.self, TailCommand.self, TopCommand.self, PlotCommand.self, StateCommand.self,
-            AlarmsCommand.self, NotifyCommand.self, RelaysCommand.self, OverrideCommand.self, DeviceCommand.self,
-            OutputsCommand.self, ModbusCommand.self,
-            SiteCommand.self, InviteCommand.self, KeyCommand.self, JoinCommand.self, LeaveCommand.self,
-            ForgetCommand.self, ReferenceCommand.self, VersionCommand.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Set-up",
+                subcommands: [
+                    InitCommand.self, CheckCommand.self, WebCommand.self, ModbusCommand.self, BoardSetupCommand.self,
+                ]),
+            CommandGroup(
+                name: "Health",
+                subcommands: [
+                    StatusCommand.self, DoctorCommand.self, DevicesCommand.self, UploadsCommand.self, TopCommand.self,
+                ]),
+            CommandGroup(
+                name: "Readings",
+                subcommands: [
+                    LatestCommand.self, TailCommand.self, QueryCommand.self, PlotCommand.self, ReportCommand.self,
+                ]),
+            CommandGroup(
+                name: "Alarm and relay",
+                subcommands: [
+                    AlarmsCommand.self, NotifyCommand.self, RelaysCommand.self, OverrideCommand.self,
+                    DeviceCommand.self,
+                    StateCommand.self,
+                ]),
+            CommandGroup(
+                name: "Site and cluster",
+                subcommands: [
+                    SiteCommand.self, InviteCommand.self, PeersCommand.self, JoinCommand.self, LeaveCommand.self,
+                    ForgetCommand.self, KeyCommand.self,
+                ]),
+            CommandGroup(
+                name: "Upkeep",
+                subcommands: [
+                    BackupCommand.self, RestoreCommand.self, RingCommand.self, ReferenceCommand.self,
+                    VersionCommand.self,
+                ]),
+            CommandGroup(name: "Service", subcommands: [RunCommand.self, OutputsCommand.self]),
         ])
 }
 
@@ -37,7 +70,8 @@ enum Program {
             if let complaint = CommandSuggestion.errorMessage(Array(CommandLine.arguments.dropFirst())) {
                 throw Failure(.usage, complaint)
             }
-            var command = try Covey.parseAsRoot(NegativeNumbers.escaped(Array(CommandLine.arguments.dropFirst())))
+            var command = try Covey.parseAsRoot(
+                NegativeNumbers.escaped(StateCommand.splittingKey(in: Array(CommandLine.arguments.dropFirst()))))
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()
             } else {
@@ -62,7 +96,7 @@ enum Program {
             try? output.write(message + "\n")
             try? output.flush()
         } else if !message.isEmpty {
-            writeError(message + "\n")
+            writeError(message.replacing("Error: ", with: "covey: ", maxReplacements: 1) + "\n")
         }
         // The parser's own code for invalid arguments is 64; the documented one is 2.
         exit(code == .validationFailure ? Failure.Code.usage.rawValue : code.rawValue)

@@ -15,7 +15,7 @@ import Threads
 /// `covey outputs`: the service beside the daemon that holds the output lines.
 struct OutputsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "outputs", abstract: "Hold the GPIO outputs for the gateway, until SIGTERM or Ctrl-C.",
+        commandName: "outputs", abstract: "Run the service that holds the GPIO outputs. To list them, see relays.",
         discussion:
             "Sets their safe levels whenever the gateway stops, crashes or hangs. systemd runs it as covey-outputs.service."
     )

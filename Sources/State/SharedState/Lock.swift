@@ -30,8 +30,10 @@ public struct Lock: Sendable {
     private let value: String
     /// The condition of the next write; `nil` if the key must be read first.
     private var condition: StateRequest.Condition? = .absent
-    /// The holder's revision, and when it was first seen. A later contender with the same clock may go on from there.
-    package var watched: (revision: String, since: Duration)?
+    /// The holder's revision, and when it was first seen.
+    private var watched: (revision: String, since: Duration)?
+    /// When the lease of the last holder that was seen runs out.
+    private(set) var expiry = Duration.zero
     private var sentAt = Duration.zero
 
     /// Makes a contender. `owner` must be unique among all clients and their restarts.
@@ -45,6 +47,20 @@ public struct Lock: Sendable {
     public mutating func request(now: Duration) -> StateRequest {
         sentAt = now
         return condition.map { StateRequest(.put(value), key, if: $0) } ?? StateRequest(.get, key)
+    }
+
+    /// `true` if the next ``request(now:)`` is a write.
+    var mayWrite: Bool { condition != nil }
+
+    /// A request that only watches the lock.
+    mutating func read() -> StateRequest {
+        condition = nil
+        return StateRequest(.get, key)
+    }
+
+    /// Counts the time for which a replica has had this entry as seen. It got the entry after the holder had sent it.
+    mutating func backdate(_ entry: StateEntry, to time: Duration) {
+        if watched?.revision != entry.revision { watched = (entry.revision, time) }
     }
 
     /// The request that frees the lock. With `nil`, or if it fails, the lease runs out instead.
@@ -89,8 +105,7 @@ public struct Lock: Sendable {
         }
         state = .waiting(holder: String(words[3]))
         if watched?.revision != entry.revision { watched = (entry.revision, now) }
-        if let watched, now - watched.since >= .milliseconds(milliseconds) {
-            (condition, due) = (.revision(entry.revision), now)
-        }
+        expiry = (watched?.since ?? now) + .milliseconds(milliseconds)
+        if now >= expiry { (condition, due) = (.revision(entry.revision), now) }
     }
 }

@@ -30,6 +30,7 @@ extension StateEntry {
 
 extension Bucket {
     private static let updateAttempts = 32
+    private static let longestUpdatePause = Duration.seconds(4)
 
     /// Reads a value that was stored as JSON; `nil` if the key has none. Throws `invalid` if it cannot be decoded.
     public func get<Value: Decodable>(
@@ -59,12 +60,16 @@ extension Bucket {
     ///
     /// `change` gets the present value, or `initial` if there is none. If another client writes in between, `change`
     /// is called again with the newer value. After 32 such attempts the error is `conflict`. After the error `unknown`,
-    /// the change may have been applied.
+    /// the change may have been applied. The tasks of one replica update a key one after the other.
     @discardableResult
     nonisolated(nonsending) public func update<Value: Codable>(
         _ key: BucketKey, default initial: Value, _ change: (inout Value) throws -> Void
     ) async throws -> Versioned<Value> {
+        let ticket = updateTurns.join(key)
+        defer { updateTurns.leave(ticket) }
+        guard await updateTurns.waitForTurn(of: ticket) else { throw StateError(.unavailable, StateError.cancellation) }
         for attempt in 0..<Self.updateAttempts {
+            let began = Alarm.now
             let present = try await get(key)
             var value = try present?.decode(as: Value.self) ?? initial
             try change(&value)
@@ -74,8 +79,9 @@ extension Bucket {
             } catch {
                 guard error.code == .conflict else { throw error }
             }
-            // A cancellation ends the next request.
-            try? await Task.sleep(for: .milliseconds(Int.random(in: 0...(2 << min(attempt, 7)))))
+            // Each attempt slows the other replicas down, so the pause follows its length. A cancellation ends the next request.
+            let longest = min((Alarm.now - began + .milliseconds(1)) * (4 << min(attempt, 3)), Self.longestUpdatePause)
+            try? await Task.sleep(for: longest * Double.random(in: 0...1))
         }
         throw StateError(.conflict, "other clients changed \(key) in each of \(Self.updateAttempts) attempts")
     }

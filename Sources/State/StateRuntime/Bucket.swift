@@ -55,12 +55,13 @@ public final class Bucket: Sendable {
     private static let keptLosses = 16
     private static let startTime = Duration.seconds(2)
     /// A century. The clock cannot add much more.
-    private static let longestWait = Duration.seconds(100 * 365 * 86_400 as Int64)
+    static let longestWait = Duration.seconds(100 * 365 * 86_400 as Int64)
 
     /// The name of this replica.
     public let replica: String
     let watchers = Watchers()
-    let lockHolders = LockHolders()
+    let lockTurns = KeyTurns()
+    let updateTurns = KeyTurns()
     private let model: any ConsistencyModel
     private let store: any StateStore
     private let connection: (bucket: String, transport: any StateTransport)?

@@ -10,3 +10,8 @@ extension LockLostError: LocalizedError {
     /// The description, for `localizedDescription`.
     public var errorDescription: String? { description }
 }
+
+extension LockTimeoutError: LocalizedError {
+    /// The description, for `localizedDescription`.
+    public var errorDescription: String? { description }
+}

@@ -9,6 +9,8 @@ final class Watchers: Sendable {
 
     private struct State {
         var entries: [BucketKey: StateEntry] = [:]
+        /// When each entry has arrived.
+        var arrivals: [BucketKey: Duration] = [:]
         /// `false` while the bucket does not run, or its entries are incomplete.
         var isOpen = false
         var references: [Reference] = []
@@ -28,7 +30,16 @@ final class Watchers: Sendable {
     }
 
     func start(with entries: [StateEntry]) {
-        state.withLock { $0.entries = Dictionary(entries.map { ($0.key, $0) }) { $1 } }
+        let now = Alarm.now
+        state.withLock { state in
+            state.entries = Dictionary(entries.map { ($0.key, $0) }) { $1 }
+            state.arrivals = state.entries.mapValues { _ in now }
+        }
+    }
+
+    func age(of entry: StateEntry) -> Duration {
+        let arrival = state.withLock { $0.entries[entry.key] == entry ? $0.arrivals[entry.key] : nil }
+        return arrival.map { Alarm.now - $0 } ?? .zero
     }
 
     func open() {
@@ -40,7 +51,9 @@ final class Watchers: Sendable {
 
     func set(_ key: BucketKey, to entry: StateEntry?) {
         state.withLock { state in
-            guard exchange(&state.entries[key], with: entry) != entry, state.isOpen else { return }
+            guard exchange(&state.entries[key], with: entry) != entry else { return }
+            state.arrivals[key] = entry.map { _ in Alarm.now }
+            guard state.isOpen else { return }
             for reference in state.references { reference.watch?.append(StateChange(key: key, entry: entry)) }
         }
     }

@@ -75,7 +75,25 @@ final class SimulatedClients {
 
     private func contend() {
         acquisitions += 1
-        run(Lock("lock", owner: "\(acquisitions)", lease: .seconds(2)), holder: acquisitions)
+        let name = "\(acquisitions)"
+        // Clients of earlier versions know no queue.
+        guard acquisitions % 2 == 0 else {
+            return run(Lock("lock", owner: name, lease: .seconds(2)), holder: acquisitions)
+        }
+        wait(LockWaiter("lock", owner: name, id: name, lease: .seconds(2)), holder: acquisitions)
+    }
+
+    /// The waiter never leaves the queue, as one that has died would not.
+    private func wait(_ waiter: LockWaiter, holder: Int) {
+        scheduler.after(min(waiter.due - scheduler.now, .milliseconds(250))) { [self] in
+            guard isRunning else { return }
+            var waiter = waiter
+            cluster.submit(waiter.request(now: scheduler.now), to: scheduler.pick(cluster.nodes)) { [self] result in
+                try? waiter.receive(result, now: scheduler.now)
+                guard case .waiting = waiter.lock.state else { return run(waiter.lock, holder: holder) }
+                wait(waiter, holder: holder)
+            }
+        }
     }
 
     private func run(_ lock: Lock, holder: Int) {

@@ -147,9 +147,9 @@ import Testing
                   dropped: quota 7
                   soil-3: rejected malformed 12
 
-                Sinks
-                  SINK   STORED  UPLOADED  PENDING  REFUSED  EVICTED  DAMAGED
-                  cloud   12000     11000      990       10        0        0
+                Readings by upload
+                  UPLOAD  STORED  UPLOADED  PENDING  REFUSED  EVICTED  DAMAGED
+                  cloud    12000     11000      990       10        0        0
 
                 Uploads
                   UPLOAD  STATE  PENDING  BACK-FILL  RETRY IN  REFUSED

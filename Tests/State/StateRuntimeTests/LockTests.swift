@@ -30,6 +30,53 @@ import Testing
         #expect(order.count == 6 && order == Set(order).sorted())
     }
 
+    @Test func waitersGoBeforeAHolderThatLocksAgainAndPassADeadWaiter() async throws {
+        let all = network.buckets(.linearizable())
+        let (order, holders) = AsyncStream.makeStream(of: String.self)
+        @Sendable func work(at bucket: Bucket) async throws {
+            try await bucket.withLock("lock", lease: .seconds(600)) { _ in _ = holders.yield(bucket.replica)
+            }
+        }
+        try await Bucket.run(all) {
+            let waiter = try await all[0].withLock("lock", lease: .seconds(600)) { _ in
+                try await all[0].put("lock (waiting)", "dead")
+                let waiter = Task { try await work(at: all[1]) }
+                try await until("b waits") { try await all[0].get("lock (waiting)")?.text != "dead" }
+                return waiter
+            }
+            try await work(at: all[0])
+            try await waiter.value
+        }
+        holders.finish()
+        #expect(await order.reduce([]) { $0 + [$1] } == ["b", "a"])
+    }
+
+    @Test func anAttemptWithATimeoutGivesUpOnlyOnALivingHolder() async throws {
+        let all = network.buckets(.linearizable())
+        try await Bucket.run(all) {
+            try await all[0].withLock("lock", lease: .seconds(600)) { _ in
+                for (bucket, timeout) in [(all[0], Duration.zero), (all[1], .zero), (all[1], .milliseconds(50))] {
+                    await #expect(throws: LockTimeoutError(key: "lock")) {
+                        try await bucket.withLock("lock", timeout: timeout) { _ in }
+                    }
+                }
+            }
+            try await all[0].put("lock", "lock 500 ms dead")
+            try await until("an attempt has the lock") {
+                (try? await all[1].withLock("lock", timeout: .zero) { _ in true }) ?? false
+            }
+        }
+    }
+
+    @Test func aKeyThatLeavesNoRoomForAQueueIsStillALock() async throws {
+        let all = network.buckets(.linearizable())
+        let key = BucketKey(String(repeating: "k", count: StateLimits.keyBytes))
+        try await Bucket.run(all) {
+            try await all[0].put(key, "lock 200 ms dead")
+            #expect(try await all[1].withLock(key) { _ in true })
+        }
+    }
+
     @Test func anIsolatedHolderIsCancelledAndAnotherTakesOver() async throws {
         let all = network.buckets(.linearizable())
         try await Bucket.run(all) {

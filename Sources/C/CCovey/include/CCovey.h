@@ -4,6 +4,7 @@
 #include "identity.h"
 #include "kernel_clock.h"
 #include "network_namespace.h"
+#include "orphans.h"
 #include "process_memory.h"
 #include "socket_progress.h"
 #include "spawn_files.h"

@@ -2,6 +2,7 @@ import ControlAPI
 import GatewayStatus
 import Model
 import SharedState
+import StateRuntime
 import Supervision
 
 /// `/v1/state`, as described in Documentation/Guides/State.md.
@@ -110,6 +111,9 @@ struct StateRoutes {
             json.object { json in
                 json.members(request.key, response.entry)
                 json.member("session", response.session)
+                if let entry = response.entry, !request.isWrite {
+                    json.member("age_ms", bucket.bucket.age(of: entry).nanoseconds / 1_000_000)
+                }
                 guard isMissing else { return }
                 json.member("error", "bucket \(bucket.name) has no key \"\(request.key)\"")
                 json.member("code", "absent")

@@ -14,9 +14,16 @@ struct AlarmsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list", abstract: "Show the active alarms and the silences.")
 
-        @OptionGroup var options: RuleOptions
+        @OptionGroup var names: ListNames
+        @OptionGroup var options: ListOptions
 
-        func run() throws { try options.show("GET", "/v1/alarms", AlarmsCommand.lines) }
+        func run() throws {
+            try options.print("/v1/alarms", member: "alarms") {
+                names.matching($0, by: "alarm")
+            } text: { alarms, answer in
+                AlarmsCommand.lines(of: alarms, in: answer, .current)
+            }
+        }
     }
 
     struct Acknowledge: ParsableCommand {
@@ -62,24 +69,38 @@ struct AlarmsCommand: ParsableCommand {
             commandName: "history", abstract: "Show the last hundred events of alarms, faults and overrides.",
             discussion: "covey query '(alarms)' has all beginnings and ends that the ring holds.")
 
-        @OptionGroup var options: RuleOptions
+        @OptionGroup var names: ListNames
+        @OptionGroup var options: ListOptions
+
+        @Option(help: ArgumentHelp("Only events from this time on, as for covey query.", valueName: "time"))
+        var since: String?
 
         func run() throws {
-            try options.show("GET", "/v1/alarms/history") { answer, terminal in
-                let lines = (answer["events"]?.elements ?? []).flatMap { event in
+            let start = try since.map { try Milliseconds.moment($0, now: .now).rawValue } ?? .min
+            let terminal = Terminal.current
+            try options.print("/v1/alarms/history", member: "events") { events in
+                names.matching(events, by: "alarm").filter { $0["t"]?.integer ?? 0 >= start }
+            } text: { events, _ in
+                let lines = events.flatMap { event in
                     let time = LocalTime(Milliseconds(event["t"]?.integer ?? 0)).full
                     return hanging(time + "  ", printable(event.text("text")), to: terminal.width)
                 }
-                return lines.isEmpty ? ["Nothing has happened yet."] : lines
+                return lines.isEmpty
+                    ? [since == nil && names.patterns.isEmpty ? "Nothing has happened yet." : "No event matches."]
+                    : lines
             }
         }
     }
 
     private static func lines(_ answer: JSONValue, _ terminal: Terminal) -> [String] {
+        lines(of: answer["alarms"]?.elements ?? [], in: answer, terminal)
+    }
+
+    private static func lines(of alarms: [JSONValue], in answer: JSONValue, _ terminal: Terminal) -> [String] {
         var table = Table([
             .left("ALARM", least: 8), .left("SERIES", least: 12), .left("SEVERITY"), .left("SINCE"), .left("STATE"),
         ])
-        for alarm in answer["alarms"]?.elements ?? [] {
+        for alarm in alarms {
             let marks = [
                 (alarm["acknowledged_t"]?.integer != nil, "acknowledged"),
                 (alarm["silenced"] == .flag(true), "silenced"),
@@ -96,7 +117,8 @@ struct AlarmsCommand: ParsableCommand {
         let silences = (answer["silences"]?.elements ?? []).map { silence in
             "\(printable(silence.text("pattern"))) is silenced until \(LocalTime(Milliseconds(silence["until_t"]?.integer ?? 0)).full)"
         }
-        return (table.rows.isEmpty ? ["No alarm is active."] : table.lines(terminal)) + silences
+        let none = answer["alarms"]?.elements.isEmpty == false ? "No active alarm matches." : "No alarm is active."
+        return (table.rows.isEmpty ? [none] : table.lines(terminal)) + silences
     }
 }
 
@@ -107,6 +129,11 @@ struct RuleOptions: ParsableArguments {
 
     @OptionGroup var daemon: DaemonOptions
 
+    static func remarkIfUninvolved(_ answer: JSONValue) {
+        guard answer["takes_part"] == .flag(false) else { return }
+        printMessage("this gateway has no alarms, notifiers or relays, and does not follow those of others")
+    }
+
     /// Prints the answer to a request, and returns it.
     @discardableResult
     func show(_ method: String, _ target: String, _ lines: (JSONValue, Terminal) -> [String]) throws -> JSONValue {
@@ -115,9 +142,7 @@ struct RuleOptions: ParsableArguments {
         if method == "POST" { client.timeout = .seconds(660) }
         let answer = try client.exchange(method, target)
         if let failure = answer.failure { throw failure }
-        if answer.json["takes_part"] == .flag(false) {
-            printMessage("this gateway has no alarms, notifiers or relays, and does not follow those of others")
-        }
+        Self.remarkIfUninvolved(answer.json)
         let output = Output()
         for line in json ? [String(decoding: answer.bytes, as: UTF8.self)] : lines(answer.json, Terminal.current) {
             try output.line(line)

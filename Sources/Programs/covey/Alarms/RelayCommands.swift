@@ -5,11 +5,18 @@ import Model
 
 struct RelaysCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "relays", abstract: "Show the state of each relay, and which alarm, control or person wants it.")
+        commandName: "relays", abstract: "List the relays of all gateways, and what switches them.")
 
-    @OptionGroup var options: RuleOptions
+    @OptionGroup var names: ListNames
+    @OptionGroup var options: ListOptions
 
-    func run() throws { try options.show("GET", "/v1/relays") { Self.lines($0["relays"]?.elements ?? [], $1) } }
+    func run() throws {
+        try options.print("/v1/relays", member: "relays") {
+            try names.existing(in: $0, by: "device")
+        } text: { relays, _ in
+            Self.lines(relays, .current)
+        }
+    }
 
     static func lines(_ relays: [JSONValue], _ terminal: Terminal) -> [String] {
         var table = Table([
@@ -44,7 +51,7 @@ struct OverrideCommand: ParsableCommand {
     }
 
     static let configuration = CommandConfiguration(
-        commandName: "override", abstract: "Hold a relay on or off for a time, whatever its alarms and controls want.",
+        commandName: "override", abstract: "Hold a relay on or off for a time, against its rules.",
         discussion: """
             It needs no majority, but waits for minimum times and interlocks, and `requires` and `proof` outrank it. Afterwards the \
             rules decide again, and without any the relay gets its safe state. reset ends the lockout after a failed proof. \

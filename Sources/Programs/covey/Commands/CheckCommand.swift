@@ -13,7 +13,7 @@ import TOMLConfiguration
 
 struct CheckCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "check", abstract: "Reads a configuration and prints every fault found, with line and column.",
+        commandName: "check", abstract: "Check a configuration, and name each fault's line.",
         discussion: "Exits with 1 if there is one. Notes are not faults and go to standard error.")
 
     @Argument(

@@ -6,7 +6,7 @@ import Model
 
 struct LeaveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Make this gateway leave its cluster for good, without losing readings.",
+        commandName: "leave", abstract: "Leave the cluster for good, without losing readings.",
         discussion: """
             The gateway stops accepting readings, waits until other gateways or the sinks have all that it holds, and \
             leaves. It then stays idle, because systemd would restart it if it ended: stop and disable the service. A \

@@ -60,5 +60,16 @@ struct DeviceCommand: ParsableCommand {
             json ? String(decoding: answer.bytes, as: UTF8.self) : printable("\(state)\(reason) (id \(id)\(gateway))"))
         try output.flush()
         if state != "done" { throw ExitCode(Failure.Code.unhealthy.rawValue) }
+        remarkOnRules()
+    }
+
+    private func remarkOnRules() {
+        guard let opposite = ["on": "off", "off": "on"][verb],
+            let relays = try? daemon.client.document("/v1/relays")["relays"],
+            let relay = relays.elements.first(where: { $0.text("device") == device && $0.text("wanted") == opposite })
+        else { return }
+        printMessage(
+            "it will be switched \(opposite) again (\(relay.text("reason"))); to hold it, use covey override \(device) \(verb) --for 1h"
+        )
     }
 }

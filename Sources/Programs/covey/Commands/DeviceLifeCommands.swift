@@ -23,8 +23,7 @@ struct RetireCommand: ParsableCommand {
 
     func run() throws {
         guard let device else {
-            return try list(parent.daemon, "/v1/retired", asJSON: parent.json, empty: "no device is retired") {
-                retired, _ in
+            return try parent.options.print("/v1/retired", empty: "no device is retired") { retired -> Table in
                 var table = Table([.left("DEVICE", least: 16), .left("RETIRED"), .left("SUCCESSOR")])
                 table.rows = retired.map {
                     [Cell($0.text("device")), Cell(RetirementOptions.time(of: $0)), Cell($0.text("successor"))]
@@ -80,7 +79,7 @@ struct RetirementOptions: ParsableArguments {
             value.map { (name: name, value: $0) }
         }
         let path = "/v1/retired/" + device.percentEncoded(keeping: "")
-        let client = parent.daemon.client
+        let client = parent.options.daemon.client
         let answer =
             if undo {
                 try client.exchange("DELETE", path)
@@ -94,7 +93,7 @@ struct RetirementOptions: ParsableArguments {
         let json = answer.json
         let output = Output()
         let name = printable(json.text("device"))
-        if parent.json {
+        if parent.options.format != .table {
             try output.write(answer.bytes)
             try output.write("\n")
         } else if undo {
@@ -121,9 +120,8 @@ struct SeriesCommand: ParsableCommand {
 
     func run() throws {
         let path = target("/v1/catalogue", globs: globs)
-        try list(
-            parent.daemon, path, asJSON: parent.json, empty: globs.isEmpty ? "no readings yet" : "no series matches"
-        ) { entries, _ in
+        try parent.options.print(path, empty: globs.isEmpty ? "no readings yet" : "no series matches") {
+            entries -> Table in
             var table = Table([
                 .left("DEVICE", least: 8), .left("METRIC", least: 24), .left("KIND"),
                 .left("QUANTITY", isOptional: true),

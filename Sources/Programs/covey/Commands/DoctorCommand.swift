@@ -9,7 +9,7 @@ struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
         abstract:
-            "Check clock, storage, permissions, GPIO lines, brokers, sinks, peers, and whether the site would survive.",
+            "Try all that this gateway and its site depend on.",
         discussion: """
             Prints one line per check, with the command or setting that fixes a problem. Changes nothing, and works \
             beside a running gateway. Exits with 1 if there is a problem; warnings are none.

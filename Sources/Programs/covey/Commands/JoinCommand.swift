@@ -6,7 +6,7 @@ import Model
 
 struct JoinCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "join", abstract: "Make this gateway join the cluster that is reachable at these addresses.",
+        commandName: "join", abstract: "Join a cluster by address, with its key in place. For a site, see invite.",
         discussion: """
             Has the effect of `seeds` in the configuration, without a restart. The gateway keeps the addresses until \
             covey leave, and goes on trying them after this command has ended. Both gateways need the same key: \

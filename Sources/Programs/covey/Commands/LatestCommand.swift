@@ -1,21 +1,22 @@
 import ArgumentParser
 import Console
 import ControlClient
+import Devices
 import Model
 
 struct LatestCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "latest", abstract: "The newest reading of each series, and the trend of its last values.")
+        commandName: "latest", abstract: "Show the newest value of each series of all gateways.")
 
     @Argument(
         help: "Patterns for DEVICE/METRIC or for DEVICE: * matches any text, ? one character. Default: all.",
         completion: Completion.series)
     var globs: [String] = []
 
-    @OptionGroup var daemon: DaemonOptions
+    @OptionGroup var options: ListOptions
 
-    @Flag(help: "Print one JSON array of readings.")
-    var json = false
+    private var daemon: DaemonOptions { options.daemon }
+    private var json: Bool { options.format == .json || options.format == .jsonl }
 
     @Flag(help: "With --json: include the last values of each series, oldest first, as \"history\".")
     var history = false
@@ -28,15 +29,20 @@ struct LatestCommand: ParsableCommand {
         Progress.begin("waiting for the daemon")
         defer { Progress.end() }
         let output = Output()
-        let bytes = try ask(withHistory: !json || history)
+        let bytes = try ask(withHistory: options.format == .table || history)
         guard let readings = JSONValue(bytes)?.elements else {
             throw Failure(.noDaemon, "the program at this socket is not a covey daemon")
         }
-        if json {
-            try output.write(bytes)
-            try output.write("\n")
-        } else if !readings.isEmpty {
-            for line in ListText.latest(readings, now: .now).lines(.current) { try output.line(line) }
+        switch options.format {
+        case .json: try output.write(bytes + [0x0A])
+        case .jsonl: for reading in readings { try output.write(reading.payload + [0x0A]) }
+        case .csv:
+            try output.line(ReadingRow.csvHeader)
+            for row in readings.compactMap(ReadingRow.init) { try output.record(row.csv) }
+        case .table:
+            for line in readings.isEmpty ? [] : ListText.latest(readings, now: .now).lines(.current) {
+                try output.line(line)
+            }
         }
         try output.flush()
         try reportUnknownPatterns(hasReadings: !readings.isEmpty)

@@ -3,59 +3,57 @@ import Console
 import ControlClient
 import Model
 
-/// Prints one of the daemon's JSON arrays, as it is or as a table.
-func list(
-    _ options: DaemonOptions, _ path: String, asJSON: Bool, empty: String, _ table: ([JSONValue], Milliseconds) -> Table
-) throws {
-    Progress.begin("waiting for the daemon")
-    defer { Progress.end() }
-    let output = Output()
-    if asJSON {
-        try output.write(options.client.get(path))
-        try output.write("\n")
-    } else {
-        let elements = try options.client.document(path).elements
-        if elements.isEmpty { printMessage(empty) }
-        for line in elements.isEmpty ? [] : table(elements, .now).lines(.current) { try output.line(line) }
-    }
-    try output.flush()
-}
-
 struct DevicesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "devices", abstract: "The state of all devices, configured and discovered.",
-        subcommands: [RetireCommand.self, ReplaceCommand.self, SeriesCommand.self])
+        commandName: "devices", abstract: "List this gateway's devices; retire or replace one.",
+        subcommands: [List.self, RetireCommand.self, ReplaceCommand.self, SeriesCommand.self],
+        defaultSubcommand: List.self)
 
-    @OptionGroup var daemon: DaemonOptions
+    @OptionGroup var options: ListOptions
 
-    @Flag(help: "Print the daemon's own JSON array.")
-    var json = false
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Show the state and the last error of each device of this gateway.")
 
-    @Option(
-        help: ArgumentHelp(
-            "Show the raw messages of a device and what became of each, until Ctrl-C. \"(unrouted)\" has those without a device.",
-            valueName: "device"), completion: Completion.series)
-    var watch: String?
+        @OptionGroup var names: ListNames
+        @OptionGroup var parent: DevicesCommand
 
-    func run() throws {
-        if let watch { return try MessageWatch(device: watch, client: daemon.client, asJSON: json).run() }
-        let empty = "no devices: none is configured, or none has sent anything; add a [[device]] to the configuration"
-        try list(daemon, "/v1/devices", asJSON: json, empty: empty) { ListText.devices($0, now: $1) }
+        @Option(
+            help: ArgumentHelp(
+                "Show the raw messages of a device and what became of each, until Ctrl-C. \"(unrouted)\" has those without a device.",
+                valueName: "device"), completion: Completion.series)
+        var watch: String?
+
+        func run() throws {
+            let options = parent.options
+            if let watch {
+                return try MessageWatch(device: watch, client: options.daemon.client, asJSON: options.format != .table)
+                    .run()
+            }
+            options.remarkOnScope("these are only the devices of this gateway; covey latest has the values of all")
+            let empty =
+                "no devices: none is configured, or none has sent anything; add a [[device]] to the configuration"
+            try options.print("/v1/devices", empty: empty) {
+                try names.existing(in: $0, by: "id")
+            } table: {
+                ListText.devices($0, now: .now)
+            }
+        }
     }
 }
 
 struct PeersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "peers", abstract: "The other gateways of the cluster, as this one sees them.")
+        commandName: "peers", abstract: "List the other gateways, as this one sees them.")
 
-    @OptionGroup var daemon: DaemonOptions
-
-    @Flag(help: "Print the daemon's own JSON array.")
-    var json = false
+    @OptionGroup var names: ListNames
+    @OptionGroup var options: ListOptions
 
     func run() throws {
-        try list(daemon, "/v1/peers", asJSON: json, empty: "no peers: no other gateway is known") { peers, _ in
-            ListText.peers(peers)
+        try options.print("/v1/peers", empty: "no peers: no other gateway is known") {
+            try names.existing(in: $0, by: "name")
+        } table: {
+            ListText.peers($0)
         }
     }
 }

@@ -6,7 +6,7 @@ import Model
 
 struct PlotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "plot", abstract: "A chart of a series.",
+        commandName: "plot", abstract: "Draw a chart of a series.",
         discussion:
             "Times are as for covey query; the default is the last hour. Each column spans the lowest to the highest value of its time."
     )

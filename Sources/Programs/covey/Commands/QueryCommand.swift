@@ -11,7 +11,7 @@ import Statistics
 struct QueryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "query",
-        abstract: "Stored readings of a time range, oldest first, or aggregates per time window.",
+        abstract: "Print the history of all gateways, or its averages and consumption.",
         discussion: """
             Times are durations back from now (1h, "1 month"), days and times of day ("yesterday 14:00", tuesday), \
             or ISO times (2026-11-21T08:15), in local time unless they name a zone. Without --since the range begins with the oldest reading held.
@@ -49,11 +49,17 @@ struct QueryCommand: ParsableCommand {
     var below: Double?
 
     @Option(
+        name: .customLong("format"),
         help: ArgumentHelp(
             "table, json (one array), jsonl (one object per line), csv (for programs), spreadsheet (CSV for your "
                 + "locale, in local time), or line (InfluxDB line protocol)."),
         completion: .list(ReadingFormat.allValueStrings))
-    var format = ReadingFormat.table
+    var givenFormat = ReadingFormat.table
+
+    @Flag(help: "The same as --format json.")
+    var json = false
+
+    var format: ReadingFormat { json ? .json : givenFormat }
 
     @Option(
         help: ArgumentHelp(
@@ -72,6 +78,9 @@ struct QueryCommand: ParsableCommand {
     @OptionGroup var daemon: DaemonOptions
 
     func validate() throws {
+        if json, givenFormat != .table, givenFormat != .json {
+            throw ValidationError("use --json or --format, not both")
+        }
         if let limit, limit < 1 { throw ValidationError("--limit must be 1 or more") }
         if dataDir != nil, !gateway.isEmpty {
             throw ValidationError("--data-dir reads only that gateway's readings: leave out --gateway")

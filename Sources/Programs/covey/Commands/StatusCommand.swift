@@ -1,18 +1,24 @@
 import ArgumentParser
 import Console
 import ControlClient
+import Glibc
 import Model
 
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "The state of the gateway: health, lost readings, sinks, ring and supervision tree.",
+        abstract: "Show this gateway's health, and what to do about it.",
         discussion: "Exits with 1 while the gateway's health is degraded or failed.")
 
     @OptionGroup var daemon: DaemonOptions
 
     @Flag(help: "Print the daemon's own JSON object.")
     var json = false
+
+    @Flag(
+        help: "Print all figures and the supervision tree. Without it, a terminal gets them only if something is wrong."
+    )
+    var all = false
 
     func run() throws {
         Progress.begin("waiting for the daemon")
@@ -26,7 +32,8 @@ struct StatusCommand: ParsableCommand {
             try output.write(bytes)
             try output.write("\n")
         } else {
-            for line in StatusText.lines(status, .current, now: .now) { try output.line(line) }
+            let isBrief = !all && status["health"]?.string == "ok" && Terminal.width(of: STDOUT_FILENO) != nil
+            for line in StatusText.lines(status, .current, now: .now, isBrief: isBrief) { try output.line(line) }
         }
         try output.flush()
         let health = status["health"]?.string

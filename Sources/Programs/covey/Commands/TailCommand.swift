@@ -5,22 +5,30 @@ import Glibc
 
 struct TailCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "tail", abstract: "Readings as they are stored, until Ctrl-C.")
+        commandName: "tail", abstract: "Print readings as this gateway stores them.")
 
     @Argument(
         help: "Patterns for DEVICE/METRIC or for DEVICE: * matches any text, ? one character. Default: all.",
         completion: Completion.series)
     var globs: [String] = []
 
-    @OptionGroup var daemon: DaemonOptions
+    @OptionGroup var options: ListOptions
 
-    @Flag(help: "Print one JSON object per line.")
-    var json = false
+    private var daemon: DaemonOptions { options.daemon }
+
+    /// A stream has no end, so its JSON is one object per line.
+    private var format: ReadingFormat {
+        switch options.format {
+        case .table: .table
+        case .json, .jsonl: .jsonLines
+        case .csv: .csv
+        }
+    }
 
     func run() throws {
         endOnSignal()
         var hasBegun = false
-        var printer = ReadingPrinter(json ? .jsonLines : .table, to: Output(), terminal: .current)
+        var printer = ReadingPrinter(format, to: Output(), terminal: .current)
         do {
             try reportUnknownPatterns()
             try daemon.client.lines(

@@ -6,7 +6,7 @@ import Model
 
 struct TopCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "top", abstract: "A live view of values, devices, peers, uploads and status.",
+        commandName: "top", abstract: "Watch values, devices, peers and uploads live.",
         discussion:
             "Keys: 1 to 5 or Tab select the view; arrows, j, k, Page Up and Page Down scroll; p pauses; q quits.")
 

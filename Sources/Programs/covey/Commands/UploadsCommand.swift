@@ -7,21 +7,22 @@ import Model
 
 struct UploadsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "uploads", abstract: "The uploads: pending and refused readings, bytes, and the last error.",
+        commandName: "uploads", abstract: "List this gateway's uploads; send readings again.",
         subcommands: [List.self, Resend.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(commandName: "list", abstract: "Show the uploads.")
 
-        @OptionGroup var daemon: DaemonOptions
-
-        @Flag(help: "Print the daemon's own JSON array.")
-        var json = false
+        @OptionGroup var names: ListNames
+        @OptionGroup var options: ListOptions
 
         func run() throws {
+            options.remarkOnScope("these are the counts of this gateway, and each other has its own")
             let empty = "no uploads are configured: readings stay on this disk; add an [[upload]] to the configuration"
-            try list(daemon, "/v1/uploads", asJSON: json, empty: empty) { uploads, _ in
-                ListText.uploads(uploads, isDetailed: true)
+            try options.print("/v1/uploads", empty: empty) {
+                try names.existing(in: $0, by: "name")
+            } table: {
+                ListText.uploads($0, isDetailed: true)
             }
         }
     }

@@ -4,7 +4,8 @@ import GatewaySetup
 import Model
 
 struct VersionCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "version", abstract: "The version of this program.")
+    static let configuration = CommandConfiguration(
+        commandName: "version", abstract: "Print the version of this program.")
 
     @Flag(help: "Print one JSON object.")
     var json = false

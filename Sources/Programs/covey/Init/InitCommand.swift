@@ -9,7 +9,7 @@ import TOMLConfiguration
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
-        abstract: "Set up the broker, find sensors and GPIO chips, and write a configuration for them.",
+        abstract: "Find sensors, and set up the broker and the configuration.",
         discussion: """
             Listens at the local broker and at those that other machines announce by mDNS, and shows each sensor with \
             its current value. Offers to set up mosquitto for sensors on the network, with a password. Asks before it \

@@ -8,7 +8,7 @@ import TOMLConfiguration
 
 struct ModbusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "modbus", abstract: "Find and read Modbus devices, to check wiring and addresses.",
+        commandName: "modbus", abstract: "Find and read Modbus devices, to check the wiring.",
         discussion:
             "These commands only read, and need no daemon. Stop the gateway first if it polls the same serial port or transparent converter.",
         subcommands: [ModbusScanCommand.self, ModbusReadCommand.self, ModbusTemplatesCommand.self])

@@ -10,7 +10,7 @@ import TOMLConfiguration
 
 struct SiteCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "site", abstract: "Give all gateways one configuration, and see which of them does what.",
+        commandName: "site", abstract: "Give all gateways one configuration; see who does what.",
         subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Undo.self, Password.self, Address.self],
         defaultSubcommand: Status.self)
 
@@ -208,7 +208,7 @@ private func versionQuery(_ version: String?) -> String { version.map { "?versio
 
 struct InviteCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "invite", abstract: "Print a code with which one new board joins this site.",
+        commandName: "invite", abstract: "Print a code for covey init --join on a new board.",
         discussion:
             "The code is valid once and for ten minutes, while this gateway runs. Whoever has it gets the cluster's key."
     )

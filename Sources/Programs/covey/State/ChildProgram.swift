@@ -5,15 +5,18 @@ import Posix
 import StateRuntime
 import Synchronization
 
-/// A program that this process runs, and to which it passes SIGTERM, SIGINT and SIGHUP. There can be only one.
-///
-/// It gets a process group of its own, so that the children of a script end with it. One that reads from a terminal
-/// must stay in the terminal's group; then only the program itself is ended.
+/// A program that this process runs, with all that the program starts. There can be only one.
 struct ChildProgram {
-    private let process: pid_t
+    private static let passedSignals = [SIGTERM, SIGINT, SIGHUP]
 
-    init(_ words: [String], environment: [String: String]) throws {
-        for (name, value) in environment { setenv(name, value, 1) }
+    let process: pid_t
+    /// As a shell gives it; `nil` while the program itself runs.
+    private(set) var exitCode: Int32?
+
+    /// - Parameter hasOwnGroup: `true` keeps signals for this process's group away from it. It then cannot read from a terminal.
+    init(_ words: [String], hasOwnGroup: Bool = false) throws {
+        try Descendants.adoptOrphans()
+        for number in Self.passedSignals { signal(number) { receivedSignal.store($0, ordering: .relaxed) } }
         let arguments = words.map { strdup($0) } + [nil]
         defer { for argument in arguments { free(argument) } }
         var (attributes, unblocked, restored) = (posix_spawnattr_t(), sigset_t(), sigset_t())
@@ -22,33 +25,44 @@ struct ChildProgram {
         sigaddset(&restored, SIGPIPE)
         posix_spawnattr_setsigmask(&attributes, &unblocked)
         posix_spawnattr_setsigdefault(&attributes, &restored)
-        let hasGroup = isatty(STDIN_FILENO) == 0
         posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (hasGroup ? POSIX_SPAWN_SETPGROUP : 0)))
+            &attributes,
+            Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (hasOwnGroup ? POSIX_SPAWN_SETPGROUP : 0)))
         var process: pid_t = 0
         let code = posix_spawnp(&process, words[0], nil, &attributes, arguments, environ)
         guard code == 0 else { throw Failure(.usage, SystemError("start", words[0], number: code).description) }
         self.process = process
-        signalTarget.store(hasGroup ? -process : process, ordering: .relaxed)
-        for number in [SIGTERM, SIGINT, SIGHUP] { signal(number) { kill(signalTarget.load(ordering: .relaxed), $0) } }
     }
 
-    /// The exit code as a shell gives it; `nil` if the program still runs after this time.
-    func wait(for time: Duration) -> Int32? {
-        let end = Alarm.now + time
+    /// The SIGTERM, SIGINT or SIGHUP that this process has got since the last call, to be passed on.
+    func pendingSignal() -> Int32? {
+        let number = receivedSignal.exchange(0, ordering: .relaxed)
+        return number == 0 ? nil : number
+    }
+
+    /// Collects the processes that have ended, and updates ``exitCode``.
+    mutating func reap() {
         var status: Int32 = 0
-        while waitpid(process, &status, WNOHANG) == 0 {
-            guard Alarm.now < end else { return nil }
-            usleep(10_000)
+        while case let ended = waitpid(-1, &status, WNOHANG), ended > 0 {
+            if ended == process { exitCode = status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F }
         }
-        return status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F
     }
 
-    func terminate(grace: Duration) {
-        let target = signalTarget.load(ordering: .relaxed)
-        kill(target, SIGTERM)
-        if wait(for: grace) == nil || target < 0 { kill(target, SIGKILL) }
+    /// Sends the signal to the program, and to all that it has started.
+    func signalAll(_ number: Int32) {
+        for process in Descendants.running { kill(process, number) }
+    }
+
+    /// Ends them by SIGTERM, and by SIGKILL after `grace`. Returns when none is left that this user may end.
+    mutating func terminateAll(grace: Duration) {
+        signalAll(SIGTERM)
+        let end = Alarm.now + grace
+        while Descendants.running.count(where: { kill($0, Alarm.now < end ? 0 : SIGKILL) == 0 }) > 0 {
+            usleep(10_000)
+            reap()
+        }
+        reap()
     }
 }
 
-private let signalTarget = Atomic<pid_t>(0)
+private let receivedSignal = Atomic<Int32>(0)

@@ -6,13 +6,15 @@ import Model
 import SharedState
 import StateRuntime
 
-struct LockCommand: ParsableCommand {
+struct LockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock", abstract: "Run a program while holding a lock in a linearizable bucket.",
         discussion: """
-            Waits for the lock, renews it while the program runs, and exits with the program's code. If the lock cannot \
-            be renewed, it ends the program and exits with 1. The program gets $COVEY_FENCING_TOKEN, which is higher for \
+            Waits for its turn, renews the lock while the program and its children run, and exits with the program's code. If the lock \
+            cannot be renewed, it ends them and exits with 1. The program gets $COVEY_FENCING_TOKEN, which is higher for \
             each holder. A paused program may outlive its lock, so the resource should refuse older tokens.
+
+              covey state lock modes flush --timeout 0s -- ./flush-pipes.sh
             """)
 
     @OptionGroup var options: BucketOptions
@@ -26,66 +28,59 @@ struct LockCommand: ParsableCommand {
             "The lease: how long others wait after the holder has died. 1s to 1d.", valueName: "duration"))
     var lease = "30s"
 
+    @Option(
+        help: ArgumentHelp(
+            "Exit with 1 if another client still has the lock after this time; 0s does not wait. Default: no limit.",
+            valueName: "duration"))
+    var timeout: String?
+
     @Argument(parsing: .postTerminator, help: "After --, the program and its arguments.")
     var program: [String] = []
 
-    func run() throws {
+    func run() async throws {
         guard let lease = Duration(text: lease), (.seconds(1) ... .seconds(86_400)).contains(lease) else {
             throw Failure(.usage, "--for must be a duration from 1s to 1d, not \(lease)")
         }
         guard !program.isEmpty else {
             throw Failure(.usage, "name the program: covey state lock BUCKET KEY -- PROGRAM…")
         }
-        let gateway = try options.client.daemon.document("/v1/status")["gateway"]?.string ?? ""
-        var lock = Lock(
-            BucketKey(key),
-            owner: "\(gateway), process \(getpid()) (\(String(UInt64.random(in: .min ... .max), radix: 36)))",
-            lease: lease)
-        let token = try acquire(&lock)
-        defer { if let release = lock.release { _ = try? perform(release) } }
-        let child = try ChildProgram(program, environment: ["COVEY_FENCING_TOKEN": String(token)])
-        while case .held(_, let until) = lock.state, Alarm.now < until {
-            if let code = child.wait(for: min(lock.due, until) - Alarm.now) {
-                if code == 0 { return }
-                throw ExitCode(code)
+        let deadline = try timeout.map { text in
+            guard let time = Duration(text: text) else {
+                throw Failure(.usage, "--timeout must be a duration such as 0s or 5min, not \(text)")
             }
-            let result = try? perform(lock.request(now: Alarm.now), within: until - Alarm.now)
-            lock.receive(result ?? .failure(StateError(.unknown, "no answer")), now: Alarm.now)
+            return Alarm.now + time
         }
-        child.terminate(grace: lease / 20)
-        throw Failure(.unhealthy, "the lock could not be renewed, so \(program[0]) was ended; see covey state list")
-    }
-
-    private func acquire(_ lock: inout Lock) throws -> UInt64 {
-        var reported: String?
-        while true {
-            let result = try perform(lock.request(now: Alarm.now))
-            if case .failure(let error) = result, error.code != .conflict, error.code != .unknown {
-                throw Failure(error.code == .unavailable ? .unhealthy : .usage, error.description)
+        let daemon = options.client.daemon
+        let gateway = try daemon.document("/v1/status")["gateway"]?.string ?? ""
+        let client = LockClient(
+            BucketKey(key), in: DaemonLockStore(socket: daemon.path, bucket: options.bucket),
+            owner: "\(gateway), process \(getpid())", lease: lease)
+        do {
+            let code = try await client.run(until: deadline) { holder in
+                printMessage("\(timeout == nil ? "waiting for the lock, which" : "the lock") is held by \(holder)")
+            } _: { [program] token in
+                try await Self.supervise(program, token: token, grace: lease / 20)
             }
-            lock.receive(result, now: Alarm.now)
-            switch lock.state {
-            case .held(let token, let until): if Alarm.now < until { return token }
-            case .lost: throw Failure(.unhealthy, "the lock was lost at once: choose a longer lease with --for")
-            case .notALock: throw Failure(.usage, "the key \(key) has a value that is not a lock: choose another key")
-            case .waiting(let holder):
-                if let holder, holder != reported { printMessage("waiting for the lock, which is held by \(holder)") }
-                reported = holder
-            }
-            usleep(useconds_t(clamping: (lock.due - Alarm.now).nanoseconds / 1000))
+            if code != 0 { throw ExitCode(code) }
+        } catch is LockLostError {
+            throw Failure(.unhealthy, "the lock could not be renewed, so \(program[0]) was ended; see covey state list")
+        } catch let error as LockTimeoutError {
+            throw Failure(.unhealthy, "\(program[0]) was not started: \(error)")
+        } catch let error as StateError {
+            throw Failure(.usage, error.description)
         }
     }
 
-    private func perform(_ request: StateRequest, within time: Duration = .seconds(20)) throws -> StateResult {
-        var client = options.client
-        client.daemon.timeout = max(time, .milliseconds(1))
-        let answer = try client.send(request).json
-        if let code = answer["code"]?.string, code != "absent" {
-            return .failure(StateError(StateError.Code(rawValue: code) ?? .unknown, answer.text("error")))
+    /// Returns the program's exit code when it and its children have ended. A cancellation ends them.
+    private static func supervise(_ program: [String], token: UInt64, grace: Duration) async throws -> Int32 {
+        setenv("COVEY_FENCING_TOKEN", String(token), 1)
+        let arguments = ["state", "lock-guard", "\(getpid())", "\(grace.nanoseconds / 1_000_000)", "--"] + program
+        var child = try ChildProgram(["/proc/self/exe"] + arguments, hasOwnGroup: isatty(STDIN_FILENO) == 0)
+        while child.exitCode == nil, (try? await Task.sleep(for: .microseconds(LockGuardCommand.pause))) != nil {
+            if let number = child.pendingSignal() { kill(child.process, number) }
+            child.reap()
         }
-        let entry = answer["value"]?.string.map {
-            StateEntry(key: request.key, value: .text($0), revision: answer.text("revision"))
-        }
-        return .success(StateResponse(entry))
+        child.terminateAll(grace: grace)
+        return child.exitCode ?? Failure.Code.unhealthy.rawValue
     }
 }

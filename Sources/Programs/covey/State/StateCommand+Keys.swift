@@ -73,7 +73,11 @@ extension StateCommand {
         @Argument(help: "Any text.", transform: NegativeNumbers.unescaped)
         var value: String
 
-        func run() throws { try options.run(.put(value), write) { StateText.parts($0["revision"]) } }
+        func run() throws {
+            // Scripts get only the revision.
+            let label = isatty(STDOUT_FILENO) == 1 ? "saved as revision " : ""
+            try options.run(.put(value), write) { StateText.parts($0["revision"]).map { label + $0 } }
+        }
     }
 
     struct Delete: ParsableCommand {

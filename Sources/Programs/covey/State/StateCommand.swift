@@ -8,11 +8,22 @@ import SharedState
 struct StateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "state", abstract: "Read and write values that all gateways share.",
-        discussion: "Exits with 1 if the key has no value, a condition does not hold, or the bucket is unavailable.",
+        discussion:
+            "BUCKET KEY may also be written as BUCKET/KEY. Exits with 1 if the key has no value, a condition does not hold, or the bucket is unavailable.",
         subcommands: [
             List.self, Get.self, Put.self, Delete.self, Add.self, Insert.self, Remove.self, Watch.self,
-            LockCommand.self, Voters.self,
+            LockCommand.self, LockGuardCommand.self, Voters.self,
         ])
+
+    /// Lets the bucket and the key be one word, as the configuration writes them: `setpoints/heat-on`.
+    static func splittingKey(in words: [String]) -> [String] {
+        guard words.count > 2, words[0] == "state", !["lock-guard", "voters"].contains(words[1]),
+            !words[2].hasPrefix("-")
+        else { return words }
+        return words[..<2]
+            + words[2].split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+            + words[3...]
+    }
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -24,20 +35,18 @@ struct StateCommand: ParsableCommand {
         @Argument(help: "Only keys that begin with this.")
         var prefix: String?
 
-        @OptionGroup var daemon: DaemonOptions
-
-        @Flag(help: "Print the daemon's own JSON array.")
-        var json = false
+        @OptionGroup var options: ListOptions
 
         func run() throws {
             guard let bucket else {
-                return try list(
-                    daemon, "/v1/state", asJSON: json, empty: "no buckets: add a [[state]] to the configuration"
-                ) { buckets, _ in StateText.buckets(buckets) }
+                return try options.print(
+                    "/v1/state", empty: "no buckets: add a [[state]] to the configuration",
+                    table: { StateText.buckets($0) })
             }
             let path =
-                StateClient(daemon: daemon.client, bucket: bucket).path + "?prefix=" + percentEncoded(prefix ?? "")
-            try list(daemon, path, asJSON: json, empty: "no keys") { entries, _ in StateText.entries(entries) }
+                StateClient(daemon: options.daemon.client, bucket: bucket).path + "?prefix="
+                + percentEncoded(prefix ?? "")
+            try options.print(path, empty: "no keys", table: { StateText.entries($0) })
         }
     }
 

@@ -5,6 +5,26 @@ extension StatusText {
     /// Limit for the devices that are listed with their losses. `covey devices` has all.
     private static let lossyShown = 8
 
+    /// The figures of a healthy gateway, in a line each.
+    mutating func overview() {
+        func states(_ name: String) -> String {
+            let all = (status[name]?.elements ?? []).map { "\(plain($0["name"])) \(plain($0["state"]))" }
+            return (all.prefix(6) + (all.count > 6 ? ["\(all.count - 6) more"] : [])).joined(separator: ", ")
+        }
+        section(nil)
+        let counts = ["received", "stored", "rejected", "dropped"].map { "\(count(status["ledger"]?[$0])) \($0)" }
+        fact("Readings", counts.joined(separator: ", "))
+        fact("Uploads", states("uploads"))
+        fact("Brokers", states("brokers"))
+        if let cluster = status["covey"], !cluster.members.isEmpty { fact("Cluster", summary(of: cluster)) }
+        let ring = status["ring"]
+        let oldest = ring?["oldest_t"]?.integer.map { ", the oldest from " + LocalTime.ago(Milliseconds($0), now: now) }
+        let life = ring?["wear"]?["card_years"]?.double.map { "; the card lasts " + Self.span(years: $0) }
+        fact("History", "\(plain(ring?["readings"])) readings\(oldest ?? "")\(life ?? "")")
+        let advice = status["configuration"]?["advice"]?.elements.count ?? 0
+        section("covey status --all shows more" + (advice == 0 ? "." : ", with advice for other programs."))
+    }
+
     mutating func ledger() {
         let ledger = status["ledger"]
         section("Readings")
@@ -34,10 +54,10 @@ extension StatusText {
     mutating func sinks() {
         let sinks = status["ledger"]?["sinks"]?.members ?? []
         guard !sinks.isEmpty else { return }
-        section("Sinks")
+        section("Readings by upload")
         let words = ["stored", "uploaded", "pending", "refused", "evicted", "damaged"]
         let losses = ["refused", "evicted", "damaged"]
-        var table = Table([.left("SINK", least: 12)] + words.map { .right($0.uppercased()) }, indent: 2)
+        var table = Table([.left("UPLOAD", least: 12)] + words.map { .right($0.uppercased()) }, indent: 2)
         for sink in sinks {
             table.rows.append(
                 [Cell(sink.name)]

@@ -13,11 +13,15 @@ struct StatusText {
     /// Limit for the reasons, and for the warnings, that are listed. The others are counted.
     private static let reasonsShown = 8
 
-    static func lines(_ status: JSONValue, _ terminal: Terminal, now: Milliseconds) -> [String] {
+    static func lines(_ status: JSONValue, _ terminal: Terminal, now: Milliseconds, isBrief: Bool = false) -> [String] {
         var text = StatusText(status: status, terminal: terminal, now: now)
         text.heading()
         for step in text.nextSteps { text.remark("next", step) }
         text.life()
+        if isBrief {
+            text.overview()
+            return text.lines
+        }
         text.ledger()
         text.sinks()
         text.uploads()
@@ -103,7 +107,7 @@ struct StatusText {
             lost &-= min(total(upload["resent"]) ?? 0, total(upload["refused"]) ?? 0)
         }
         let parts =
-            (pending == 0 ? [] : ["\(pending) on the way to the sinks"])
+            (pending == 0 ? [] : ["\(pending) not yet uploaded"])
             + (lost == 0 ? [] : ["\(lost) refused or lost earlier"])
         return ([text] + (parts.isEmpty ? ["all of them uploaded"] : parts)).joined(separator: ", ")
     }
@@ -128,6 +132,12 @@ struct StatusText {
     }
 
     // MARK: Parts
+
+    /// Adds a labelled line of the brief form.
+    mutating func fact(_ label: String, _ text: String) {
+        guard !text.isEmpty else { return }
+        lines += hanging(label + String(repeating: " ", count: 10 - label.count), text, to: terminal.width)
+    }
 
     private mutating func remark(_ word: String, _ text: String) {
         lines += hanging("  \(word): ", text, to: terminal.width)

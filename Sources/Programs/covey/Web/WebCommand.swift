@@ -10,7 +10,7 @@ import Posix
 
 struct WebCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "web", abstract: "Open the web page to the network, and print a QR code that signs a phone in.",
+        commandName: "web", abstract: "Open the page, and print a code that signs a phone in.",
         discussion: """
             Every gateway of the cluster then serves the page with TLS, at web_listen of its [api], with the same tokens \
             and certificate. A later call prints the same code.
