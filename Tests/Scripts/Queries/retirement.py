@@ -27,6 +27,8 @@ RULES = f"""
     on_below = 5
     off_above = 7
     max_age = "2 h"
+    """
+UPLOAD = """
     [[upload]]
     name = "quarters"
     sink = "file"
@@ -44,7 +46,7 @@ assert code == 0, text
 north, south = boards = [
     Board(
         name,
-        f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = ["127.0.0.1:{ports[0]}"]\n' + RULES.replace("NAME", name),
+        f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = ["127.0.0.1:{ports[0]}"]\n' + RULES,
         device_keys='rules.dial = { kind = "counter", quantity = "water", name = "Water" }',
     )
     for name, port in zip(["north", "south"], ports, strict=True)
@@ -67,6 +69,11 @@ def alarms(board):
     return output(board, "alarms")
 
 
+def has_last_readings(board):
+    times = {found["device"]: found["t"] // 1000 - START for found in board.get("/v1/latest")}
+    return times.get("old-meter") == 35 * HOUR and times.get("pump") == 59 * 60
+
+
 def uploaded(metric):
     lines = [line for path in folder.glob("*.jsonl") for line in path.read_text().splitlines(keepends=True) if line.endswith("\n")]
     readings = [reading for line in lines for reading in json.loads(line)["readings"]]
@@ -84,6 +91,14 @@ until("north has the new meter", lambda: days(north, "new-meter", "increase") ==
 entry = north.get("/v1/catalogue?glob=old-meter")[0]
 assert [entry[key] for key in ("kind", "quantity", "unit", "name")] == ["counter", "water", "L", "Water"], entry
 
+# Late readings reach their windows only after the next quarter of an hour, so the upload begins when both boards have all.
+for board in boards:
+    until("it has copies of all", lambda board=board: has_last_readings(board))
+    until("it knows the counter", lambda board=board: [each["kind"] for each in board.get("/v1/catalogue?glob=old-meter")] == ["counter"])
+for board in boards:
+    with open(folder / f"{board.name}.toml", "a") as file:
+        file.write(UPLOAD.replace("NAME", board.name))
+    board.process.send_signal(signal.SIGHUP)
 until("the windows are uploaded", lambda: uploaded("power@15min.average").get(1800) == 50 and uploaded("dial@15min.increase").get(HOUR) == 10)
 assert not uploaded("power") and "@" not in output(north, "latest") + output(north, "query", "pump", "--format", "csv")
 assert "@15min.average" in output(north, "query", "pump/(window)*", "--format", "csv")
