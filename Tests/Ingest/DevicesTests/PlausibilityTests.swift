@@ -24,6 +24,14 @@ struct PlausibilityTests {
         #expect(stored("DS18B20.Temperature", ["70", "85", "85"], every: 300) == [70, 85, 85].map(Value.number))
     }
 
+    @Test func `a DS18B20 is checked whichever unit its file is given`() {
+        var found = Measurement(metric: "air", unit: "degrees", value: .number(85))
+        found.sensor = .ds18b20
+        var state = DeviceState(id: DeviceID("a"), createdAt: start)
+        let input = RoutedMessage(message: message(""), decoder: Decoded(measurements: [found]), stamp: stamp())
+        #expect(state.process([input], now: start).readings.isEmpty)
+    }
+
     @Test func `another sensor is believed if it stays at 85 degrees`() {
         #expect(stored("temperature", ["85", "60", "85"]) == [85, 60, 85].map(Value.number))
         #expect(stored("temperature", ["20", "85", "85", "85", "85"]) == [20, 85, 85].map(Value.number))

@@ -72,7 +72,7 @@ import Testing
                 "iio-adc/voltage0 1 V")
             #expect(try await site.status().reasons.allSatisfy { !$0.contains("no file") })
             try site.write("85000\n", to: "1-0044/w1/28-0316a2794cff/temperature")
-            try await site.expectInStatus("85 °C is the sensor's value after a reset")
+            try await site.expectInStatus("85 °C is also what a DS18B20 sends after a reset")
             try await site.restart()
             try site.write("-500\n", to: "1-0044/w1/28-0316a2794cff/temperature")
             try await site.expect("w1-28-0316a2794cff/temperature -0.5 °C")

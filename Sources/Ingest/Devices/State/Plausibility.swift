@@ -67,6 +67,7 @@ struct Plausibility: Sendable {
         guard case .number(let number) = measurement.value,
             number < -55 || number > 125 || number == -1 || number == resetValue
         else { return false }
+        if measurement.sensor != nil { return true }
         if let unit = measurement.unit { return unit == "°C" || unit == "°F" || unit == "%" }
         return humidity.contains(number) || mentionsTemperature(measurement.metric)
             || rules.contains { $0.unit == "°C" || $0.unit == "°F" }
@@ -88,6 +89,7 @@ struct Plausibility: Sendable {
         let isApproached = number > 300 && earlier.map { ($0.number - number).magnitude < 5 } == true
         if Self.isMarker(found, number), !isApproached { return .marker(found) }
         var converted = found
+        converted.sensor = nil
         // A rule's `min` and `max` say what is possible, and the rule rejects the rest.
         do { try rule?.convert(&converted) } catch { return nil }
         let sensor = found.sensor ?? (found.metric.lowercased().contains("ds18") ? .ds18b20 : nil)
@@ -119,6 +121,8 @@ struct Plausibility: Sendable {
     /// `nil` unless it is a temperature. One without a unit counts as °C.
     private static func celsius(of measurement: Measurement) -> Double? {
         guard let number = measurement.value.asNumber else { return nil }
+        // The key `unit` of a file only labels the number.
+        if measurement.sensor != nil { return number }
         guard let unit = measurement.unit else { return isCelsius(words(of: measurement)) ? number : nil }
         return unit == "K" ? nil : UnitConversion(from: unit, to: "°C")?(number)
     }
@@ -128,7 +132,9 @@ struct Plausibility: Sendable {
     ) -> Bool {
         guard celsius == resetValue else { return false }
         guard let earlier else { return sensor != nil }
-        let leap = resetValue - (UnitConversion(from: found.unit, to: "°C")?(earlier.number) ?? earlier.number)
+        var before = found
+        before.value = .number(earlier.number)
+        let leap = resetValue - (Self.celsius(of: before) ?? earlier.number)
         // A boiler does reach this temperature, by up to a degree in ten seconds.
         if sensor != nil { return leap.magnitude >= min(5 + earlier.age.inSeconds / 10, 25) }
         let isSetting = words(of: found).contains { word in
