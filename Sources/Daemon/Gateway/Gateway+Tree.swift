@@ -165,7 +165,8 @@ extension Gateway {
     /// The child that reads from a broker. Each start uses the broker's present link.
     func ingestChild(_ broker: String) -> ChildSpec {
         let links = parts.ingestLinks
-        return linkChild(Self.ingestChildName(broker)) { context in
+        // Its stop may wait for the commit of another gateway.
+        return linkChild(Self.ingestChildName(broker), shutdownDeadline: .seconds(8)) { context in
             // The link reports no event if it is cancelled.
             do { try await links[broker]?.run(heartbeat: context.heartbeat) } catch {
                 await links.linkEnded(of: broker)
@@ -177,10 +178,13 @@ extension Gateway {
 
     static func ingestChildName(_ broker: String) -> String { "\(broker)/ingest" }
 
-    private func linkChild(_ id: String, _ body: @escaping @Sendable (ChildContext) async throws -> Void) -> ChildSpec {
+    private func linkChild(
+        _ id: String, shutdownDeadline: Duration = .seconds(1),
+        _ body: @escaping @Sendable (ChildContext) async throws -> Void
+    ) -> ChildSpec {
         ChildSpec(
-            id, heartbeat: Heartbeat(deadline: .seconds(120)), backoff: Self.backoff, exceeded: Self.coolDown,
-            intensity: Self.tries, start: body)
+            id, heartbeat: Heartbeat(deadline: .seconds(120)), shutdownDeadline: shutdownDeadline,
+            backoff: Self.backoff, exceeded: Self.coolDown, intensity: Self.tries, start: body)
     }
 
     // MARK: Uploads

@@ -113,6 +113,19 @@ import Testing
         expectOnce(cluster, upTo: 2)
     }
 
+    @Test func `a gateway that stops waits for the commit of a peer, and stores the messages if that hangs`() {
+        var cluster = running(2)
+        cluster.hungDisks = [1]
+        for index in 0..<2 { cluster.receiveStamped([2], at: index, qos: 0) }
+        cluster.step(0, .linkDown)
+        cluster.step(0, .stopping)
+        cluster.run(4000)
+        #expect(cluster.brokers[0].isFinishing)
+        expectOnce(cluster, upTo: 2)
+        cluster.run(2000)
+        #expect(!cluster.brokers[0].isFinishing && cluster.processed[0].count { $0 % 1000 == 2 } == 12)
+    }
+
     @Test func `all gateways guess while one cannot read stamps`() {
         var cluster = running(2)
         cluster.step(1, .canReadStamps(false))

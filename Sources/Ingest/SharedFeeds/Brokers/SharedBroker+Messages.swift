@@ -29,7 +29,7 @@ extension SharedBroker {
     /// `true` if all admitted messages may be acknowledged, as far as this gateway need not store them itself.
     package var mayAcknowledge: Bool { stamped.mayAcknowledge }
 
-    /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are being stored. That takes 300 ms at most.
+    /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are durable on a peer or being stored here. That takes 6 s at most.
     package var isFinishing: Bool { stamped.isFinishing }
 
     /// `true` if this gateway knows that the message is durable.

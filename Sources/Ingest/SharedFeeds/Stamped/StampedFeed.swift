@@ -53,8 +53,10 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     static var commitTime: Duration { .seconds(3) }
     /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the detection of a death.
     static var patience: Duration { .seconds(20) }
-    /// Longest wait of a gateway that stops.
+    /// Longest wait for answers of a gateway that stops.
     private static var lastRequestTime: Duration { .milliseconds(300) }
+    /// Longest wait of a gateway that stops for a peer's commit of messages which the broker will not send again.
+    private static var lastCommitTime: Duration { .seconds(5) }
     /// After a longer time without a step, the peers may have taken this gateway for dead.
     private static var hangTime: Duration { .seconds(2) }
     /// Messages of one request: a batch for one commit.
@@ -86,6 +88,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private var disconnectedAt: MonotonicInstant?
     /// The link has stopped, and requests end at this time.
     private var stopDeadline: MonotonicInstant?
+    /// The link has stopped, and a peer is storing held messages. From this time on, this gateway stores them itself.
+    private var commitDeadline: MonotonicInstant?
 
     /// - Parameter sender: A random number that was never used before.
     init(node: NodeID, sender: UInt64, saved: StampUpdate, sessionExpiry: Duration) {
@@ -216,6 +220,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     mutating func connected(hasSession: Bool, now: MonotonicInstant) {
         disconnectedAt = nil
         stopDeadline = nil
+        commitDeadline = nil
         missing.connected(hasSession: hasSession, now: now)
     }
 
@@ -227,6 +232,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Asks for the held messages that would be lost with the process.
     mutating func stop(now: MonotonicInstant) {
         stopDeadline = now.advanced(by: Self.lastRequestTime)
+        commitDeadline = nil
         request = nil
         for index in held.indices { held[index].dueAt = now }
         nextDue = held.isEmpty ? nil : now
@@ -275,8 +281,12 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         }
         guard !marks.isEmpty || !isUpToDate else { return }
         requests += 1
-        request = Request(
-            number: requests, marks: marks, since: now, deadline: stopDeadline ?? now.advanced(by: Self.patience))
+        request = Request(number: requests, marks: marks, since: now, deadline: requestDeadline(now: now))
+    }
+
+    private func requestDeadline(now: MonotonicInstant) -> MonotonicInstant {
+        guard let stopDeadline else { return now.advanced(by: Self.patience) }
+        return commitDeadline == nil ? stopDeadline : now.advanced(by: Self.lastRequestTime)
     }
 
     private mutating func dueMarks(now: MonotonicInstant) -> StampSet {
@@ -307,9 +317,10 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private mutating func take(_ request: Request, now: MonotonicInstant) -> [Held] {
         let requested = request.marks
         var marks = requested.intersection(heldMarks)
+        let isCommitOverdue = commitDeadline.map { $0 <= now } ?? false
         // A gateway that stops cannot wait to see whether a peer without an answer is dead.
         for peer in peers where peer.work.end > now && (stopDeadline == nil || peer.answered == request.number) {
-            marks = marks.subtracting(peer.work.open)
+            if !isCommitOverdue { marks = marks.subtracting(peer.work.open) }
             if peer.node > node { marks = marks.subtracting(peer.work.wanted) }
         }
         for index in peers.indices where !requested.isEmpty { peers[index].isStatementDue = true }
@@ -318,11 +329,20 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         if rescued > 0 { rescuedAt = now }
         counts.rescued += UInt64(rescued)
         counts.takenOver += UInt64(taken.count - rescued)
-        if stopDeadline != nil {
-            // A peer that stays is storing these.
-            counts.confirmed += UInt64(removeHeld(requested).count)
-        }
+        if stopDeadline != nil { leaveToPeers(requested.intersection(heldMarks), now: now) }
         return taken
+    }
+
+    /// Peers are storing these. A gateway that stops holds them until they are durable, as a peer may lose its power first.
+    private mutating func leaveToPeers(_ marks: StampSet, now: MonotonicInstant) {
+        guard !marks.isEmpty else { return }
+        let deadline = commitDeadline ?? now.advanced(by: Self.lastCommitTime)
+        // A long commit window would outlast the wait, and each stop would make copies.
+        let isQuick = peers.allSatisfy { $0.commitWindow + Self.commitTime <= Self.lastCommitTime }
+        guard isQuick, deadline > now else { return counts.confirmed += UInt64(removeHeld(marks).count) }
+        commitDeadline = deadline
+        for index in held.indices where marks.contains(held[index].mark) { held[index].dueAt = deadline }
+        nextDue = held.lazy.map(\.dueAt).min()
     }
 
     private mutating func countMissing(now: MonotonicInstant) {

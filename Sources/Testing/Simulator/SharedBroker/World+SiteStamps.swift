@@ -56,7 +56,7 @@ extension World {
         }
         let isDone = link.hasToldStop && !link.broker.isFinishing && link.toTake.isEmpty && link.takeover == nil
         if isDone { plugin.required.formUnion(link.admitted.filter { site.messages[$0].qos == 0 }) }
-        guard !isDone, time - (link.stoppedAt ?? time) < 5 * SimulatedTime.second else {
+        guard !isDone, time - (link.stoppedAt ?? time) < 8 * SimulatedTime.second else {
             // The gateway goes on if the faults end first.
             link.stoppedAt = nil
             link.hasToldStop = false
