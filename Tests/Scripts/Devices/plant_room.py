@@ -6,7 +6,7 @@ import json
 import re
 
 import sources
-from devices import device, expect, latest, readings, state
+from devices import covey, device, expect, latest, readings, state
 from gateways import Broker, Gateway, folder, until
 
 OFTEN = 'interval = "100 ms"'
@@ -127,4 +127,10 @@ def kinds():
 
 
 until("the total is the only counter", lambda: (kinds()["total_m3"], kinds()["target_m3"][0]) == (("counter", "water"), "held"))
+
+# The check sends no request.
+for digest, is_plain in [("true", False), ("false", True)]:
+    login = ['username = "admin"', 'password_file = "right"', f"digest = {digest}"]
+    (folder / "login.toml").write_text(device("plug", "url", 'url = "http://plug.example/status"', *login))
+    assert ("is sent unencrypted" in covey("check", folder / "login.toml")[1]) == is_plain
 print("passed")

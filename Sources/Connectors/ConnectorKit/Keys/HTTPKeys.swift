@@ -58,9 +58,8 @@ extension HTTPSinkConfiguration {
             return nil
         }
         let host = Address.parts(url).flatMap { Address.split($0.authority) }?.host ?? ""
-        if tokenFile ?? passwordFile != nil, !address.isTLS, !table.has("digest"),
-            !HostPort(host: host, port: 1).isLoopback
-        {
+        let sendsSecret = (tokenFile != nil || passwordFile != nil) && !table.isSet("digest")
+        if sendsSecret, !address.isTLS, !HostPort(host: host, port: 1).isLoopback {
             table.findings.note(
                 at: table.valuePosition("url"), "the \(tokenFile == nil ? "password" : "token") is sent unencrypted",
                 suggestion: "use https://")
