@@ -13,7 +13,10 @@ final class StreamCompressor: ChannelOutboundHandler {
     private static let count = Atomic(0)
 
     private var stream: GzipStream? {
-        didSet { Self.count.add((stream == nil ? 0 : 1) - (oldValue == nil ? 0 : 1), ordering: .relaxed) }
+        didSet {
+            if oldValue != nil { Self.count.subtract(1, ordering: .relaxed) }
+            if stream != nil { Self.count.add(1, ordering: .relaxed) }
+        }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) { stream = nil }

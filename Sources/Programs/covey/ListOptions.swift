@@ -22,7 +22,7 @@ struct ListOptions: ParsableArguments {
     var format: Format { json ? .json : givenFormat ?? .table }
 
     func validate() throws {
-        if json, givenFormat ?? .json != .json { throw ValidationError("use --json or --format, not both") }
+        if json, let givenFormat, givenFormat != .json { throw ValidationError("use --json or --format, not both") }
     }
 
     /// Fetches a list and prints it.

@@ -40,7 +40,10 @@ extension AlarmRule: AdjustableRule {
 
     package var numbers: [String: Double] {
         get {
-            ["above": aboveKey == nil ? above : nil, "below": belowKey == nil ? below : nil].compactMapValues(\.self)
+            var numbers: [String: Double] = [:]
+            if aboveKey == nil { numbers["above"] = above }
+            if belowKey == nil { numbers["below"] = below }
+            return numbers
         }
         set {
             above = newValue["above"] ?? above

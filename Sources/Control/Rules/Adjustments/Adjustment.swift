@@ -129,9 +129,11 @@ package struct Adjustment: Hashable, Sendable {
     package func alarm(named name: String, notifiers: [String]) throws(Fault) -> AlarmRule {
         guard let newAlarm else { throw Fault(text: "the configuration no longer has that rule") }
         guard (1...40).contains(name.count), name.allSatisfy({ $0.isLetter || $0.isNumber || "-_".contains($0) }) else {
-            throw Fault(text: "the name of an alarm has up to 40 letters, digits, - and _")
+            throw Fault(text: "the name of an alarm must be 1 to 40 letters, digits, - or _")
         }
-        guard notifiers.contains(newAlarm.notifier) else { throw Fault(text: "it names no notifier that exists") }
+        guard notifiers.contains(newAlarm.notifier) else {
+            throw Fault(text: "the configuration has no notifier of that name")
+        }
         guard newAlarm.series.contains("/"), newAlarm.series.utf8.count <= 300 else {
             throw Fault(text: "the series must be DEVICE/METRIC")
         }

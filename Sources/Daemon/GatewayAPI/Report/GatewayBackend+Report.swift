@@ -26,6 +26,8 @@ extension GatewayBackend {
         /// The narrowest limits of the alarms that watch its values.
         let above: Double?
         let below: Double?
+
+        var hasLimit: Bool { above != nil || below != nil }
     }
 
     private static let reportedSeries = 40
@@ -47,7 +49,7 @@ extension GatewayBackend {
         }
         let subjects = await subjects(matching: globs, since: month.times.lowerBound)
         var notes = ["Made on \(month.text(of: now)) by \(parts.name). Times are in the zone \(zone.name)."]
-        if subjects.contains(where: { $0.above ?? $0.below != nil }) {
+        if subjects.contains(where: \.hasLimit) {
             notes.append("The limits are those that the alarms have now, at all hours.")
         }
         notes.append(
@@ -89,8 +91,8 @@ extension GatewayBackend {
                 kind: meaning.kind, unit: meaning.unit ?? series.unit, isFlag: isFlag,
                 above: watching.compactMap(\.above).min(), below: watching.compactMap(\.below).max())
         }
-        func rank(_ subject: Subject) -> Int { subject.above ?? subject.below == nil ? 1 : 0 }
-        return subjects.sorted { (rank($0), $0.title) < (rank($1), $1.title) }
+        let byTitle = subjects.sorted { $0.title < $1.title }
+        return byTitle.filter(\.hasLimit) + byTitle.filter { !$0.hasLimit }
     }
 
     /// The numbers and flags of the devices in service, and of those that were retired since then. A successor has the history of its

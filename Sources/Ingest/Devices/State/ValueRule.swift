@@ -41,7 +41,9 @@ package struct ValueRule: Hashable, Sendable {
 
     /// `true` if the rule computes with the values, which says that they are numbers.
     var needsNumbers: Bool {
-        map.isEmpty && (scale != 1 || offset != 0 || loop != nil || minimum ?? maximum != nil || unit != nil)
+        let converts = scale != 1 || offset != 0 || loop != nil
+        let hasLimit = minimum != nil || maximum != nil
+        return map.isEmpty && (converts || hasLimit || unit != nil)
     }
 
     /// Returns the fault of a current loop, if it has one. The value is then `bad`.

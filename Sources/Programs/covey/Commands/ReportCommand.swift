@@ -15,10 +15,12 @@ struct ReportCommand: ParsableCommand {
     @Argument(help: "Patterns of DEVICE or DEVICE/METRIC (default: the main values, and all that alarms watch).")
     var patterns: [String] = []
 
-    @Option(help: ArgumentHelp("Such as 2026-03 (default: the last whole month).", valueName: "month"))
+    @Option(help: ArgumentHelp("The month, such as 2026-03 (default: the last whole month).", valueName: "month"))
     var month: String?
 
-    @Option(help: ArgumentHelp("Of the days, such as Europe/Berlin (default: the gateway's).", valueName: "zone"))
+    @Option(
+        help: ArgumentHelp(
+            "The time zone of the days, such as Europe/Berlin (default: the gateway's).", valueName: "zone"))
     var timeZone: String?
 
     @Option(help: "html is a document to print.")
