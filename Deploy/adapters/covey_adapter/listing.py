@@ -4,7 +4,7 @@ import argparse
 import re
 import shlex
 
-from .model import Adapter, Point, Reading, truncate, valid_name
+from .model import Adapter, Failure, Point, Reading, truncate, valid_name
 from .selection import repeated_names, selected_points
 
 
@@ -51,7 +51,10 @@ async def list_points(adapter: Adapter, options: argparse.Namespace) -> None:
     if options.print_points:
         print_points_file(points, {} if selected else descriptions)
         return
-    print_table(points, await adapter.read(addresses), descriptions)
+    readings = await adapter.read(addresses)
+    print_table(points, readings, descriptions)
+    if all(reading.error for reading in readings):
+        raise Failure("no point can be read")
     if not selected:
         example = f"{suggest_name(points[0], descriptions.get(addresses[0], ''))}={truncate(addresses[0], 1000)}"
         print(f"\nAll these points are read unless you select some, with names of your own: --point {shlex.quote(example)}")

@@ -85,7 +85,7 @@ def add_opcua(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("url", type=opcua_url, metavar="URL", help="such as opc.tcp://10.0.0.6:4840")
     add_common(parser, "'flow=nsu=urn:plant;s=Flow'")
-    add("--below", default="", metavar="PATH", help="read only the variables whose names begin with this path, such as Boiler")
+    add("--below", default="", metavar="PATH", help="read only the variables in this branch, such as Boiler or Boiler.Pump")
     add("--user", help="log in as this user (default: anonymous)")
     add("--password-file", metavar="FILE", help="the user's password")
     add("--trust", type=fingerprint, action="append", default=[], metavar="SHA256", help="encrypt, and accept this certificate; may be repeated")

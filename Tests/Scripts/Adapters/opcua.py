@@ -24,6 +24,8 @@ assert listed == {
     "Boiler.Return": ["55.0", "°C", "bad", "nsu=urn:plant;s=Boiler.Return"],
     "Boiler.State": ["heating", "good", "nsu=urn:plant;s=Boiler.State"],
 }, listed
+assert "has no name" in failure("opcua", url, "--point", "nsu=urn:plant;s=Boiler.Flow")
+assert "no point can be read" in failure("opcua", url, "--point", "gone=nsu=urn:plant;s=Gone")
 
 # No password goes to a server that the user has not named as trusted.
 assert f"add --trust {fingerprint}" in failure("opcua", url, *login, *PATIENT)

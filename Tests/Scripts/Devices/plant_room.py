@@ -133,4 +133,12 @@ for digest, is_plain in [("true", False), ("false", True)]:
     login = ['username = "admin"', 'password_file = "right"', f"digest = {digest}"]
     (folder / "login.toml").write_text(device("plug", "url", 'url = "http://plug.example/status"', *login))
     assert ("is sent unencrypted" in covey("check", folder / "login.toml")[1]) == is_plain
+
+for words, keys, wanted in [
+    ("", [], 'write decoder = "points"'), (', "--list"', ['decoder = "points"'], "has --list"),
+    ("", ['decoder = "points"', 'interval = "5 s"'], "cannot be used with an adapter"),
+]:
+    (folder / "adapter.toml").write_text(device("ahu", "exec", f'command = ["covey-adapter", "bacnet", "127.0.0.1"{words}]', *keys))
+    code, output = covey("check", folder / "adapter.toml")
+    assert code == 1 and wanted in output, output
 print("passed")

@@ -72,7 +72,7 @@ class BACnetAdapter:
         if not isinstance(count, int) or count > MAX_DISCOVERED:
             client.clear_cache()
             reason = count.reason if isinstance(count, Refusal) else f"its length is {count}"
-            remedy = "give its instance number with --device, or select points with --point"
+            remedy = "--device needs its instance number; or select points with --point"
             raise Failure(f"cannot read the object list of the BACnet device {client.place} ({reason}): {remedy}", reached=True)
         listed = await client.read([Property("device", instance, "object-list", index) for index in range(1, count + 1)])
         objects = sorted({Object(str(entry[0]), entry[1]) for entry in listed if isinstance(entry, ObjectIdentifier) and str(entry[0]) in TYPES})

@@ -156,7 +156,7 @@ class OPCUAAdapter:
             if not to_reading(value, None).error
         ]
         if not points:
-            remedy = "check --below" if self.options.below else "publish some in the server, or log in with --user"
+            remedy = "run --list without --below to see the branches" if self.options.below else "publish some in the server, or log in with --user"
             raise Failure(f"the OPC UA server {self.options.url} shows no readable variables: {remedy}", reached=True)
         return sorted(points, key=lambda point: (point.name, point.address))
 

@@ -92,7 +92,7 @@ class Client:
             # An agent does not answer a request with a wrong community, or one that it cannot decrypt.
             secret = f"the community in {options.community_file}" if options.community_file else "the community (--community-file)"
             if self.version == "3":
-                secret = f"--privacy, and the password in {options.privacy_file}" if options.privacy_file else "--user"
+                secret = f"the cipher (--privacy) with its password in {options.privacy_file}" if options.privacy_file else "--user"
             return Failure(f"no answer from {agent} within {options.timeout:g} s: check the address, --version, and {secret}")
         if "Unknown host" in errors:
             return Failure(f"cannot find the address of {options.host[0]}: check the name, or use the IP address")

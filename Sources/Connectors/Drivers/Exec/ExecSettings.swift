@@ -51,6 +51,23 @@ struct ExecSettings: DriverConnector {
             "In a site, only one of the gateways that have a shared device with this `id` runs the program.")
         table.requireNaming(format)
         if command.isEmpty { return nil }
+        if command.contains(where: Self.isAdapter) { checkAdapter(table) }
+    }
+
+    private static func isAdapter(_ word: String) -> Bool { word.split(separator: "/").last == "covey-adapter" }
+
+    private func checkAdapter(_ table: TableReader) {
+        if table.peek("decoder") != "points" {
+            table.fault("command", "runs an adapter, which needs its decoder", suggestion: #"write decoder = "points""#)
+        }
+        for flag in ["--list", "--print-points"] where command.contains(flag) {
+            table.fault("command", "has \(flag), which prints for people and then ends", suggestion: "remove it")
+        }
+        if interval != nil {
+            table.fault(
+                "interval", "cannot be used with an adapter, which keeps running",
+                suggestion: #"add "--interval", "SECONDS" to `command`"#)
+        }
     }
 
     private static var words: ValueType<[String]> {
@@ -72,7 +89,7 @@ struct ExecSettings: DriverConnector {
 
     var sandbox: SandboxNeeds {
         // Our own adapters work in the sandbox as it is.
-        if command[0].split(separator: "/").last == "covey-adapter", devices.isEmpty {
+        if Self.isAdapter(command[0]), devices.isEmpty {
             return SandboxNeeds(files: command)
         }
         // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.
