@@ -158,10 +158,10 @@ package struct SensorSite {
         let stamp = Stamp(
             boot: boot, uptime: Microseconds(uptime), wallOffset: Microseconds(wallOffset), isTrusted: true)
         let sent = Int64((devices[index].due - device.period + 100) * 1000) + wallOffset / 1000
-        let time: Milliseconds? =
+        let time: UnixTime? =
             switch device.kind {
-            case .meter: Milliseconds(sent / 1000 * 1000)
-            case .soil: Milliseconds(sent)
+            case .meter: UnixTime(sent / 1000 * 1000)
+            case .soil: UnixTime(sent)
             default: nil
             }
         return values.map { metric, unit, value in

@@ -42,9 +42,9 @@ package struct QueryRequest: Hashable, Sendable {
     /// A reading matches if one of the globs matches its series. No globs means all readings.
     package var globs: [Glob]
     /// Unix milliseconds, inclusive; `nil` for the oldest held.
-    package let since: Milliseconds?
+    package let since: UnixTime?
     /// Unix milliseconds, exclusive; `nil` for the newest held.
-    package let until: Milliseconds?
+    package let until: UnixTime?
     /// Maximum number of readings, 1 or more: the newest of those that match. `nil` for all.
     package let limit: Int?
     /// Names of gateways, or the starts of their node ids. Empty for all gateways.
@@ -52,7 +52,7 @@ package struct QueryRequest: Hashable, Sendable {
     package var windows: WindowRequest?
 
     package init(
-        globs: [Glob] = [], since: Milliseconds? = nil, until: Milliseconds? = nil, limit: Int? = nil,
+        globs: [Glob] = [], since: UnixTime? = nil, until: UnixTime? = nil, limit: Int? = nil,
         gateways: [String] = [], windows: WindowRequest? = nil
     ) {
         self.globs = globs

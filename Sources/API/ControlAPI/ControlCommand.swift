@@ -39,14 +39,14 @@ package enum ControlCommand: Hashable, Sendable {
 package struct ResendOrder: Hashable, Sendable {
     package let upload: String
     /// `nil` for the refused readings.
-    package let since: Milliseconds?
+    package let since: UnixTime?
     /// Exclusive.
-    package let until: Milliseconds?
+    package let until: UnixTime?
     package let globs: [Glob]
     /// `true` if the refused readings are given up instead.
     package let discards: Bool
 
-    package init(upload: String, since: Milliseconds?, until: Milliseconds?, globs: [Glob], discards: Bool) {
+    package init(upload: String, since: UnixTime?, until: UnixTime?, globs: [Glob], discards: Bool) {
         self.upload = upload
         self.since = since
         self.until = until

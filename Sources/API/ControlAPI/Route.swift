@@ -71,8 +71,8 @@ extension ControlCommand {
                 throw ControlError(.badRequest, "upload= names the upload")
             }
             let order = ResendOrder(
-                upload: upload, since: try parameters.integer("since", in: .min ... .max).map(Milliseconds.init),
-                until: try parameters.integer("until", in: .min ... .max).map(Milliseconds.init),
+                upload: upload, since: try parameters.integer("since", in: .min ... .max).map(UnixTime.init),
+                until: try parameters.integer("until", in: .min ... .max).map(UnixTime.init),
                 globs: try parameters.globs(), discards: try parameters.integer("discard", in: 1...1) != nil)
             guard order.since == nil ? order.until == nil && order.globs.isEmpty : !order.discards else {
                 throw ControlError(

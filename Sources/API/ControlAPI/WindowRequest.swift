@@ -50,8 +50,8 @@ extension QueryRequest {
         }
         self.init(
             globs: try parameters.globs(),
-            since: try parameters.integer("since", in: .min ... .max).map(Milliseconds.init),
-            until: try parameters.integer("until", in: .min ... .max).map(Milliseconds.init),
+            since: try parameters.integer("since", in: .min ... .max).map(UnixTime.init),
+            until: try parameters.integer("until", in: .min ... .max).map(UnixTime.init),
             limit: limit.map(Int.init), gateways: try parameters.texts("gateway", limit: limits.names),
             windows: every == nil ? nil : windows)
     }
@@ -74,7 +74,7 @@ extension QueryRequest {
         let points = try parameters.integer("points", in: 1...2000) ?? 300
         let series = zip(devices, metrics).map { Series(device: DeviceID($0), metric: $1) }
         self.init(
-            globs: series.map { Glob($0.description) }, since: Milliseconds(since), until: Milliseconds(until),
+            globs: series.map { Glob($0.description) }, since: UnixTime(since), until: UnixTime(until),
             gateways: try parameters.texts("gateway", limit: 1),
             windows: try WindowRequest(.steps((until - since + points - 1) / points, series: series), &parameters))
     }

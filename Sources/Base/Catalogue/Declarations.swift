@@ -21,7 +21,7 @@ package struct Declarations: Hashable, Sendable {
     }
 
     private struct Entry: Hashable, Sendable {
-        var time: Milliseconds
+        var time: UnixTime
         var metrics: [String: SeriesTraits]
     }
 
@@ -37,12 +37,12 @@ package struct Declarations: Hashable, Sendable {
     package subscript(key: Key, metric: String) -> SeriesTraits? { entries[key]?.metrics[metric] }
 
     /// Replaces the traits of these metrics, and keeps those of the device's other metrics.
-    package mutating func declare(_ metrics: [String: SeriesTraits], of key: Key, at time: Milliseconds) {
+    package mutating func declare(_ metrics: [String: SeriesTraits], of key: Key, at time: UnixTime) {
         let old = entries[key]
         let new = (old?.metrics ?? [:]).merging(metrics) { $1 }.filter { !$0.value.isEmpty }
         guard new != old?.metrics ?? [:], old != nil || entries.count < Self.limit else { return }
         // This clock may be behind that of the last writer.
-        entries[key] = Entry(time: max(time, Milliseconds((old?.time.rawValue ?? 0) + 1)), metrics: new)
+        entries[key] = Entry(time: max(time, UnixTime((old?.time.rawValue ?? 0) + 1)), metrics: new)
     }
 
     package mutating func name(_ node: NodeID, _ name: String) {
@@ -108,7 +108,7 @@ package struct Declarations: Hashable, Sendable {
                 guard place < distinct.count, time.magnitude < 1 << 53 else { throw FormatError.invalid("traits") }
                 return (metric, distinct[place])
             }
-            entries[key] = Entry(time: Milliseconds(min(time, 1 << 53)), metrics: Dictionary(metrics) { $1 })
+            entries[key] = Entry(time: UnixTime(min(time, 1 << 53)), metrics: Dictionary(metrics) { $1 })
         }
     }
 }

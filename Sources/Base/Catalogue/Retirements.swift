@@ -2,11 +2,11 @@ package import Model
 
 /// The end of a device's service.
 package struct Retirement: Hashable, Sendable {
-    package let time: Milliseconds
+    package let time: UnixTime
     /// The device that continues its history from ``time`` on.
     package let successor: DeviceID?
 
-    package init(at time: Milliseconds, successor: DeviceID? = nil) {
+    package init(at time: UnixTime, successor: DeviceID? = nil) {
         self.time = time
         self.successor = successor
     }
@@ -28,7 +28,7 @@ package struct Retirement: Hashable, Sendable {
         guard let json = JSONValue(Array(text.utf8)), let time = json["t"]?.integer, time.magnitude < 1 << 53 else {
             return nil
         }
-        self.init(at: Milliseconds(time), successor: json["successor"]?.string.flatMap { DeviceID(validating: $0) })
+        self.init(at: UnixTime(time), successor: json["successor"]?.string.flatMap { DeviceID(validating: $0) })
     }
 }
 

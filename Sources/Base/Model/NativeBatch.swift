@@ -6,14 +6,14 @@ package struct NativeBatch: Sendable {
     package struct Item: Hashable, Sendable {
         package let offset: Offset
         package var series: Series
-        package let time: Milliseconds
+        package let time: UnixTime
         package let value: Value
         package let quality: Quality
-        package let deviceTime: Milliseconds?
+        package let deviceTime: UnixTime?
 
         package init(
-            offset: Offset, series: Series, time: Milliseconds, value: Value, quality: Quality,
-            deviceTime: Milliseconds? = nil
+            offset: Offset, series: Series, time: UnixTime, value: Value, quality: Quality,
+            deviceTime: UnixTime? = nil
         ) {
             self.offset = offset
             self.series = series

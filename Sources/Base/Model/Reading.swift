@@ -100,7 +100,7 @@ package struct Stamp: Hashable, Sendable {
     }
 
     /// The estimated Unix time.
-    package var wall: Milliseconds { Milliseconds((uptime.rawValue + wallOffset.rawValue).flooredDivision(by: 1000)) }
+    package var wall: UnixTime { UnixTime((uptime.rawValue + wallOffset.rawValue).flooredDivision(by: 1000)) }
 }
 
 /// A signed number of microseconds.
@@ -114,15 +114,15 @@ package struct Microseconds: Hashable, Comparable, Sendable {
     package static func < (left: Microseconds, right: Microseconds) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// Unix time in milliseconds (UTC).
-package struct Milliseconds: Hashable, Comparable, Sendable {
+/// An instant, in milliseconds since 1970 (UTC).
+package struct UnixTime: Hashable, Comparable, Sendable {
     package let rawValue: Int64
 
     package init(_ rawValue: Int64) {
         self.rawValue = rawValue
     }
 
-    package static func < (left: Milliseconds, right: Milliseconds) -> Bool { left.rawValue < right.rawValue }
+    package static func < (left: UnixTime, right: UnixTime) -> Bool { left.rawValue < right.rawValue }
 }
 
 extension Int64 {
@@ -142,10 +142,10 @@ package struct Reading: Hashable, Sendable {
     /// `true` if it has waited in a broker's queue, where later values may follow. Only the rules need this, so it is not stored.
     package let wasQueued: Bool
     /// Time reported by the device itself, kept in addition to `stamp`; `nil` if it reports none.
-    package let deviceTime: Milliseconds?
+    package let deviceTime: UnixTime?
 
     package init(
-        series: Series, stamp: Stamp, value: Value, quality: Quality = .good, deviceTime: Milliseconds? = nil,
+        series: Series, stamp: Stamp, value: Value, quality: Quality = .good, deviceTime: UnixTime? = nil,
         wasQueued: Bool = false
     ) {
         self.series = series

@@ -10,7 +10,7 @@ package struct CivilTime: Hashable, Sendable {
     package var second: Int
     package var millisecond: Int
 
-    package init(_ time: Milliseconds) {
+    package init(_ time: UnixTime) {
         let days = time.rawValue.flooredDivision(by: 86_400_000)
         let rest = Int(time.rawValue - days * 86_400_000)
         let shifted = days + 719_468  // days since 0000-03-01, so that the leap day ends a year
@@ -47,7 +47,7 @@ package struct CivilTime: Hashable, Sendable {
     }
 }
 
-extension Milliseconds {
+extension UnixTime {
     /// `2026-11-21T08:15:30.125Z`.
     package var iso8601: String {
         let civil = CivilTime(self)

@@ -167,7 +167,7 @@ private struct SummerTimeRule: Hashable, Sendable {
 
     func offset(at time: Int64) -> Int {
         guard let start, let end else { return standard }
-        let year = CivilTime(Milliseconds((time + Int64(standard)) * 1000)).year
+        let year = CivilTime(UnixTime((time + Int64(standard)) * 1000)).year
         let begins = start.time(year: year) - Int64(standard)
         let ends = end.time(year: year) - Int64(summer)
         let isSummer = begins < ends ? (begins..<ends).contains(time) : !(ends..<begins).contains(time)

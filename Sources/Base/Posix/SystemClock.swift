@@ -54,7 +54,7 @@ package final class SystemClock: Environment.Clock {
 
     /// Sets a time that stored readings have reached. A clock behind it is wrong, whatever the machine's hardware. One
     /// hour is tolerated, because the clock may have been set back by hand.
-    package func distrustTimes(reached time: Milliseconds) {
+    package func distrustTimes(reached time: UnixTime) {
         earliest.store(Int(time.rawValue / 1000) - 3600, ordering: .relaxed)
         _ = refreshTrust()
     }

@@ -4,7 +4,7 @@ package import SupervisionCore
 /// child of this one.
 extension Supervisor {
     /// Adds a child after its siblings and starts it.
-    package func add(_ spec: ChildSpec, under: [String] = []) async throws(Refusal) {
+    package func add(_ spec: ChildSpec, under: [String] = []) async throws(ChildRefusal) {
         if let first = under.first {
             return try await nested(first).add(spec, under: Array(under.dropFirst()))
         }
@@ -12,7 +12,7 @@ extension Supervisor {
     }
 
     /// Stops and removes a child. Returns when it has ended or was abandoned at its deadline.
-    package func remove(_ id: String, under: [String] = []) async throws(Refusal) {
+    package func remove(_ id: String, under: [String] = []) async throws(ChildRefusal) {
         if let first = under.first {
             return try await nested(first).remove(id, under: Array(under.dropFirst()))
         }
@@ -21,7 +21,7 @@ extension Supervisor {
     }
 
     /// Starts a quarantined child again, and resets its counts of failures.
-    package func release(_ id: String, under: [String] = []) async throws(Refusal) {
+    package func release(_ id: String, under: [String] = []) async throws(ChildRefusal) {
         if let first = under.first {
             return try await nested(first).release(id, under: Array(under.dropFirst()))
         }
@@ -29,7 +29,7 @@ extension Supervisor {
     }
 
     /// Stops a child and quarantines it until it is released by hand.
-    package func quarantine(_ id: String, reason: String, under: [String] = []) async throws(Refusal) {
+    package func quarantine(_ id: String, reason: String, under: [String] = []) async throws(ChildRefusal) {
         if let first = under.first {
             return try await nested(first).quarantine(id, reason: reason, under: Array(under.dropFirst()))
         }
@@ -62,7 +62,7 @@ extension Supervisor {
         }
     }
 
-    private func nested(_ id: String) throws(Refusal) -> Supervisor {
+    private func nested(_ id: String) throws(ChildRefusal) -> Supervisor {
         let status = core.status().first { $0.id == id }
         guard let instance = status?.instance, let supervisor = children[instance]?.supervisor else {
             throw .unknown(id)

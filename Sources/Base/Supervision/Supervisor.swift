@@ -52,7 +52,7 @@ package actor Supervisor {
     private let events: @Sendable (SupervisionEvent) -> Void
     private var specs: [String: ChildSpec] = [:]
     /// The refusal of an initial child. ``run()`` throws it.
-    private var flaw: Refusal?
+    private var flaw: ChildRefusal?
     private var isStarted = false
     private var timer: (deadline: MonotonicInstant, number: Int, task: Task<Void, Never>)?
     private var timers = 0
@@ -128,8 +128,8 @@ package actor Supervisor {
 
     /// Sends an event to the core and performs its directives. Returns the reason if the event was refused.
     @discardableResult
-    func step(_ event: Event) -> Refusal? {
-        var refusal: Refusal?
+    func step(_ event: Event) -> ChildRefusal? {
+        var refusal: ChildRefusal?
         var next: [Event] = [event]
         while !next.isEmpty {
             let now = clock.now
@@ -157,7 +157,7 @@ package actor Supervisor {
     }
 
     /// Adds a child after the others.
-    func accept(_ spec: ChildSpec) throws(Refusal) {
+    func accept(_ spec: ChildSpec) throws(ChildRefusal) {
         let previous = specs.updateValue(spec, forKey: spec.id)
         if let refusal = step(.add(spec.policy)) {
             specs[spec.id] = previous

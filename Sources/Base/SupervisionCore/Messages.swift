@@ -53,13 +53,13 @@ package enum Directive: Hashable, Sendable {
     /// Send this event to the observers.
     case report(SupervisionEvent)
     /// The event was refused.
-    case refuse(Refusal)
+    case refuse(ChildRefusal)
     /// The supervisor has ended, and only abandoned instances are left. Only reports may follow.
     case end(Outcome)
 }
 
 /// The reason why a supervisor refused an event.
-package enum Refusal: Error, Hashable, Sendable {
+package enum ChildRefusal: Error, Hashable, Sendable {
     /// It has a child of this name.
     case duplicate(String)
     /// It has as many children as its policy allows.
@@ -74,7 +74,7 @@ package enum Refusal: Error, Hashable, Sendable {
     case notRunning
 }
 
-extension Refusal: CustomStringConvertible {
+extension ChildRefusal: CustomStringConvertible {
     package var description: String {
         switch self {
         case .duplicate(let id): "there is a child named `\(id)` already"

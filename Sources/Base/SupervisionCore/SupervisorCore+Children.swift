@@ -104,7 +104,7 @@ extension SupervisorCore {
         return index
     }
 
-    private mutating func refuse(_ refusal: Refusal) {
+    private mutating func refuse(_ refusal: ChildRefusal) {
         directives.append(.refuse(refusal))
     }
 }

@@ -13,7 +13,7 @@ package struct SuspectMessages: Hashable, Sendable {
         package let topic: String
         package var crashes: Int
         /// That of the start after the last crash.
-        package var time: Milliseconds
+        package var time: UnixTime
 
         /// Its key in the bucket that gateways share.
         package var key: String { "\(String(fingerprint, radix: 16))/\(String(gateway.stableHash, radix: 16))" }
@@ -38,7 +38,7 @@ package struct SuspectMessages: Hashable, Sendable {
 
     package var all: [Entry] { own + ofPeers }
 
-    package mutating func recordCrash(fingerprint: UInt64, topic: String, at time: Milliseconds) {
+    package mutating func recordCrash(fingerprint: UInt64, topic: String, at time: UnixTime) {
         let earlier = own.first { $0.fingerprint == fingerprint }?.crashes ?? 0
         let topic = String(topic.unicodeScalars.prefix(Self.topicScalars))
         let entry = Entry(fingerprint: fingerprint, gateway: gateway, topic: topic, crashes: earlier + 1, time: time)
@@ -52,7 +52,7 @@ package struct SuspectMessages: Hashable, Sendable {
     }
 
     /// The topics of the messages that are not to be read, by fingerprint.
-    package func setAside(at now: Milliseconds) -> [UInt64: String] {
+    package func setAside(at now: UnixTime) -> [UInt64: String] {
         Dictionary(grouping: all, by: \.fingerprint).compactMapValues { entries in
             let isGuilty = entries.reduce(0) { $0 + $1.crashes } >= Self.crashesOfGuilt
             // The clock of a peer may be ahead.
@@ -79,6 +79,6 @@ extension SuspectMessages.Entry {
         else { return nil }
         self.init(
             fingerprint: fingerprint, gateway: json.text("gateway"), topic: json.text("topic"), crashes: Int(crashes),
-            time: Milliseconds(time))
+            time: UnixTime(time))
     }
 }

@@ -26,7 +26,7 @@ extension GossipState {
     }
 
     /// Sets the wall clock without a write. The time must be trusted.
-    package mutating func set(wall: Milliseconds, now: MonotonicInstant) {
+    package mutating func set(wall: UnixTime, now: MonotonicInstant) {
         clock.set(wall: wall, now: now)
     }
 

@@ -8,14 +8,14 @@ extension GossipState {
     ///
     /// - Parameter wall: The wall clock if it is trusted. Registers are ordered by it.
     package mutating func put(
-        _ value: [UInt8], for name: StateName, wall: Milliseconds? = nil, now: MonotonicInstant
+        _ value: [UInt8], for name: StateName, wall: UnixTime? = nil, now: MonotonicInstant
     ) throws(GossipError) -> [GossipDirective] {
         try write(.put(value), name, [], wall, now)
     }
 
     /// Removes a register's value, or this node's own entry.
     package mutating func remove(
-        _ name: StateName, wall: Milliseconds? = nil, now: MonotonicInstant
+        _ name: StateName, wall: UnixTime? = nil, now: MonotonicInstant
     ) throws(GossipError) -> [GossipDirective] {
         try write(.remove, name, [], wall, now)
     }
@@ -42,7 +42,7 @@ extension GossipState {
     }
 
     private mutating func write(
-        _ change: StateChange, _ name: StateName, _ element: [UInt8], _ wall: Milliseconds?, _ now: MonotonicInstant
+        _ change: StateChange, _ name: StateName, _ element: [UInt8], _ wall: UnixTime?, _ now: MonotonicInstant
     ) throws(GossipError) -> [GossipDirective] {
         let space = name.space.rawValue
         guard let model = store.model(space) else { throw .unknownSpace(name.space) }

@@ -34,7 +34,7 @@ package struct SiteVersion: Hashable, Sendable {
         package let key: Key
         /// The gateway on which it was applied.
         package let author: String
-        package let time: Milliseconds
+        package let time: UnixTime
         /// The ids of the versions that its author had.
         let predecessors: [UInt64]
     }
@@ -82,7 +82,7 @@ package struct SiteVersion: Hashable, Sendable {
         guard try reader.byte() == 1 else { throw FormatError.invalid("format") }
         header = Header(
             key: try reader.key(), author: try reader.text(limit: 256, "author"),
-            time: Milliseconds(try reader.signed()),
+            time: UnixTime(try reader.signed()),
             predecessors: try reader.list(limit: VersionMachine.listLimit, "predecessors") { try $0.fixed(UInt64.self) }
         )
         text = try reader.blob(limit: Self.textLimit, "text")

@@ -74,7 +74,7 @@ package struct VersionMachine: Sendable {
     }
 
     /// The header of a new version. `id` must be random.
-    package func nextHeader(id: UInt64, author: String, time: Milliseconds) -> SiteVersion.Header {
+    package func nextHeader(id: UInt64, author: String, time: UnixTime) -> SiteVersion.Header {
         SiteVersion.Header(
             key: SiteVersion.Key(number: min((versions.first?.key.number ?? 0) + 1, SiteVersion.numberLimit), id: id),
             author: author,

@@ -9,7 +9,7 @@ extension GatewayConfiguration {
     private static let shortLifeSeconds: Int64 = 25 * 3600
 
     /// The certificates in its files that have expired, or will soon. It reads the files. The cluster watches its own certificate.
-    package func expiringCertificates(at time: Milliseconds) -> [Condition] {
+    package func expiringCertificates(at time: UnixTime) -> [Condition] {
         let now = time.rawValue / 1000
         return files.filter { $0 != cluster?.certificates?.certFile }.compactMap { path in
             guard let text = try? File.readText(path, limit: 1 << 20), text.contains("BEGIN CERTIFICATE"),
@@ -21,7 +21,7 @@ extension GatewayConfiguration {
             guard end - now < (end - start <= Self.shortLifeSeconds ? (end - start) / 5 : Self.noticeSeconds) else {
                 return nil
             }
-            let day = Milliseconds(end * 1000).iso8601.prefix(10)
+            let day = UnixTime(end * 1000).iso8601.prefix(10)
             return Condition(
                 .certificateExpiring, path,
                 "the certificate in \(path) \(end < now ? "has expired" : "expires") on \(day)")

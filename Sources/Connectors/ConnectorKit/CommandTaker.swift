@@ -5,7 +5,7 @@ package import Outputs
 package protocol CommandTaker: Sendable {
     var terms: CommandTerms { get }
     /// Throws if the device has no such verb, or the argument does not fit it.
-    func check(verb: String, argument: String?) throws(Refusal)
+    func check(verb: String, argument: String?) throws(CommandRefusal)
     /// The level to which the command switches the device's relay; `nil` if it does something else.
     func level(afterVerb verb: String, argument: String?) -> Bool?
     /// Sends the command at most once, and not after the deadline.

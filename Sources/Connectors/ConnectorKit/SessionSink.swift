@@ -38,7 +38,7 @@ package struct SessionContext: Sendable {
 
     package let broker: BrokerSettings
     package let events: @Sendable (LinkEvent) -> Void
-    package let now: @Sendable () -> Milliseconds
+    package let now: @Sendable () -> UnixTime
     /// `true` for a device that any gateway may read.
     package let isShared: @Sendable (DeviceID) -> Bool
     package let traits: Traits
@@ -47,7 +47,7 @@ package struct SessionContext: Sendable {
 
     package init(
         gateway: String, broker: BrokerSettings, events: @escaping @Sendable (LinkEvent) -> Void,
-        now: @escaping @Sendable () -> Milliseconds, isShared: @escaping @Sendable (DeviceID) -> Bool,
+        now: @escaping @Sendable () -> UnixTime, isShared: @escaping @Sendable (DeviceID) -> Bool,
         traits: Traits = Traits(), silent: @escaping Silent = { _, _ in [] }, latest: @escaping Latest
     ) {
         self.gateway = gateway

@@ -11,7 +11,7 @@ package final class OutputDriver: Driver {
     package enum Event: Sendable {
         /// Why the output cannot be switched; `nil` if it can.
         case notReadyReason(String?)
-        case result(ticket: UInt64, refusal: Refusal?)
+        case result(ticket: UInt64, refusal: CommandRefusal?)
         case level(Bool)
     }
 

@@ -36,7 +36,7 @@ enum OutputPacket {
 
     case level(Bool)
     /// With a refusal, the line has not changed.
-    case result(ticket: UInt64, refusal: Refusal?)
+    case result(ticket: UInt64, refusal: CommandRefusal?)
     case closed(String)
 
     var text: String {
@@ -65,8 +65,9 @@ enum OutputPacket {
         case ("stop", let ticket?, _): self = .stop(ticket: ticket)
         case ("level", let level?, _): self = .level(level == 1)
         case ("result", let ticket?, _):
-            let time = fields.dropFirst(3).first.flatMap(Refusal.MinimumTime.init)
-            self = .result(ticket: ticket, refusal: fields.dropFirst(2).first.map { Refusal($0, awaiting: time) })
+            let time = fields.dropFirst(3).first.flatMap(CommandRefusal.MinimumTime.init)
+            self = .result(
+                ticket: ticket, refusal: fields.dropFirst(2).first.map { CommandRefusal($0, awaiting: time) })
         case ("closed", _, 2...): self = .closed(fields[1])
         default: return nil
         }

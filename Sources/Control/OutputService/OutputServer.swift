@@ -101,11 +101,11 @@ package final class OutputServer {
             machine.heartbeat(name, now: clock.now)
         case (.heartbeat, let name?): machine.heartbeat(name, now: clock.now)
         case (.perform(let ticket, let verb, let argument, let before), let name?):
-            do throws(Refusal) {
-                guard clock.now < before else { throw Refusal("it reached the output service too late") }
+            do throws(CommandRefusal) {
+                guard clock.now < before else { throw CommandRefusal("it reached the output service too late") }
                 let action = try OutputAction(verb: verb, argument: argument)
                 if action != .off, let other = uncontrolledPartner(of: name) {
-                    throw Refusal("the level of \(other) is unknown, and the two are interlocked")
+                    throw CommandRefusal("the level of \(other) is unknown, and the two are interlocked")
                 }
                 try machine.perform(action, on: name, now: clock.now)
                 driveLines()

@@ -201,14 +201,14 @@ package struct MQTTOutput: Hashable, Sendable {
     /// The payload and the expected state of a command.
     ///
     /// - Parameter request: Tells the answer to this command from those to others, where the dialect has answers.
-    package func message(verb name: String, argument: String?, request: UInt32 = 1) throws(Refusal) -> Verb {
+    package func message(verb name: String, argument: String?, request: UInt32 = 1) throws(CommandRefusal) -> Verb {
         let verbs = ["on": switching(on: true, request: request), "off": switching(on: false, request: request)]
             .compactMapValues(\.self).merging(
                 customVerbs
             ) { $1 }
-        guard let verb = verbs[name] else { throw Refusal(unknown: name, verbs: verbs.keys.sorted()) }
+        guard let verb = verbs[name] else { throw CommandRefusal(unknown: name, verbs: verbs.keys.sorted()) }
         guard verb.payload.contains("{arg}") == (argument != nil) else {
-            throw Refusal(argument == nil ? "\(name) needs an argument" : "\(name) has no argument")
+            throw CommandRefusal(argument == nil ? "\(name) needs an argument" : "\(name) has no argument")
         }
         let payload = deadManTimer.map { verb.payload.replacing("{timer}", with: "\($0.components.seconds)") }
         return Verb(
@@ -238,14 +238,15 @@ package struct MQTTOutput: Hashable, Sendable {
     }
 
     /// The device's answer to this request; `nil` for other messages.
-    package func answer(to request: UInt32, in message: Message) -> Result<Void, Refusal>? {
+    package func answer(to request: UInt32, in message: Message) -> Result<Void, CommandRefusal>? {
         guard message.topic == answerTopic, let json = JSONValue(message.payload), json["id"]?.integer == Int64(request)
         else {
             return nil
         }
         guard let error = json["error"] else { return json["result"] == nil ? nil : .success(()) }
         return .failure(
-            Refusal("the device refuses it: \(error.text("message").prefix(200)) (\(error["code"]?.plain ?? ""))"))
+            CommandRefusal(
+                "the device refuses it: \(error.text("message").prefix(200)) (\(error["code"]?.plain ?? ""))"))
     }
 
     private static func value(at path: String?, in message: Message) -> Value? {

@@ -66,32 +66,33 @@ package struct OutputMachine: Sendable {
         return silent
     }
 
-    package mutating func perform(_ action: OutputAction, on name: String, now: MonotonicInstant) throws(Refusal) {
+    package mutating func perform(_ action: OutputAction, on name: String, now: MonotonicInstant) throws(CommandRefusal)
+    {
         guard let output = outputs[name], output.supervisedUntil != nil else {
-            throw Refusal("the gateway's heartbeat has stopped")
+            throw CommandRefusal("the gateway's heartbeat has stopped")
         }
         let (level, elapsed) = (action != .off, output.since.duration(to: now))
         let minimum = output.level ? output.rules.minimumOn : output.rules.minimumOff
         if level != output.level, elapsed < minimum {
             let state = output.level ? "on" : "off"
-            throw Refusal(
+            throw CommandRefusal(
                 "it must stay \(state) for another \((minimum - elapsed).text) (min_\(state))",
                 awaiting: output.level ? .on : .off)
         }
         if level, let other = interlocked(with: name).first(where: { outputs[$0]?.level == true }) {
-            throw Refusal("\(other) is on, and the two are interlocked")
+            throw CommandRefusal("\(other) is on, and the two are interlocked")
         }
         for other in interlocked(with: name) where level && !output.level {
             guard let partner = outputs[other] else { continue }
             let rest = max(output.rules.interlockPause, partner.rules.interlockPause) - partner.since.duration(to: now)
             if rest > .zero {
-                throw Refusal(
+                throw CommandRefusal(
                     "\(other) must stay off for another \(rest.text) before (interlock_pause)",
                     awaiting: .interlockPause)
             }
         }
         if case .pulse(let length) = action, length + (output.level ? elapsed : .zero) < output.rules.minimumOn {
-            throw Refusal("the pulse is shorter than min_on, \(output.rules.minimumOn.text)")
+            throw CommandRefusal("the pulse is shorter than min_on, \(output.rules.minimumOn.text)")
         }
         outputs[name]?.set(level, now: now)
         if case .pulse(let length) = action { outputs[name]?.pulseEnd = now.advanced(by: length) }

@@ -24,23 +24,23 @@ package enum OutputAction: Hashable, Sendable {
 
     private static let pulses = Duration.milliseconds(1)...Duration.seconds(86_400)
 
-    package init(verb: String, argument: String?) throws(Refusal) {
+    package init(verb: String, argument: String?) throws(CommandRefusal) {
         switch (verb, argument) {
         case ("on", nil): self = .on
         case ("off", nil): self = .off
-        case ("on", _), ("off", _): throw Refusal("\(verb) has no argument")
+        case ("on", _), ("off", _): throw CommandRefusal("\(verb) has no argument")
         case ("pulse", _):
             guard let length = argument.flatMap(Duration.init(text:)), Self.pulses.contains(length) else {
-                throw Refusal("pulse needs a duration from 1ms to 1d, such as 5s")
+                throw CommandRefusal("pulse needs a duration from 1ms to 1d, such as 5s")
             }
             self = .pulse(length)
-        default: throw Refusal(unknown: verb, verbs: ["on", "off", "pulse"])
+        default: throw CommandRefusal(unknown: verb, verbs: ["on", "off", "pulse"])
         }
     }
 }
 
 /// The reason why an output does not perform a command.
-package struct Refusal: Error, Hashable, CustomStringConvertible {
+package struct CommandRefusal: Error, Hashable, CustomStringConvertible {
     /// Raw values are the keys of the configuration.
     package enum MinimumTime: String, Sendable {
         case on = "min_on"

@@ -39,13 +39,13 @@ extension GatewayBackend {
             return .json { $0.object { $0.member("device", device.rawValue) } }
         }
         let name = parameters.text("successor")
-        let time = try parameters.integer("t", in: 0...parts.clock.stamp.wall.rawValue + 60_000).map(Milliseconds.init)
+        let time = try parameters.integer("t", in: 0...parts.clock.stamp.wall.rawValue + 60_000).map(UnixTime.init)
         try parameters.finish()
         let successor: DeviceID? = if let name { try await knownDevice(name) } else { nil }
         return try await retire(device, for: successor, at: time)
     }
 
-    private func retire(_ device: DeviceID, for successor: DeviceID?, at time: Milliseconds?) async throws(ControlError)
+    private func retire(_ device: DeviceID, for successor: DeviceID?, at time: UnixTime?) async throws(ControlError)
         -> ResourceResponse
     {
         if let successor { try check(successor, replacing: device) }
@@ -64,7 +64,7 @@ extension GatewayBackend {
         }
         let readings = await newestReadings(of: device)
         // A successor that was installed after the old device had failed continues from its first reading.
-        let last = successor == nil ? nil : readings.map { Milliseconds($0.time.rawValue + 1) }.max()
+        let last = successor == nil ? nil : readings.map { UnixTime($0.time.rawValue + 1) }.max()
         let earlier = parts.context.sharedCatalogue.retirements[device]?.time
         let now = parts.clock.stamp.wall
         let end = Retirement(at: time ?? min(last ?? now, earlier ?? now, now), successor: successor)
@@ -129,7 +129,7 @@ extension GatewayBackend {
     }
 
     /// A series may appear several times. A new board may have only the hours of an old device.
-    func newestReadings(of device: DeviceID) async -> [(series: Series, time: Milliseconds)] {
+    func newestReadings(of device: DeviceID) async -> [(series: Series, time: UnixTime)] {
         let summarized = (try? await parts.hours.snapshot?.hours.lastTimes(of: device)) ?? []
         return await summarized
             + parts.context.latestOfAll().filter { $0.item.series.device == device }.map {

@@ -36,7 +36,7 @@ struct HealthReporter {
         guard let interval = configuration.healthInterval, let site = configuration.site?.name else { return }
         let (stamp, now) = (parts.clock.stamp, parts.clock.now)
         let patience = interval * 2 + (configuration.uploads.map(\.linger).max() ?? .zero)
-        let report = HealthRecord(document, due: Milliseconds(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
+        let report = HealthRecord(document, due: UnixTime(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
         if let last {
             let hasChanged = last.summary != report.summary || last.isClockTrusted != stamp.isTrusted
             guard last.time.duration(to: now) >= (hasChanged ? min(Self.shortestPause, interval) : interval) else {

@@ -81,7 +81,7 @@ struct BrokerControl: Sendable {
     private func order(_ words: [String], for device: String, at topic: String) {
         Task {
             var refusal: OrderRefusal?
-            do throws(Refusal) { refusal = await orders(try RuleOrder(words, for: device)) } catch {
+            do throws(CommandRefusal) { refusal = await orders(try RuleOrder(words, for: device)) } catch {
                 refusal = .invalid(error.description)
             }
             let outcome =

@@ -60,7 +60,7 @@ package enum GatewayEvent: Sendable {
     /// The wall clock is synchronized. The anchor corrects earlier timestamps of this boot.
     case clockTrusted(ClockAnchor)
     /// Readings that were measured before may be evicted once every required sink has them.
-    case expire(before: Milliseconds)
+    case expire(before: UnixTime)
     /// A reload has added an upload. It becomes the last of ``GatewayCore/sinks``.
     case sinkAdded(GatewayCore.SinkSetup, SinkID)
     /// A reload has removed the upload with this index. Its sends must not be answered any more, and later indexes decrease.

@@ -97,7 +97,7 @@ package struct LogOutput: LogHandler {
     private static func time() -> String {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)
-        return Milliseconds(Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000).iso8601
+        return UnixTime(Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000).iso8601
     }
 
     /// The priority of syslog(3).

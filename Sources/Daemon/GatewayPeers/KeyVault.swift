@@ -74,11 +74,16 @@ final class KeyVault: Sendable {
         guard let kept else { return KeyState(keys: given ?? []) }
         guard let given, given.map(\.id) != kept.file else { return kept.state }
         let new = given.filter { !kept.file.contains($0.id) }
-        let isOther = new.count == given.count
-        let isFirst = given.first == new.first
+        let ordered =
+            if new.count == given.count {
+                given
+            } else if given.first == new.first {
+                new + kept.state.keys
+            } else {
+                kept.state.keys + new
+            }
         var keys: [KeySecret] = []
-        for key in isOther ? given : isFirst ? new + kept.state.keys : kept.state.keys + new
-        where !keys.contains(key) && keys.count < KeyState.maxKeys {
+        for key in ordered where !keys.contains(key) && keys.count < KeyState.maxKeys {
             keys.append(key)
         }
         let change = kept.state.rotation.flatMap { change in

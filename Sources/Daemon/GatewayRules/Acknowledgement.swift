@@ -11,13 +11,13 @@ package struct Acknowledgement: Sendable {
     /// That of the alarm in the device `(alarms)`.
     package let metric: String
     package let author: String?
-    package let time: Milliseconds
+    package let time: UnixTime
 
     /// The oldest first.
     package static func all(in bucket: BuiltInBucket) async throws(ControlError) -> [Acknowledgement] {
         try await bucket.entries().compactMap { JSONValue($0.text.utf8) }.map {
             Acknowledgement(
-                metric: $0.text("alarm"), author: $0["by"]?.string, time: Milliseconds($0["t"]?.integer ?? 0))
+                metric: $0.text("alarm"), author: $0["by"]?.string, time: UnixTime($0["t"]?.integer ?? 0))
         }
     }
 

@@ -30,7 +30,7 @@ extension GatewayContext {
     ) async -> Set<Series> {
         let configuration = configuration
         let wall = clock.stamp.wall
-        func age(_ time: Milliseconds) -> Duration { .milliseconds(wall.rawValue - time.rawValue) }
+        func age(_ time: UnixTime) -> Duration { .milliseconds(wall.rawValue - time.rawValue) }
         var silent: Set<Series> = []
         for (device, items) in Dictionary(grouping: newest, by: \.series.device) {
             if device == .derived, directory[device] == nil {

@@ -47,7 +47,7 @@ extension GatewayContext {
             silent: { [self] in await silentSeries(among: $0, countsPeers: $1) { _ in true } },
             latest: { [self] series, skipsOutdated in
                 let (own, copies, clock) = await gateway.read { ($0.latest, $0.copiedLatest, $0.ring.clock) }
-                var newest: [Series: Milliseconds] = [:]
+                var newest: [Series: UnixTime] = [:]
                 for reading in copies.all.map(\.reading) where skipsOutdated && series?.contains(reading.series) ?? true
                 {
                     newest.merge([reading.series: clock.time(of: reading.stamp).time], uniquingKeysWith: max)
@@ -97,7 +97,7 @@ extension GatewayContext {
         func name(_ value: NewestValue) -> Series {
             Series(device: value.reading.series.device, metric: value.reading.series.metric)
         }
-        func time(_ value: NewestValue) -> Milliseconds { clock.time(of: value.reading.stamp).time }
+        func time(_ value: NewestValue) -> UnixTime { clock.time(of: value.reading.stamp).time }
         let byName = Dictionary(grouping: values.filter { $0.reading.series.unit != nil }, by: name)
         guard byName.values.contains(where: { $0.count > 1 }) else { return values }
         return values.filter { value in

@@ -9,7 +9,7 @@ package final class LiveConfiguration: Sendable {
     private let state: Mutex<RunningConfiguration>
     private let changes = Mutex<(adjustments: [String: Adjustment], revision: Int)>(([:], 0))
 
-    package init(_ configuration: GatewayConfiguration, since: Milliseconds) {
+    package init(_ configuration: GatewayConfiguration, since: UnixTime) {
         state = Mutex(RunningConfiguration(configuration, since: since))
     }
 
@@ -19,7 +19,7 @@ package final class LiveConfiguration: Sendable {
     /// Increases with each reload.
     package var edition: Int { state.withLock { $0.edition } }
 
-    package func reload(_ new: GatewayConfiguration, at moment: Milliseconds) -> ReloadSteps {
+    package func reload(_ new: GatewayConfiguration, at moment: UnixTime) -> ReloadSteps {
         state.withLock { $0.reload(new, at: moment) }
     }
 

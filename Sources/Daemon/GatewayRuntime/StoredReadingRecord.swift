@@ -77,7 +77,7 @@ extension StoredReadingRecord {
             wallOffset: Microseconds(Int64(bitPattern: wallOffset)), isTrusted: isTrusted == 1)
         let reading = Reading(
             series: Series(device: device, metric: metric, unit: unit.isEmpty ? nil : unit), stamp: stamp, value: value,
-            quality: quality, deviceTime: hasDeviceTime == 1 ? Milliseconds(Int64(bitPattern: deviceTime)) : nil)
+            quality: quality, deviceTime: hasDeviceTime == 1 ? UnixTime(Int64(bitPattern: deviceTime)) : nil)
         stored = StoredReading(log: LogID(log), offset: Offset(offset), reading: reading)
     }
 }

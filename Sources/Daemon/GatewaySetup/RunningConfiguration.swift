@@ -12,7 +12,7 @@ package struct RunningConfiguration: Sendable {
     package let started: GatewayConfiguration
     package private(set) var current: GatewayConfiguration
     /// Wall time at which ``current`` was applied.
-    package private(set) var since: Milliseconds
+    package private(set) var since: UnixTime
     /// Faults of the file at the last reload, one line each; empty if it was applied.
     package private(set) var faults: [String] = []
     /// Changed settings in the file that need a restart.
@@ -20,7 +20,7 @@ package struct RunningConfiguration: Sendable {
     /// Increases with each reload.
     package private(set) var edition = 0
 
-    package init(_ started: GatewayConfiguration, since: Milliseconds) {
+    package init(_ started: GatewayConfiguration, since: UnixTime) {
         self.started = started
         current = started
         self.since = since
@@ -29,7 +29,7 @@ package struct RunningConfiguration: Sendable {
     /// Applies a new file. `moment`: the wall time.
     ///
     /// - Returns: The actions for the running gateway, in the order of ``ReloadSteps``.
-    package mutating func reload(_ new: GatewayConfiguration, at moment: Milliseconds) -> ReloadSteps {
+    package mutating func reload(_ new: GatewayConfiguration, at moment: UnixTime) -> ReloadSteps {
         let change = ConfigurationChange(started: started, new: new)
         let steps = ReloadSteps(from: current, to: change.applied)
         (current, since, faults, waiting) = (change.applied, moment, [], change.waiting)

@@ -32,7 +32,7 @@ package struct DeviceDocument: Sendable {
     /// - Parameters:
     ///   - now: The present moment.
     ///   - wall: The same by the wall clock.
-    package func write(to json: inout JSONWriter, ledger: Ledger, now: MonotonicInstant, wall: Milliseconds) {
+    package func write(to json: inout JSONWriter, ledger: Ledger, now: MonotonicInstant, wall: UnixTime) {
         json.object { json in
             json.member("id", id.rawValue)
             json.member("driver", driver)

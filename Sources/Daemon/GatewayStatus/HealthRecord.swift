@@ -13,9 +13,9 @@ package struct HealthRecord: Sendable {
     /// The conditions of this gateway that are more than warnings.
     private let faults: [Condition]
     /// Unix time by which the next report has arrived, unless the gateway is silent.
-    private let due: Milliseconds
+    private let due: UnixTime
 
-    package init(_ document: StatusDocument, due: Milliseconds) {
+    package init(_ document: StatusDocument, due: UnixTime) {
         self.document = document
         self.due = due
         faults = document.conditions.filter { $0.severity > .warning }
@@ -61,7 +61,7 @@ package struct HealthRecord: Sendable {
     }
 
     /// The payload of the site's topic. It covers the gateways that are present.
-    package func json(site: String, at time: Milliseconds) -> [UInt8] {
+    package func json(site: String, at time: UnixTime) -> [UInt8] {
         let all = faults + faultsOfPeers
         var json = JSONWriter()
         json.object { json in

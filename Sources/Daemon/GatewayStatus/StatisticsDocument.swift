@@ -5,7 +5,7 @@ package struct StatisticsDocument: Sendable {
     package var series = 0
     /// On the disk, without the overhead of SQLite.
     package var bytes = 0
-    package var oldest: Milliseconds?
+    package var oldest: UnixTime?
     /// Readings of the ring that are not summarized yet.
     package var backlog: UInt64 = 0
     /// Since the start, as are the written bytes.

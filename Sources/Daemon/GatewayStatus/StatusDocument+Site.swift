@@ -11,9 +11,9 @@ package struct AlarmDocument: Sendable {
     let name: String
     /// The gateway that has raised it.
     let gateway: String
-    let since: Milliseconds
+    let since: UnixTime
 
-    package init(name: String, gateway: String, since: Milliseconds) {
+    package init(name: String, gateway: String, since: UnixTime) {
         self.name = name
         self.gateway = gateway
         self.since = since
@@ -54,7 +54,7 @@ extension GatewayCore {
     package var peerAlarms: [StoredReading] {
         let active = copiedLatest.activeAlarms
         guard !active.isEmpty, let cluster else { return [] }
-        func time(_ stored: StoredReading) -> Milliseconds { ring.clock.time(of: stored.reading.stamp).time }
+        func time(_ stored: StoredReading) -> UnixTime { ring.clock.time(of: stored.reading.stamp).time }
         let states = (latest.all + copiedLatest.all).filter { $0.reading.series.device == .alarms }
         let newest = Dictionary(states.map { ($0.reading.series, time($0)) }, uniquingKeysWith: max)
         let (owners, members) = (owners(node: cluster.setup.node, name: ""), cluster.membership.members)

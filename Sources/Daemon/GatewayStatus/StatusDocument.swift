@@ -53,7 +53,7 @@ package final class StatusDocument: Sendable {
         tree: TreeNode, brokers: [BrokerDocument], devices: DeviceFaults, uploads: [String: UploadDocument],
         cluster: ClusterDocument?, control: ControlDocument, monitoring: MonitoringDocument,
         recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
-        now: MonotonicInstant, wall: Milliseconds
+        now: MonotonicInstant, wall: UnixTime
     ) {
         self.gateway = gateway
         self.node = node

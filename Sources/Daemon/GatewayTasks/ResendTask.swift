@@ -57,8 +57,8 @@ package struct ResendTask: Sendable {
             parts.context.uploads.beginResend(to: name, now: parts.clock.now)
         else { return }
         let order = ResendOrder(
-            upload: name, since: json["since"]?.integer.map { Milliseconds($0) },
-            until: json["until"]?.integer.map { Milliseconds($0) },
+            upload: name, since: json["since"]?.integer.map { UnixTime($0) },
+            until: json["until"]?.integer.map { UnixTime($0) },
             globs: (json["globs"]?.elements ?? []).compactMap(\.string).map(Glob.init), discards: false)
         Task {
             var task = ResendTask(order, to: runner, parts: parts)
@@ -69,7 +69,7 @@ package struct ResendTask: Sendable {
     }
 
     /// Refused readings are few, and are all sent again.
-    private mutating func save(rest: Milliseconds?, until: Milliseconds) {
+    private mutating func save(rest: UnixTime?, until: UnixTime) {
         guard savedAt.map({ $0.duration(to: parts.clock.now) >= Self.saveInterval }) ?? true else { return }
         savedAt = parts.clock.now
         var json = JSONWriter()
@@ -110,8 +110,8 @@ package struct ResendTask: Sendable {
     private mutating func sendAll() async throws(Failure) {
         let groups = resolution.groups
         guard let since = order.since ?? groups.map(\.times.lowerBound).min() else { return }
-        let last = groups.map(\.times.upperBound).max().map { Milliseconds($0.rawValue + 1) }
-        let until = last ?? order.until ?? Milliseconds(parts.clock.stamp.wall.rawValue + 1)
+        let last = groups.map(\.times.upperBound).max().map { UnixTime($0.rawValue + 1) }
+        let until = last ?? order.until ?? UnixTime(parts.clock.stamp.wall.rawValue + 1)
         var pager = QueryPager(from: since)
         while !pager.isDone {
             save(rest: pager.from, until: until)
@@ -126,7 +126,7 @@ package struct ResendTask: Sendable {
         }
     }
 
-    private func read(from: Milliseconds?, to until: Milliseconds, limit: Int) async throws(Failure) -> QueryResult {
+    private func read(from: UnixTime?, to until: UnixTime, limit: Int) async throws(Failure) -> QueryResult {
         let filter = runner.upload.filter
         let globs = order.globs
         let groups = resolution.groups

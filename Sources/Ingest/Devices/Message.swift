@@ -52,14 +52,14 @@ package struct Measurement: Hashable, Sendable {
     package var sensor: Sensor?
     package var timing = Timing.current
     /// The device's own time for this value, if the message has one.
-    package var deviceTime: Milliseconds?
+    package var deviceTime: UnixTime?
     /// `stale` or `bad` if the sender says so.
     package var quality = Quality.good
     /// The text from which the type was guessed. A series of texts keeps it.
     package var spelling: String?
 
     package init(
-        metric: String, unit: String? = nil, value: Value, deviceTime: Milliseconds? = nil, timing: Timing = .current,
+        metric: String, unit: String? = nil, value: Value, deviceTime: UnixTime? = nil, timing: Timing = .current,
         spelling: String? = nil
     ) {
         self.spelling = spelling

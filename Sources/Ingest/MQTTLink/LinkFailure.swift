@@ -125,10 +125,12 @@ extension LinkFailure {
     static let closedWithoutAnswer = LinkFailure(
         .lost, "the other side ended the connection without an answer: check that host and port belong to a broker")
 
+    package static let closedPort = LinkFailure(
+        .unreachable, "nothing listens on the broker's port: check that it runs, and the port")
+
     static func system(_ code: Int32) -> LinkFailure {
         switch code {
-        case ECONNREFUSED:
-            LinkFailure(.unreachable, "nothing listens on the broker's port: check that it runs, and the port")
+        case ECONNREFUSED: closedPort
         case EHOSTUNREACH, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL:
             LinkFailure(.unreachable, "no route to the broker (\(describe(code))): check the network")
         case ETIMEDOUT:

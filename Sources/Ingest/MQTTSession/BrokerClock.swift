@@ -9,7 +9,7 @@ package struct ReceivedStamp: Sendable {
     /// The time from the broker to this gateway; `nil` if the broker's machine has booted since.
     package let age: Duration?
     /// The broker's wall clock when the message arrived here.
-    let brokerTime: Milliseconds
+    let brokerTime: UnixTime
 
     /// The broker's time counts if it is within these milliseconds of the gateway's estimate, which may be a second late.
     private static let agreement: ClosedRange<Int64> = -1500...250
@@ -81,7 +81,7 @@ package struct BrokerClock: Sendable {
     /// - Parameters:
     ///   - time: The broker's wall clock at `uptime`, in milliseconds.
     ///   - now: When this was received. It may be up to a second old.
-    package init(time: Milliseconds, uptime: Int64, boot: UInt32, now: MonotonicInstant) {
+    package init(time: UnixTime, uptime: Int64, boot: UInt32, now: MonotonicInstant) {
         self.boot = boot
         wallOffset = time.rawValue - uptime
         offset = now.nanoseconds / 1_000_000 - uptime
@@ -104,6 +104,6 @@ package struct BrokerClock: Sendable {
         let uptime = arrival.nanoseconds / 1_000_000 - offset(at: arrival)
         return ReceivedStamp(
             stamp: stamp, age: stamp.boot == boot ? .milliseconds(max(0, uptime - stamp.uptime)) : nil,
-            brokerTime: Milliseconds(uptime + wallOffset))
+            brokerTime: UnixTime(uptime + wallOffset))
     }
 }

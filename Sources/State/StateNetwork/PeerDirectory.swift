@@ -34,7 +34,7 @@ final class PeerDirectory: Sendable {
 
     /// `nil` if messages to the peer are to be dropped at present.
     func address(of peer: String) -> PeerAddress? {
-        peers.withLock { $0[peer].flatMap { $0.retryAt <= Alarm.now ? $0.addresses.first : nil } }
+        peers.withLock { $0[peer].flatMap { $0.retryAt <= TickTimer.now ? $0.addresses.first : nil } }
     }
 
     /// A peer that has just started gets its answers at once.
@@ -47,7 +47,7 @@ final class PeerDirectory: Sendable {
             for (name, var peer) in affected {
                 peer.addresses.append(peer.addresses.removeFirst())
                 peer.needsLookup = true
-                peer.retryAt = Alarm.now + Self.retryInterval
+                peer.retryAt = TickTimer.now + Self.retryInterval
                 peers[name] = peer
             }
             return Array(affected.keys)

@@ -137,7 +137,7 @@ final class PeerStreams: Sendable {
                 peer == settings.replica ? "another replica has this name" : "it is not in this replica's addresses"
             state.withLock { state in
                 if state.strangers[peer] != nil || state.strangers.count < StateEndpoint.problemLimit {
-                    state.strangers[peer] = Alarm.now
+                    state.strangers[peer] = TickTimer.now
                 }
             }
             return setProblem(problem, with: peer)
@@ -188,7 +188,7 @@ final class PeerStreams: Sendable {
 
     private func forgetStrangers() {
         state.withLock { state in
-            for (name, heardAt) in state.strangers where Alarm.now - heardAt > Pings.interval * 2 {
+            for (name, heardAt) in state.strangers where TickTimer.now - heardAt > Pings.interval * 2 {
                 state.strangers[name] = nil
                 for bucket in state.buckets.values { bucket.endpoint.setProblem(nil, with: name) }
             }

@@ -69,7 +69,7 @@ extension Bucket {
         defer { updateTurns.leave(ticket) }
         guard await updateTurns.waitForTurn(of: ticket) else { throw StateError(.unavailable, StateError.cancellation) }
         for attempt in 0..<Self.updateAttempts {
-            let began = Alarm.now
+            let began = TickTimer.now
             let present = try await get(key)
             var value = try present?.decode(as: Value.self) ?? initial
             try change(&value)
@@ -80,7 +80,8 @@ extension Bucket {
                 guard error.code == .conflict else { throw error }
             }
             // Each attempt slows the other replicas down, so the pause follows its length. A cancellation ends the next request.
-            let longest = min((Alarm.now - began + .milliseconds(1)) * (4 << min(attempt, 3)), Self.longestUpdatePause)
+            let longest = min(
+                (TickTimer.now - began + .milliseconds(1)) * (4 << min(attempt, 3)), Self.longestUpdatePause)
             try? await Task.sleep(for: longest * Double.random(in: 0...1))
         }
         throw StateError(.conflict, "other clients changed \(key) in each of \(Self.updateAttempts) attempts")

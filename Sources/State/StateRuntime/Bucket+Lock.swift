@@ -58,7 +58,7 @@ extension Bucket {
         _ key: BucketKey, lease: Duration = .seconds(10), timeout: Duration,
         @_inheritActorContext _ body: @escaping @Sendable (_ token: UInt64) async throws -> Output
     ) async throws -> Output {
-        try await withLock(key, lease: lease, until: Alarm.now + min(max(timeout, .zero), Self.longestWait), body)
+        try await withLock(key, lease: lease, until: TickTimer.now + min(max(timeout, .zero), Self.longestWait), body)
     }
 
     private func withLock<Output: Sendable>(
@@ -96,7 +96,7 @@ private struct LocalLockStore: LockStore {
         urgent.isUrgent = true
         let attempt = Task { [urgent] in await bucket.perform(urgent) }
         let timer = Task {
-            try await Task.sleep(for: deadline - Alarm.now)
+            try await Task.sleep(for: deadline - TickTimer.now)
             attempt.cancel()
         }
         defer { timer.cancel() }

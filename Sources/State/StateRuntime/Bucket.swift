@@ -40,7 +40,7 @@ public final class Bucket: Sendable {
         var observers: [UInt64: AsyncStream<Void>.Continuation] = [:]
         var peers = Replica.Event.peers(alive: [], known: [])
         var losses: [String] = []
-        var alarm = Alarm()
+        var timer = TickTimer()
         var opening = Opening.due
 
         var notReadyReason: String { failure ?? "the bucket is not running yet" }
@@ -184,7 +184,7 @@ public final class Bucket: Sendable {
     private func stop(because reason: String) async {
         state.withLock { state in
             for caller in state.callers.values { caller.resume(returning: .failure(StateError(.unknown, reason))) }
-            state.alarm.clear()
+            state.timer.clear()
             state = State(
                 isRunning: true, failure: reason, observers: state.observers,
                 peers: connection == nil ? state.peers : State().peers, losses: state.losses)
@@ -266,9 +266,9 @@ public final class Bucket: Sendable {
     /// the task is cancelled or the bucket does not run.
     public func waitUntilAvailable(timeout: Duration? = nil) async throws(StateError) {
         let timeout = timeout.map { min(max($0, .zero), Self.longestWait) }
-        let deadline = timeout.map { Alarm.now + $0 }
+        let deadline = timeout.map { TickTimer.now + $0 }
         await wait(upTo: min(timeout ?? Self.startTime, Self.startTime)) { $0.isRunning }
-        await wait(upTo: deadline.map { $0 - Alarm.now }) {
+        await wait(upTo: deadline.map { $0 - TickTimer.now }) {
             !$0.isRunning || $0.hasStarted && $0.status.unavailable == nil
         }
         if Task.isCancelled { throw StateError(.unavailable, StateError.cancellation) }
@@ -301,7 +301,7 @@ public final class Bucket: Sendable {
     // MARK: Steps
 
     private func step(_ event: Replica.Event, _ state: inout State) {
-        for directive in state.replica?.step(event, now: Alarm.now, wallTime: Alarm.wallTime) ?? [] {
+        for directive in state.replica?.step(event, now: TickTimer.now, wallTime: TickTimer.wallTime) ?? [] {
             switch directive {
             case .send(let message, let peer):
                 state.endpoint?.send(message, to: peer)
@@ -322,12 +322,12 @@ public final class Bucket: Sendable {
             }
         }
         for observer in state.observers.values { observer.yield() }
-        state.alarm.set(state.replica?.nextTick) { [self] in tick() }
+        state.timer.set(state.replica?.nextTick) { [self] in tick() }
     }
 
     private func tick() {
         state.withLock { state in
-            state.alarm.clear()
+            state.timer.clear()
             step(.tick, &state)
             openWatches(&state)
         }

@@ -24,7 +24,7 @@ final class KeyTurns: Sendable {
         if isFirst(ticket) { return true }
         let timer = deadline.map { deadline in
             Task {
-                try await Task.sleep(for: deadline - Alarm.now)
+                try await Task.sleep(for: deadline - TickTimer.now)
                 ticket.call.continuation.finish()
             }
         }

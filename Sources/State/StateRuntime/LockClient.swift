@@ -64,7 +64,7 @@ package struct LockClient: Sendable {
     private func makeWaiter(until deadline: Duration?) -> LockWaiter {
         LockWaiter(
             key, owner: owner, id: String(UInt64.random(in: .min ... .max), radix: 36), lease: lease,
-            joinsQueue: deadline.map { $0 > Alarm.now } ?? true)
+            joinsQueue: deadline.map { $0 > TickTimer.now } ?? true)
     }
 
     private func acquire(_ waiter: inout LockWaiter, until deadline: Duration?, onHolder: (String) -> Void) async throws
@@ -75,11 +75,11 @@ package struct LockClient: Sendable {
         defer { changes?.cancel() }
         var reported: String?
         while !Task.isCancelled {
-            let (result, age) = await store.perform(waiter.request(now: Alarm.now), until: nil)
+            let (result, age) = await store.perform(waiter.request(now: TickTimer.now), until: nil)
             if case .failure(let error) = result, !store.isRunning { throw error }
-            try waiter.receive(result, age: age, now: Alarm.now)
+            try waiter.receive(result, age: age, now: TickTimer.now)
             switch waiter.lock.state {
-            case .held(let token, let until): if Alarm.now < until { return token }
+            case .held(let token, let until): if TickTimer.now < until { return token }
             case .lost: waiter = makeWaiter(until: deadline)
             case .notALock: throw StateError(.invalid, "\(key) has a value that is not a lock: choose another key")
             case .waiting(let holder):
@@ -88,14 +88,14 @@ package struct LockClient: Sendable {
                     onHolder(holder)
                 }
             }
-            if let deadline, waiter.isBlocked, Alarm.now >= deadline, !Task.isCancelled {
+            if let deadline, waiter.isBlocked, TickTimer.now >= deadline, !Task.isCancelled {
                 throw LockTimeoutError(key: key)
             }
-            guard waiter.due > Alarm.now else { continue }
+            guard waiter.due > TickTimer.now else { continue }
             changes = changes ?? Task { await store.notifyOfChanges(withPrefix: key) { alarm.yield() } }
             let due = waiter.isBlocked ? min(waiter.due, deadline ?? waiter.due) : waiter.due
             let timer = Task {
-                try await Task.sleep(for: due - Alarm.now)
+                try await Task.sleep(for: due - TickTimer.now)
                 alarm.yield()
             }
             for await _ in wakes { break }
@@ -106,8 +106,8 @@ package struct LockClient: Sendable {
 
     private func leaveQueue(of waiter: LockWaiter) async {
         var queue = waiter.queue
-        let deadline = Alarm.now + Self.releaseTime
-        while !waiter.formerWaiters.isEmpty, Alarm.now < deadline {
+        let deadline = TickTimer.now + Self.releaseTime
+        while !waiter.formerWaiters.isEmpty, TickTimer.now < deadline {
             guard
                 case .success(let response) = await store.perform(StateRequest(.get, queue.key), until: deadline).result
             else { return }
@@ -121,10 +121,10 @@ package struct LockClient: Sendable {
     /// Renews until the task is cancelled, and returns `true`; or until the lock is lost.
     private func renew(_ lock: Lock) async -> Bool {
         var lock = lock
-        while case .held(_, let until) = lock.state, Alarm.now < until {
-            try? await Task.sleep(for: min(lock.due, until) - Alarm.now)
-            if Task.isCancelled || Alarm.now >= until { return Alarm.now < until }
-            lock.receive(await store.perform(lock.request(now: Alarm.now), until: until).result, now: Alarm.now)
+        while case .held(_, let until) = lock.state, TickTimer.now < until {
+            try? await Task.sleep(for: min(lock.due, until) - TickTimer.now)
+            if Task.isCancelled || TickTimer.now >= until { return TickTimer.now < until }
+            lock.receive(await store.perform(lock.request(now: TickTimer.now), until: until).result, now: TickTimer.now)
         }
         return false
     }
@@ -132,7 +132,7 @@ package struct LockClient: Sendable {
     /// Reads the key first, as the outcome of the last write may be unknown. It also works in a cancelled task.
     private func release(_ lock: Lock) async {
         guard store.isRunning else { return }
-        let deadline = Alarm.now + Self.releaseTime
+        let deadline = TickTimer.now + Self.releaseTime
         await Task {
             let entry = try? await store.perform(StateRequest(.get, key), until: deadline).result.get().entry
             if let request = entry.flatMap(lock.release(of:)) { _ = await store.perform(request, until: deadline) }

@@ -30,7 +30,7 @@ final class Watchers: Sendable {
     }
 
     func start(with entries: [StateEntry]) {
-        let now = Alarm.now
+        let now = TickTimer.now
         state.withLock { state in
             state.entries = Dictionary(entries.map { ($0.key, $0) }) { $1 }
             state.arrivals = state.entries.mapValues { _ in now }
@@ -39,7 +39,7 @@ final class Watchers: Sendable {
 
     func age(of entry: StateEntry) -> Duration {
         let arrival = state.withLock { $0.entries[entry.key] == entry ? $0.arrivals[entry.key] : nil }
-        return arrival.map { Alarm.now - $0 } ?? .zero
+        return arrival.map { TickTimer.now - $0 } ?? .zero
     }
 
     func open() {
@@ -52,7 +52,7 @@ final class Watchers: Sendable {
     func set(_ key: BucketKey, to entry: StateEntry?) {
         state.withLock { state in
             guard exchange(&state.entries[key], with: entry) != entry else { return }
-            state.arrivals[key] = entry.map { _ in Alarm.now }
+            state.arrivals[key] = entry.map { _ in TickTimer.now }
             guard state.isOpen else { return }
             for reference in state.references { reference.watch?.append(StateChange(key: key, entry: entry)) }
         }

@@ -46,10 +46,10 @@ private struct ReadingSearch {
     private let folder: any IndexFolder
     private var sources: [Source] = []
     /// The next one is last. `start` is the first time of a part in the plan's direction.
-    private var queue: [(start: Milliseconds, part: Part)] = []
+    private var queue: [(start: UnixTime, part: Part)] = []
     private var found: [(place: QueryPlace, point: SeriesPoint, source: Int)] = []
     /// The time of the last reading of the result, once there are enough.
-    private var horizon: Milliseconds?
+    private var horizon: UnixTime?
     /// The offsets that need not be read in the ring.
     private(set) var covered: [LogID: OffsetRanges] = [:]
 
@@ -129,14 +129,14 @@ private struct ReadingSearch {
         enqueue(.node(node, source: source), times: node.times)
     }
 
-    private mutating func enqueue(_ part: Part, times: ClosedRange<Milliseconds>) {
+    private mutating func enqueue(_ part: Part, times: ClosedRange<UnixTime>) {
         guard times.overlaps(plan.times) else { return }
         let start = plan.newestFirst ? times.upperBound : times.lowerBound
         let place = queue.lastIndex { !comes($0.start, before: start) }
         queue.insert((start, part), at: place.map { $0 + 1 } ?? 0)
     }
 
-    private func comes(_ time: Milliseconds, before other: Milliseconds) -> Bool {
+    private func comes(_ time: UnixTime, before other: UnixTime) -> Bool {
         plan.newestFirst ? time > other : time < other
     }
 }

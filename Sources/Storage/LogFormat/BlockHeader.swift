@@ -31,7 +31,7 @@ package struct BlockHeader: Hashable, Sendable {
     /// First offset of the first run; 0 if the block has no readings.
     package var first: Offset
     /// Earliest and latest wall estimate; both 0 if the block has no readings.
-    package var times: ClosedRange<Milliseconds>
+    package var times: ClosedRange<UnixTime>
 
     package static let bytes = 64
     /// A plain block has at most 64 KiB, and a reading takes at least one byte.
@@ -42,7 +42,7 @@ package struct BlockHeader: Hashable, Sendable {
     package init(
         kind: Kind, endsSnapshot: Bool = false, previous: UInt32, generation: UInt64, index: Int, units: Int = 0,
         payload: Int = 0, readings: Int = 0, first: Offset = .zero,
-        times: ClosedRange<Milliseconds> = Milliseconds(0)...Milliseconds(0)
+        times: ClosedRange<UnixTime> = UnixTime(0)...UnixTime(0)
     ) {
         self.kind = kind
         self.endsSnapshot = endsSnapshot
@@ -120,8 +120,8 @@ package enum BlockState: Hashable, Sendable {
             let payload = Int(try reader.fixed(UInt32.self))
             let readings = Int(try reader.fixed(UInt32.self))
             let first = Offset(try reader.fixed(UInt64.self))
-            let earliest = Milliseconds(Int64(bitPattern: try reader.fixed(UInt64.self)))
-            let latest = Milliseconds(Int64(bitPattern: try reader.fixed(UInt64.self)))
+            let earliest = UnixTime(Int64(bitPattern: try reader.fixed(UInt64.self)))
+            let latest = UnixTime(Int64(bitPattern: try reader.fixed(UInt64.self)))
             let length = BlockHeader.bytes + payload
             guard let kind, (1...max(limit, 1)).contains(units), length <= units * Geometry.unit,
                 position + length <= bytes.count, readings <= BlockHeader.maxReadings, earliest <= latest,
@@ -144,13 +144,13 @@ package struct Run: Hashable, Sendable {
     /// Readings, at least 1.
     package var count: Int
     /// Earliest and latest wall estimate among them.
-    package var earliest: Milliseconds
-    package var latest: Milliseconds
+    package var earliest: UnixTime
+    package var latest: UnixTime
     /// `true` if all were stamped by a trusted clock, so that no anchor changes their times.
     package var isTrusted: Bool
 
     package init(
-        log: LogID, first: Offset, count: Int, earliest: Milliseconds, latest: Milliseconds, isTrusted: Bool
+        log: LogID, first: Offset, count: Int, earliest: UnixTime, latest: UnixTime, isTrusted: Bool
     ) {
         self.log = log
         self.first = first
@@ -182,7 +182,7 @@ package struct Run: Hashable, Sendable {
         let latest = earliest &+ Int64(bitPattern: try reader.varint())
         guard earliest <= latest else { throw .invalid("run times") }
         return Run(
-            log: log, first: Offset(first), count: Int(token >> 1), earliest: Milliseconds(earliest),
-            latest: Milliseconds(latest), isTrusted: token & 1 == 1)
+            log: log, first: Offset(first), count: Int(token >> 1), earliest: UnixTime(earliest),
+            latest: UnixTime(latest), isTrusted: token & 1 == 1)
     }
 }

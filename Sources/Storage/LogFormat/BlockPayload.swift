@@ -96,7 +96,7 @@ enum BlockPayload {
 extension [Run] {
     /// Adds one reading: to the last run if it continues that run, else to a new one.
     @inline(__always)
-    mutating func extend(log: LogID, offset: Offset, wall: Milliseconds, isTrusted: Bool) {
+    mutating func extend(log: LogID, offset: Offset, wall: UnixTime, isTrusted: Bool) {
         let last = count - 1
         if last >= 0, self[last].log == log, self[last].first.rawValue + UInt64(self[last].count) == offset.rawValue {
             self[last].count += 1

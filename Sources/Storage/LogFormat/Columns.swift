@@ -200,7 +200,7 @@ struct DeviceTimeWriter {
     private var last: Int64 = 0
 
     @inline(__always)
-    mutating func append(_ time: Milliseconds?) {
+    mutating func append(_ time: UnixTime?) {
         guard let time else {
             gap += 1
             return
@@ -223,7 +223,7 @@ struct DeviceTimeReader {
     }
 
     @inline(__always)
-    mutating func next() throws(FormatError) -> Milliseconds? {
+    mutating func next() throws(FormatError) -> UnixTime? {
         guard reader != nil else { return nil }
         if gap > 0 {
             gap -= 1
@@ -231,7 +231,7 @@ struct DeviceTimeReader {
         }
         last &+= try reader?.signed() ?? 0
         try load()
-        return Milliseconds(last)
+        return UnixTime(last)
     }
 
     private mutating func load() throws(FormatError) {

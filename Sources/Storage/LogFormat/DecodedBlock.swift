@@ -6,7 +6,7 @@ struct BlockRow: Sendable {
     let quality: Quality
     var series: Int32
     let uptime: Int64
-    let deviceTime: Milliseconds?
+    let deviceTime: UnixTime?
     let context: Int32
 
     @inline(__always)

@@ -29,7 +29,7 @@ package struct RingInventory: Sendable {
         /// Ranges that will not arrive, ascending.
         package let gaps: [Gap]
         /// Wall estimates of the readings that are held, without regard to anchors; `nil` if none are.
-        package let times: ClosedRange<Milliseconds>?
+        package let times: ClosedRange<UnixTime>?
     }
 
     package let statistics: RingStatistics
@@ -38,7 +38,7 @@ package struct RingInventory: Sendable {
     /// Own logs and copies, in the order of their arrival.
     package let logs: [Log]
 
-    package var newest: Milliseconds? { logs.compactMap { $0.times?.upperBound }.max() }
+    package var newest: UnixTime? { logs.compactMap { $0.times?.upperBound }.max() }
 }
 
 extension RingLog {
@@ -60,13 +60,13 @@ extension RingLog {
     }
 
     /// The wall estimate of the last reading that is held of a log; `nil` if there is none.
-    package func lastTime(of log: LogID) -> Milliseconds? { indexes[log]?.entries.last.map { Milliseconds($0.latest) } }
+    package func lastTime(of log: LogID) -> UnixTime? { indexes[log]?.entries.last.map { UnixTime($0.latest) } }
 
     private func inventory(of log: LogID) -> RingInventory.Log? {
         guard let index = indexes[log] else { return nil }
-        var times: ClosedRange<Milliseconds>?
+        var times: ClosedRange<UnixTime>?
         for entry in index.entries {
-            let (earliest, latest) = (Milliseconds(entry.earliest), Milliseconds(entry.latest))
+            let (earliest, latest) = (UnixTime(entry.earliest), UnixTime(entry.latest))
             times = min(times?.lowerBound ?? earliest, earliest)...max(times?.upperBound ?? latest, latest)
         }
         return RingInventory.Log(

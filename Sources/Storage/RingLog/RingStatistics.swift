@@ -38,7 +38,7 @@ package struct RingStatistics: Hashable, Sendable {
     /// Number of blocks in the index.
     package var blocks = 0
     /// Earliest wall estimate of the readings that are held.
-    package var oldest: Milliseconds?
+    package var oldest: UnixTime?
     /// Reason why new readings are only in RAM; `nil` if commits work.
     package var memoryOnlyReason: String?
     package var waitingReadings = 0
@@ -76,7 +76,7 @@ extension RingLog {
             if indexes[log]?.origin != .own { all.copiesHeld += Int(indexes[log]?.ranges.readings ?? 0) }
             for entry in indexes[log]?.entries ?? [] {
                 all.readingsHeld += Int(entry.count)
-                all.oldest = min(all.oldest ?? Milliseconds(.max), Milliseconds(entry.earliest))
+                all.oldest = min(all.oldest ?? UnixTime(.max), UnixTime(entry.earliest))
                 if last.map({ $0 != (entry.segment, entry.unit) }) ?? true {
                     all.blocks += 1
                     bytes += Int(entry.units) * Geometry.unit

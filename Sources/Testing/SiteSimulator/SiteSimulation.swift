@@ -52,7 +52,7 @@ package final class SiteSimulation {
 
     private func now(_ board: SimulatedBoard) -> Duration { scheduler.now + board.clockOffset }
 
-    private var wall: Milliseconds { Milliseconds(scheduler.now.nanoseconds / 1_000_000) }
+    private var wall: UnixTime { UnixTime(scheduler.now.nanoseconds / 1_000_000) }
 
     // MARK: Processes
 

@@ -15,7 +15,7 @@ package struct BackupManifest: Sendable {
     static let format: Int64 = 1
 
     package var gateway: String
-    package var time: Milliseconds
+    package var time: UnixTime
     /// Relative to the folder of `covey.toml`, or absolute for those outside.
     package var files: [String] = []
     /// 0 without readings.
@@ -43,7 +43,7 @@ package struct BackupManifest: Sendable {
 extension BackupManifest {
     init(_ json: JSONValue) {
         gateway = json.text("gateway")
-        time = Milliseconds(json["t"]?.integer ?? 0)
+        time = UnixTime(json["t"]?.integer ?? 0)
         files = json["files"]?.elements.map(\.plain) ?? []
         ringBytes = Int(clamping: json["ring_bytes"]?.integer ?? 0)
         address = json["address"]?.string

@@ -29,7 +29,7 @@ package struct BackupWriter {
     /// - Parameters:
     ///   - name: That of the output, for messages.
     ///   - peers: `HOST:PORT` of the other gateways.
-    package func write(to descriptor: Int32, name: String, withReadings: Bool, peers: [String], now: Milliseconds)
+    package func write(to descriptor: Int32, name: String, withReadings: Bool, peers: [String], now: UnixTime)
         throws
     {
         let archive = try ArchiveWriter(descriptor: descriptor, name: name)

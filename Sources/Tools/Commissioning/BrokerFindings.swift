@@ -6,7 +6,7 @@ package import TOMLConfiguration
 /// The answers of a broker to a client with the settings of the gateway.
 package struct BrokerFacts: Sendable {
     /// A refused subscription.
-    package struct Refusal: Hashable, Sendable {
+    package struct RefusedSubscription: Hashable, Sendable {
         package let filter: String
         package let reason: String
 
@@ -18,13 +18,15 @@ package struct BrokerFacts: Sendable {
 
     /// The reason why there was no connection.
     package var failure: String?
+    /// `true` if the reason is that no program listens on the broker's port.
+    package var isPortClosed = false
     package var version: MQTTVersion?
     /// `true` if the broker kept a session while its client was away; `nil` if that is unknown.
     package var keepsSessions: Bool?
     /// The time for which the broker keeps sessions, if it is shorter than requested.
     package var grantedExpiry: Duration?
     package var subscriptions = 0
-    package var refusals: [Refusal] = []
+    package var refusals: [RefusedSubscription] = []
     /// Subscriptions without an answer.
     package var unanswered = 0
 
@@ -37,7 +39,7 @@ package struct BrokerFacts: Sendable {
     package func findings(for broker: BrokerConfiguration) -> [Finding] {
         let check = "broker \(broker.name)"
         if let failure {
-            let isLocal = broker.address.isLoopback && failure.contains("nothing listens")
+            let isLocal = broker.address.isLoopback && isPortClosed
             return [
                 Finding(
                     check, .problem, failure.contains("\(broker.address)") ? failure : "\(broker.address): \(failure)",

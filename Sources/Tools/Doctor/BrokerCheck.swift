@@ -81,6 +81,7 @@ struct BrokerCheck: Sendable {
             settings.sessionExpiry = broker.sessionExpiry
             let first = await connect(settings, [])
             facts.failure = first.failure
+            facts.isPortClosed = first.isPortClosed
             facts.version = first.status.version
             facts.grantedExpiry = first.status.grantedExpiry
             guard first.failure == nil else { return facts }
@@ -100,6 +101,7 @@ struct BrokerCheck: Sendable {
     private struct Outcome: Sendable {
         var status = LinkStatus()
         var failure: String?
+        var isPortClosed = false
         /// Number of accepted subscriptions.
         var granted = 0
     }
@@ -122,7 +124,10 @@ struct BrokerCheck: Sendable {
                     }
                     if count == filters.count { end.yield() }
                 case .disconnected(let failure, _):
-                    outcome.withLock { $0.failure = failure.message }
+                    outcome.withLock { outcome in
+                        outcome.failure = failure.message
+                        outcome.isPortClosed = failure == .closedPort
+                    }
                     end.yield()
                 default: break
                 }

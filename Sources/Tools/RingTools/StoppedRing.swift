@@ -105,7 +105,7 @@ package struct StoppedRing {
         }
     }
 
-    private func perform(_ request: QueryRequest, from: Milliseconds?, newestFirst: Bool, limit: Int) -> QueryResult {
+    private func perform(_ request: QueryRequest, from: UnixTime?, newestFirst: Bool, limit: Int) -> QueryResult {
         ring.queryPlan(from: from, to: request.until, newestFirst: newestFirst, limit: limit, copies: withCopies)
             .perform(on: disk) { found in
                 series.note(found)

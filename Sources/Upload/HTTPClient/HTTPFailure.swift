@@ -116,10 +116,10 @@ enum CertificateDiagnosis {
     /// All times are seconds since 1970. `nil` if the certificate is valid at this time.
     static func reason(validity: (from: Int64, to: Int64), now: Int64) -> String? {
         let (first, last) = validity
-        if now > last { return "TLS: the sink's certificate has expired on \(Milliseconds(last * 1000).iso8601)" }
+        if now > last { return "TLS: the sink's certificate has expired on \(UnixTime(last * 1000).iso8601)" }
         if now < first {
-            return "TLS: the sink's certificate is valid from \(Milliseconds(first * 1000).iso8601), but the time here "
-                + "is \(Milliseconds(now * 1000).iso8601): check this board's clock"
+            return "TLS: the sink's certificate is valid from \(UnixTime(first * 1000).iso8601), but the time here "
+                + "is \(UnixTime(now * 1000).iso8601): check this board's clock"
         }
         return nil
     }

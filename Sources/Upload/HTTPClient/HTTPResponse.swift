@@ -37,7 +37,7 @@ struct HTTPResponse {
 
     /// - Parameter now: Unix time, for a `Retry-After` date in an answer without `Date`.
     func outcome(
-        for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, acceptsPage: Bool = false, now: Milliseconds
+        for batch: NativeBatch?, confirmation: HTTPConfirmation? = nil, acceptsPage: Bool = false, now: UnixTime
     ) -> SendOutcome {
         switch status {
         case 200..<300 where isPage && !acceptsPage && confirmation?.isOfPage != true:
@@ -119,11 +119,11 @@ struct HTTPResponse {
 
     /// `Retry-After` is a number of seconds or a date. A date is compared with the answer's own `Date`, as the board's
     /// clock may be years off.
-    private func retryAfter(now: Milliseconds) -> Duration? {
+    private func retryAfter(now: UnixTime) -> Duration? {
         guard let text = headers["Retry-After"] else { return nil }
         if let seconds = Int64(text.filter { $0 != " " }), seconds >= 0 { return .seconds(min(seconds, 1_000_000)) }
-        guard let date = Milliseconds(httpDate: text) else { return nil }
-        let reference = headers["Date"].flatMap { Milliseconds(httpDate: $0) } ?? now
+        guard let date = UnixTime(httpDate: text) else { return nil }
+        let reference = headers["Date"].flatMap { UnixTime(httpDate: $0) } ?? now
         return .milliseconds(max(date.rawValue - reference.rawValue, 0))
     }
 }
@@ -192,7 +192,7 @@ private struct Echo: Decodable {
     }
 }
 
-extension Milliseconds {
+extension UnixTime {
     /// Reads the preferred form of HTTP dates: `Sun, 06 Nov 1994 08:49:37 GMT`.
     init?(httpDate text: String) {
         let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
@@ -218,8 +218,8 @@ func excerpt(_ bytes: [UInt8]) -> String {
 }
 
 /// Unix time of this board, which may be wrong.
-package func wallNow() -> Milliseconds {
+package func wallNow() -> UnixTime {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)
-    return Milliseconds(Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000)
+    return UnixTime(Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000)
 }

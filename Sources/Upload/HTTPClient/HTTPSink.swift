@@ -72,7 +72,7 @@ package final class HTTPSink: Sink {
     private func dropped(from batch: NativeBatch, after response: HTTPResponse) async -> [Verdict.Entry] {
         guard configuration.retention != nil || format.suitsVictoriaMetrics && VictoriaMetrics.hasSent(response)
         else { return [] }
-        let now = response.headers["Date"].flatMap { Milliseconds(httpDate: $0) } ?? wallNow()
+        let now = response.headers["Date"].flatMap { UnixTime(httpDate: $0) } ?? wallNow()
         if let past = configuration.retention {
             let future = VictoriaMetrics.hasSent(response) ? VictoriaMetrics.leastRetention.future : nil
             return Retention(past: past, future: future, source: "the upload's `retention`").dropped(

@@ -17,7 +17,7 @@ package struct Retention: Hashable, Sendable {
     }
 
     /// The readings that the receiver has dropped at `now`, by its own clock.
-    func dropped(from batch: NativeBatch, at now: Milliseconds) -> [Verdict.Entry] {
+    func dropped(from batch: NativeBatch, at now: UnixTime) -> [Verdict.Entry] {
         batch.items.compactMap { item in
             let age = Duration.milliseconds(now.rawValue) - .milliseconds(item.time.rawValue)
             if age > past {

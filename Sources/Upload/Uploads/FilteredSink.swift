@@ -4,10 +4,10 @@ package import Model
 package struct FilteredSink: Sink {
     private let sink: any Sink
     private let filter: SeriesFilter
-    private let since: Milliseconds?
+    private let since: UnixTime?
 
     /// - Parameter since: Older readings are left out too, unless their time is not trusted.
-    package init(_ sink: any Sink, _ filter: SeriesFilter, since: Milliseconds? = nil) {
+    package init(_ sink: any Sink, _ filter: SeriesFilter, since: UnixTime? = nil) {
         self.since = since
         self.sink = sink
         self.filter = filter

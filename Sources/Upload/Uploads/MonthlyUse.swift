@@ -19,7 +19,7 @@ package struct MonthlyUse: Hashable, Sendable {
     package var text: String { "\(month) \(bytes)" }
 
     /// - Parameter time: `nil` without a trusted clock. The bytes then count for the last known month.
-    package mutating func update(meter total: UInt64, at time: Milliseconds?) {
+    package mutating func update(meter total: UInt64, at time: UnixTime?) {
         if let present = time.map({ String($0.iso8601.prefix(7)) }), present != month {
             if !month.isEmpty { bytes = 0 }
             month = present

@@ -83,11 +83,11 @@ package struct Verdict: Hashable, Sendable {
 /// What a person needs to know of a refused reading.
 package struct RefusalSubject: Hashable, Sendable {
     package let series: Series
-    package let time: Milliseconds
+    package let time: UnixTime
     /// `true` if the reading is too old for the sink, or older than one that the sink has.
     package let isLate: Bool
 
-    package init(series: Series, time: Milliseconds, isLate: Bool = false) {
+    package init(series: Series, time: UnixTime, isLate: Bool = false) {
         self.series = series
         self.time = time
         self.isLate = isLate

@@ -35,7 +35,7 @@ import Testing
         #expect(
             seen.withLock { $0 } == [
                 QueryRequest(
-                    globs: [Glob("soil-*")], since: Milliseconds(-5), until: Milliseconds(1_763_700_000_123), limit: 10),
+                    globs: [Glob("soil-*")], since: UnixTime(-5), until: UnixTime(1_763_700_000_123), limit: 10),
                 QueryRequest(gateways: ["shed", "9f"]),
                 QueryRequest(),
             ])

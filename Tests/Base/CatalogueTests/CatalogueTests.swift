@@ -47,12 +47,12 @@ import Testing
         let (old, new) = (series("old/energy", "kWh"), series("new/energy", "kWh"))
         catalogue.declarations.declare(
             ["energy": SeriesTraits(kind: .netCounter, role: .main)], of: .init(old.device, board: nil),
-            at: Milliseconds(1))
+            at: UnixTime(1))
         #expect(catalogue.meaning(of: old, on: nil).meaning.kind == .netCounter)
         catalogue.configured = { $0.device == old.device ? SeriesTraits(kind: .held) : SeriesTraits() }
         catalogue.names[old.device] = Catalogue.Names(device: "Barn", metrics: [:])
         #expect(catalogue.meaning(of: new, on: nil).meaning.kind == .counter)
-        catalogue.retirements = Retirements([old.device: Retirement(at: Milliseconds(2), successor: new.device)])
+        catalogue.retirements = Retirements([old.device: Retirement(at: UnixTime(2), successor: new.device)])
         let meaning = catalogue.meaning(of: new, on: nil).meaning
         #expect(meaning.kind == .held && meaning.role == .main && catalogue.title(of: new, on: nil) == "Barn, energy")
         #expect(catalogue.resolvingNames(in: [Glob("Barn/e*")]).map(\.pattern) == ["Barn/e*", "new/e*", "old/e*"])
@@ -63,10 +63,10 @@ import Testing
         var traits = SeriesTraits(kind: .counter, quantity: "water")
         (traits.name, traits.rollover, traits.longestHold) = ("a=b", 6553.6, .seconds(90))
         var north = Declarations()
-        north.declare(["a": traits, "b": traits], of: key, at: Milliseconds(100))
+        north.declare(["a": traits, "b": traits], of: key, at: UnixTime(100))
         var south = try Declarations(encoded: north.encoded)
         #expect(south[key, "a"] == traits)
-        south.declare(["a": SeriesTraits()], of: key, at: Milliseconds(5))
+        south.declare(["a": SeriesTraits()], of: key, at: UnixTime(5))
         let earlier = north
         north.merge(south)
         south.merge(earlier)
@@ -79,8 +79,8 @@ import Testing
     @Test func `a circle of replacements has an end`() {
         let (one, other) = (DeviceID("a"), DeviceID("b"))
         let retirements = Retirements([
-            one: Retirement(at: Milliseconds(1), successor: other),
-            other: Retirement(at: Milliseconds(2), successor: one),
+            one: Retirement(at: UnixTime(1), successor: other),
+            other: Retirement(at: UnixTime(2), successor: one),
         ])
         #expect(retirements.successors(of: one) == [other] && retirements.predecessors(of: one) == [other])
     }

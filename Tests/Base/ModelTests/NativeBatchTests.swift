@@ -9,11 +9,11 @@ struct NativeBatchTests {
         items: [
             NativeBatch.Item(
                 offset: Offset(4096), series: Series(device: DeviceID("soil-3"), metric: "moisture", unit: "%"),
-                time: Milliseconds(1_763_700_000_123), value: .number(41.2), quality: .good),
+                time: UnixTime(1_763_700_000_123), value: .number(41.2), quality: .good),
             NativeBatch.Item(
                 offset: Offset(4097), series: Series(device: DeviceID("door"), metric: "level"),
-                time: Milliseconds(1_763_700_000_250), value: .flag(true), quality: .clockUnsynced,
-                deviceTime: Milliseconds(1_763_699_999_000)),
+                time: UnixTime(1_763_700_000_250), value: .flag(true), quality: .clockUnsynced,
+                deviceTime: UnixTime(1_763_699_999_000)),
         ])
 
     @Test("the JSON document has the documented form, byte for byte")

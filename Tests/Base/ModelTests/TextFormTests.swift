@@ -65,15 +65,15 @@ struct TextFormTests {
             (-62_135_596_800_000, "0001-01-01T00:00:00.000Z"),
         ] as [(Int64, String)])
     func time(milliseconds: Int64, expected: String) {
-        #expect(Milliseconds(milliseconds).iso8601 == expected)
-        #expect(Milliseconds(iso8601: expected)?.rawValue == milliseconds)
+        #expect(UnixTime(milliseconds).iso8601 == expected)
+        #expect(UnixTime(iso8601: expected)?.rawValue == milliseconds)
     }
 
     @Test("every day from 1900 to 2299 has the date after that of the day before")
     func calendar() {
-        var previous = CivilTime(Milliseconds(CivilTime.days(year: 1899, month: 12, day: 31) * 86_400_000))
+        var previous = CivilTime(UnixTime(CivilTime.days(year: 1899, month: 12, day: 31) * 86_400_000))
         for day in CivilTime.days(year: 1900, month: 1, day: 1)..<CivilTime.days(year: 2300, month: 1, day: 1) {
-            let civil = CivilTime(Milliseconds(day * 86_400_000))
+            let civil = CivilTime(UnixTime(day * 86_400_000))
             let isNext =
                 (civil.year, civil.month, civil.day) == (previous.year, previous.month, previous.day + 1)
                 || (civil.year, civil.month, civil.day) == (previous.year, previous.month + 1, 1)
@@ -100,7 +100,7 @@ struct TextFormTests {
             ("2016-12-31T23:59:60Z", 0, "2017-01-01T00:00:00.000Z"),
         ])
     func timeParts(text: String, offset: Int, expected: String) {
-        #expect(Milliseconds(iso8601: text, zone: TimeZoneRules(name: "", offset: offset))?.iso8601 == expected)
+        #expect(UnixTime(iso8601: text, zone: TimeZoneRules(name: "", offset: offset))?.iso8601 == expected)
     }
 
     @Test(
@@ -113,12 +113,12 @@ struct TextFormTests {
             "2026-11-21Z0", "2026-11-21T08:15:30.",
         ])
     func noTime(text: String) {
-        #expect(Milliseconds(iso8601: text) == nil)
+        #expect(UnixTime(iso8601: text) == nil)
     }
 
     @Test("a fraction of any length is truncated to milliseconds")
     func longFraction() {
         let text = "2026-11-21T08:15:30." + String(repeating: "9", count: 100_000)
-        #expect(Milliseconds(iso8601: text)?.iso8601 == "2026-11-21T08:15:30.999Z")
+        #expect(UnixTime(iso8601: text)?.iso8601 == "2026-11-21T08:15:30.999Z")
     }
 }

@@ -25,7 +25,7 @@ struct TimeZoneTests {
             ("Etc/UTC", "2026-07-01T12:00:00", "2026-07-01T12:00:00.000Z"),
         ])
     func localTime(name: String, text: String, expected: String) throws {
-        #expect(Milliseconds(iso8601: text, zone: try zone(name))?.iso8601 == expected)
+        #expect(UnixTime(iso8601: text, zone: try zone(name))?.iso8601 == expected)
     }
 
     @Test(

@@ -82,7 +82,7 @@ extension [Directive] {
 
     var kinds: [SupervisionEvent.Kind] { events.map(\.kind) }
 
-    var refusal: Refusal? {
+    var refusal: ChildRefusal? {
         compactMap { if case .refuse(let refusal) = $0 { refusal } else { nil } }.first
     }
 

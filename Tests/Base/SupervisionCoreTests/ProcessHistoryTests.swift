@@ -51,14 +51,14 @@ import Testing
 
     @Test func `a message is set aside after two crashes anywhere, for a day`() {
         var (north, south) = (SuspectMessages(gateway: "north"), SuspectMessages(gateway: "south"))
-        north.recordCrash(fingerprint: 7, topic: "a/b", at: Milliseconds(0))
-        north.recordCrash(fingerprint: 8, topic: "a/b", at: Milliseconds(0))
+        north.recordCrash(fingerprint: 7, topic: "a/b", at: UnixTime(0))
+        north.recordCrash(fingerprint: 8, topic: "a/b", at: UnixTime(0))
         north.learn(north.own)
-        #expect(north.setAside(at: Milliseconds(1)).isEmpty)
-        south.recordCrash(fingerprint: 7, topic: "a/b", at: Milliseconds(1000))
+        #expect(north.setAside(at: UnixTime(1)).isEmpty)
+        south.recordCrash(fingerprint: 7, topic: "a/b", at: UnixTime(1000))
         north.learn(south.own)
         let restarted = SuspectMessages(gateway: "north", saved: north.all)
-        #expect(restarted.setAside(at: Milliseconds(86_400_500)) == [7: "a/b"])
-        #expect(restarted.setAside(at: Milliseconds(86_401_000)).isEmpty)
+        #expect(restarted.setAside(at: UnixTime(86_400_500)) == [7: "a/b"])
+        #expect(restarted.setAside(at: UnixTime(86_401_000)).isEmpty)
     }
 }

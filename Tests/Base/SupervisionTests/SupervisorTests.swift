@@ -144,7 +144,7 @@ struct SupervisorTests {
         #expect(await root.tree()["a"]?.state == .quarantined)
         try await root.release("a")
         await log.started("a", 3)
-        await #expect(throws: Refusal.notQuarantined("a")) { try await root.release("a") }
+        await #expect(throws: ChildRefusal.notQuarantined("a")) { try await root.release("a") }
         await root.stop()
         try await life
     }
@@ -156,8 +156,10 @@ struct SupervisorTests {
         try await root.add(idle("soil-3"), under: ["devices"])
         await log.started("soil-3")
         #expect(await root.tree()["devices"]?["soil-3"]?.state == .running)
-        await #expect(throws: Refusal.duplicate("soil-3")) { try await root.add(idle("soil-3"), under: ["devices"]) }
-        await #expect(throws: Refusal.unknown("sinks")) { try await root.add(idle("x"), under: ["sinks"]) }
+        await #expect(throws: ChildRefusal.duplicate("soil-3")) {
+            try await root.add(idle("soil-3"), under: ["devices"])
+        }
+        await #expect(throws: ChildRefusal.unknown("sinks")) { try await root.add(idle("x"), under: ["sinks"]) }
         try await root.remove("soil-3", under: ["devices"])
         #expect(await root.tree()["devices"]?.children == [])
         try await root.add(idle("soil-3"), under: ["devices"])

@@ -9,7 +9,7 @@ import Testing
 
     @Test func `peers learn of a version only after its hold`() throws {
         var (north, south) = (VersionMachine(stored: []), VersionMachine(stored: []))
-        let header = north.nextHeader(id: 2, author: "north", time: Milliseconds(1))
+        let header = north.nextHeader(id: 2, author: "north", time: UnixTime(1))
         _ = north.step(.peers(alive: ["south"]), now: .zero)
         func transfers(after event: VersionMachine.Event) -> Int {
             var count = 0

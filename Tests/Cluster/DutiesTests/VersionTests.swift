@@ -4,11 +4,11 @@ import Testing
 
 @Suite struct VersionTests {
     private func apply(on machine: inout VersionMachine, id: UInt64) -> [VersionMachine.Directive] {
-        machine.step(.stored(machine.nextHeader(id: id, author: "north", time: Milliseconds(1))), now: .zero)
+        machine.step(.stored(machine.nextHeader(id: id, author: "north", time: UnixTime(1))), now: .zero)
     }
 
     @Test func `a version has its documented form, and any damage is noticed`() throws {
-        let header = VersionMachine(stored: []).nextHeader(id: 2, author: "n", time: Milliseconds(3))
+        let header = VersionMachine(stored: []).nextHeader(id: 2, author: "n", time: UnixTime(3))
         let version = SiteVersion(header, text: [0x41], files: ["t": [0x42]])
         let bytes = version.encoded
         #expect(

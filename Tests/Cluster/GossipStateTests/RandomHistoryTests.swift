@@ -50,7 +50,7 @@ struct RandomHistoryTests {
             repeating: .random(in: 0...255, using: &net.random), count: .random(in: 0...60, using: &net.random))
         let element = [UInt8.random(in: 0..<4, using: &net.random)]
         let skew = Int64.random(in: -500...500, using: &net.random)
-        let wall = Milliseconds(1_700_000_000_000 + net.now.nanoseconds / 1_000_000 + skew)
+        let wall = UnixTime(1_700_000_000_000 + net.now.nanoseconds / 1_000_000 + skew)
         let (change, space): (StateChange, KeySpaceName)
         switch Int.random(in: 0..<9, using: &net.random) {
         case 0, 1: (change, space) = (.put(value), Space.own)

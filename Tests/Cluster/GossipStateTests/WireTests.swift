@@ -17,7 +17,7 @@ struct WireTests {
         _ = try one.put([1, 2, 3], for: name(Space.own, "a"), now: at(1))
         _ = try one.put([4], for: name(Space.own, "b"), now: at(1))
         _ = try one.remove(name(Space.own, "a"), now: at(1))
-        _ = try one.put([5], for: name(Space.register, "r"), wall: Milliseconds(1_700_000_000_000), now: at(1))
+        _ = try one.put([5], for: name(Space.register, "r"), wall: UnixTime(1_700_000_000_000), now: at(1))
         _ = try one.insert([6], into: name(Space.set, "s"), now: at(1))
         _ = try one.removeElement([6], from: name(Space.set, "s"), now: at(1))
         _ = try one.add(-200, to: name(Space.counter, "c"), now: at(1))

@@ -16,7 +16,7 @@ import Testing
         let items = (0..<UInt64(count)).map {
             NativeBatch.Item(
                 offset: Offset(base + $0), series: Series(device: DeviceID("door"), metric: "level"),
-                time: Milliseconds(1_763_700_000_000), value: .flag(true), quality: .good)
+                time: UnixTime(1_763_700_000_000), value: .flag(true), quality: .good)
         }
         return NativeBatch(
             node: NodeID(high: 1, low: 2), gateway: "greenhouse-a", log: LogID(7), base: Offset(base), items: items)

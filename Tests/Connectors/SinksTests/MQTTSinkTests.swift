@@ -7,7 +7,7 @@ import Testing
 @Suite struct MQTTSinkTests {
     private func batch(gateway: String = "greenhouse-a") -> NativeBatch {
         let item = NativeBatch.Item(
-            offset: .zero, series: Series(device: DeviceID("door"), metric: "level"), time: Milliseconds(0),
+            offset: .zero, series: Series(device: DeviceID("door"), metric: "level"), time: UnixTime(0),
             value: .flag(true), quality: .good)
         return NativeBatch(node: NodeID(high: 1, low: 2), gateway: gateway, log: LogID(7), base: .zero, items: [item])
     }

@@ -14,7 +14,7 @@ private let batch = NativeBatch(
 private func item(_ number: Int) -> NativeBatch.Item {
     let series = Series(device: DeviceID("tank"), metric: number.isMultiple(of: 2) ? "level" : "a.b")
     return NativeBatch.Item(
-        offset: Offset(UInt64(number)), series: series, time: Milliseconds(Int64(number) + 1), value: .number(1),
+        offset: Offset(UInt64(number)), series: series, time: UnixTime(Int64(number) + 1), value: .number(1),
         quality: .good)
 }
 
@@ -81,7 +81,7 @@ private func summary(_ answer: ReceiverAnswer?) -> String {
         (409, "2 errors: a: add 2 samples: too old sample; b: add 2 samples: too old sample", "age [0, 1] rest stored"),
     ])
     func `remote write`(status: Int, text: String, expected: String) {
-        #expect(summary(RemoteWriteFormat { Milliseconds(0) }.explain(status: status, text: text, batch)) == expected)
+        #expect(summary(RemoteWriteFormat { UnixTime(0) }.explain(status: status, text: text, batch)) == expected)
     }
 
     @Test func `QuestDB is known by its header, and gets names that it allows`() {
@@ -97,7 +97,7 @@ private func summary(_ answer: ReceiverAnswer?) -> String {
         let key = "SharedAccessKey=MDEyMzQ1Njc4OWFiY2RlZg=="
         let text = "HostName=hub.invalid;DeviceId=gw0;\(key)\r\nHostName=hub.invalid;DeviceId=gw1;\(key)\r\n"
         #expect(
-            try AzureLogin(text, gateway: "gw1", file: "f").token(now: Milliseconds((2_000_003_600 - 86_400) * 1000))
+            try AzureLogin(text, gateway: "gw1", file: "f").token(now: UnixTime((2_000_003_600 - 86_400) * 1000))
                 == "SharedAccessSignature sr=hub.invalid%2Fdevices%2Fgw1&sig=MFb0qdg%2FIJzUU9vLsSjTT1o4jFZN%2BLMFdXjCvuXZ%2FSY%3D&se=2000003600"
         )
         #expect(throws: AzureLogin.Fault.self) { try AzureLogin(text, gateway: "gw2", file: "f") }

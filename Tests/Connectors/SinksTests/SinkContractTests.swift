@@ -44,7 +44,7 @@ import Uploads
             context.gateway = batch.gateway
             context.probeLimit = .seconds(1)
             context.session = SessionContext(
-                gateway: batch.gateway, broker: settings, events: { _ in }, now: { Milliseconds(0) },
+                gateway: batch.gateway, broker: settings, events: { _ in }, now: { UnixTime(0) },
                 isShared: { _ in false },
                 latest: { _, _ in batch.items })
             let sink = try connector.makeSink(context)
@@ -61,7 +61,7 @@ import Uploads
             NativeBatch.Item(
                 offset: Offset(UInt64(index)),
                 series: Series(device: DeviceID("shed, north"), metric: "m\(index)", unit: "°C"),
-                time: Milliseconds(1_763_700_000_000), value: value, quality: .good)
+                time: UnixTime(1_763_700_000_000), value: value, quality: .good)
         }
         return NativeBatch(node: NodeID(high: 1, low: 2), gateway: "g", log: LogID(3), base: .zero, items: items)
     }

@@ -51,7 +51,7 @@ import Testing
             try order(#"{"verb":"dim","argument":40,"id":"007"}"#).command
                 == Command(id: "007", device: "d", verb: "dim", argument: "40"))
         for text in ["", "a b c", "{", #"{"verb":"on","expire":"1s"}"#, #"{"verb":"on","expires":"soon"}"#] {
-            #expect(throws: Refusal.self) { try order(text) }
+            #expect(throws: CommandRefusal.self) { try order(text) }
         }
     }
 

@@ -111,7 +111,7 @@ import Testing
         let message = try output.message(verb: "heat", argument: "21")
         #expect(
             message.payload == "T=21" && output.confirms(message.state, topic: "state", payload: "21.0\n"))
-        #expect(throws: Refusal("heat needs an argument")) { try output.message(verb: "heat", argument: nil) }
+        #expect(throws: CommandRefusal("heat needs an argument")) { try output.message(verb: "heat", argument: nil) }
     }
 }
 
@@ -158,7 +158,7 @@ import Testing
         }
         try machine.perform(.on, on: "up", now: at(1000))
         try machine.perform(.off, on: "up", now: at(1100))
-        let refusal = #expect(throws: Refusal.self) { try machine.perform(.on, on: "down", now: at(2099)) }
+        let refusal = #expect(throws: CommandRefusal.self) { try machine.perform(.on, on: "down", now: at(2099)) }
         #expect(refusal?.awaitedTime == .interlockPause)
         try machine.perform(.on, on: "down", now: at(2100))
     }

@@ -22,7 +22,7 @@ import Testing
         -> Adjustment
     {
         let values = Adjustment.Values(limits: limits, schedule: schedule)
-        return try #require(Adjustment(json: Adjustment(values, of: rule, by: "Anna", at: Milliseconds(0)).json))
+        return try #require(Adjustment(json: Adjustment(values, of: rule, by: "Anna", at: UnixTime(0)).json))
     }
 
     private static func fault(_ rule: some AdjustableRule, _ limits: [String: Double], _ schedule: [String] = []) throws
@@ -78,7 +78,7 @@ import Testing
     @Test func `the next start may be a week away`() {
         // 1970-01-01 was a Thursday.
         let starts = [0, 3_600_000].map {
-            Self.schedule("Thu 01:00-02:00").nextStart(after: Milliseconds($0))?.rawValue
+            Self.schedule("Thu 01:00-02:00").nextStart(after: UnixTime($0))?.rawValue
         }
         #expect(starts == [3_600_000, 3_600_000 + 7 * 86_400_000])
     }

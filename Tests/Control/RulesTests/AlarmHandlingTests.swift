@@ -10,7 +10,7 @@ import Testing
         site.store(reading)
         let message = try #require(site.messages().first)
         #expect(["value", "unit", "limit", "severity"].map { message[$0] } == ["1.5", "°C", "2", "warning"])
-        #expect(message["measured"] == Milliseconds(0).iso8601 && message["time"] == Milliseconds(5000).iso8601)
+        #expect(message["measured"] == UnixTime(0).iso8601 && message["time"] == UnixTime(5000).iso8601)
     }
 
     @Test func `an alarm is repeated and escalated until somebody acknowledges it`() {

@@ -112,7 +112,7 @@ import Testing
         var ring = RingSnapshot()
         let source = SiteSeries(Series(device: DeviceID("air"), metric: "t"))
         ring.latest = [
-            RingSnapshot.Entry(source, .number(0), quality: .good, time: Milliseconds(0), storer: .thisGateway)
+            RingSnapshot.Entry(source, .number(0), quality: .good, time: UnixTime(0), storer: .thisGateway)
         ]
         ring.ownAlarms = ["r: air/t", "gone: air/t"]
         var rules = LoneRules(alarms: [rule], isSite: false, ring: ring)

@@ -110,7 +110,7 @@ import Testing
         var ring = RingSnapshot()
         let total = SiteSeries(Series(device: .derived, metric: "e", unit: "kWh"))
         ring.latest = [
-            RingSnapshot.Entry(total, .number(7), quality: .good, time: Milliseconds(0), storer: .thisGateway)
+            RingSnapshot.Entry(total, .number(7), quality: .good, time: UnixTime(0), storer: .thisGateway)
         ]
         var rules = LoneRules(derived: [Self.energy], isSite: isSite, ring: ring)
         for (watts, seconds) in [(1000.0, 360), (6000, 1000), (0, 10)] {
@@ -127,7 +127,7 @@ import Testing
         rules.reload { $0.isSite = false }
         let total = SiteSeries(Series(device: .derived, metric: "e", unit: "kWh"))
         rules.ring.latest = [
-            RingSnapshot.Entry(total, .number(500), quality: .good, time: Milliseconds(0), storer: .thisGateway)
+            RingSnapshot.Entry(total, .number(500), quality: .good, time: UnixTime(0), storer: .thisGateway)
         ]
         rules.restart()
         rules.store(rules.reading(0, unit: "kW"))

@@ -74,7 +74,7 @@ import Testing
     private func retiring(_ device: String, for successor: String? = nil) -> Catalogue {
         var catalogue = Catalogue(gateway: "north")
         catalogue.retirements = Retirements([
-            DeviceID(device): Retirement(at: Milliseconds(0), successor: successor.map(DeviceID.init))
+            DeviceID(device): Retirement(at: UnixTime(0), successor: successor.map(DeviceID.init))
         ])
         return catalogue
     }

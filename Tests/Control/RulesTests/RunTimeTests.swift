@@ -152,6 +152,6 @@ import Testing
         site.run(12)
         let inputs = site.machine.inputs(of: "heater", on: "north", at: site.stamp)
         #expect(inputs.map(\.rule) == ["control heating", "alarm frost"])
-        #expect(inputs.allSatisfy { $0.value == 1.5 && $0.time == Milliseconds(1000) })
+        #expect(inputs.allSatisfy { $0.value == 1.5 && $0.time == UnixTime(1000) })
     }
 }

@@ -186,8 +186,8 @@ import Testing
     {
         let schedule = Schedule(
             [try #require(Schedule.Period(period))], zone: try #require(ZoneFiles.named("Europe/Berlin")))
-        let midnight = try #require(Milliseconds(iso8601: day + "T00:00:00Z"))
-        let minutes = (0..<720).map { Milliseconds(midnight.rawValue + $0 * 60_000) }
+        let midnight = try #require(UnixTime(iso8601: day + "T00:00:00Z"))
+        let minutes = (0..<720).map { UnixTime(midnight.rawValue + $0 * 60_000) }
         let found = zip(minutes, minutes.dropFirst()).filter { schedule.contains($0) != schedule.contains($1) }
         #expect(found.map { String($1.iso8601.dropFirst(11).prefix(5)) } == changes)
     }

@@ -44,7 +44,7 @@ import Testing
                 ),
                 value: value, quality: .stale)
             let stored = StoredReading(log: LogID(5), offset: Offset(6), reading: reading)
-            let told = PeerValue(stored, at: Milliseconds(-7))
+            let told = PeerValue(stored, at: UnixTime(-7))
             #expect(PeerValue(told.bytes) == told)
             golden.append(told.bytes)
         }

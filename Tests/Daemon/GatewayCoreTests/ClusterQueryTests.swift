@@ -262,9 +262,9 @@ import Testing
     @Test("Questions and answers have these bytes, and arbitrary bytes never trap")
     func frames() throws {
         let name = LogName(node: NodeID(high: 1, low: 2), log: LogID(3))
-        let place = QueryPlace(time: Milliseconds(-2), log: LogID(4), offset: Offset(300))
+        let place = QueryPlace(time: UnixTime(-2), log: LogID(4), offset: Offset(300))
         let question = PeerQuestion(
-            wish: QueryWish(globs: [Glob("a*")], from: Milliseconds(1), to: nil, newestFirst: true),
+            wish: QueryWish(globs: [Glob("a*")], from: UnixTime(1), to: nil, newestFirst: true),
             parts: [.init(name: name, ranges: OffsetRanges(Offset(5)..<Offset(7)))], after: place, limit: 9)
         let fixed: (UInt8) -> [UInt8] = { [$0, 0, 0, 0, 0, 0, 0, 0] }
         // In steps, as some compilers need too long for long sums of literals.

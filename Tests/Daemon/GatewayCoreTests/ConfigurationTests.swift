@@ -11,7 +11,7 @@ import Testing
 
     private func copy(_ number: UInt64, changed: Int64 = 5, text: String = "x") -> ConfigurationCopy {
         ConfigurationCopy(
-            node: node(number), name: "g\(number)", changed: Milliseconds(changed), text: Array(text.utf8))
+            node: node(number), name: "g\(number)", changed: UnixTime(changed), text: Array(text.utf8))
     }
 
     private func view(present: [UInt64] = [], left: [UInt64] = [], _ copies: [ConfigurationCopy] = [])
@@ -24,7 +24,7 @@ import Testing
     func pages() {
         for count in [0, 1, 870, 900, 4000, ConfigurationCopy.maxBytes] {
             let long = ConfigurationCopy(
-                node: node(7), name: "Küche", changed: Milliseconds(9),
+                node: node(7), name: "Küche", changed: UnixTime(9),
                 text: (0..<count).map { UInt8(truncatingIfNeeded: $0 / 3) })
             let old = copy(7, changed: 8, text: "old")
             let published = [(long, node(2)), (old, node(3))].flatMap { copy, publisher in
@@ -41,24 +41,24 @@ import Testing
     func keepsOthers() {
         var book = ConfigurationBook()
         let first = book.update(
-            view(present: [2, 3], [copy(2), copy(3)]), text: text, name: "g1", wall: Milliseconds(4))
+            view(present: [2, 3], [copy(2), copy(3)]), text: text, name: "g1", wall: UnixTime(4))
         #expect(first.stored.map(\.node) == [node(1), node(2), node(3)])
         #expect(first.published.map(\.node) == [node(1)])
         // After a restart of all others, only the disk has the copy of the third one.
         var restarted = ConfigurationBook(kept: book.kept)
-        let second = restarted.update(view(present: [2]), text: text, name: "g1", wall: Milliseconds(90))
+        let second = restarted.update(view(present: [2]), text: text, name: "g1", wall: UnixTime(90))
         #expect(second.stored.isEmpty)
         #expect(second.published == [first.stored[0], copy(3)])
-        #expect(restarted.update(view(left: [3]), text: text, name: "g1", wall: Milliseconds(91)).deleted == [node(3)])
+        #expect(restarted.update(view(left: [3]), text: text, name: "g1", wall: UnixTime(91)).deleted == [node(3)])
     }
 
     @Test("A changed configuration replaces the copies of others, also if the clock is behind")
     func newerText() {
         var book = ConfigurationBook()
         let others = copy(1, changed: 1000, text: "before the card was lost")
-        let update = book.update(view(present: [2], [others]), text: text, name: "g1", wall: Milliseconds(3))
+        let update = book.update(view(present: [2], [others]), text: text, name: "g1", wall: UnixTime(3))
         #expect(update.published.map(\.text) == [text])
-        #expect(update.published.map(\.changed) == [Milliseconds(1001)])
+        #expect(update.published.map(\.changed) == [UnixTime(1001)])
     }
 
     @Test("The survivors of a cluster still publish the configuration of a gateway whose disk is gone")
@@ -68,7 +68,7 @@ import Testing
         var books = [ConfigurationBook](repeating: ConfigurationBook(), count: 3)
         func look(_ index: Int) throws {
             let view = try #require(cluster.core(index).cluster?.configurationView)
-            let update = books[index].update(view, text: text, name: "gateway \(index)", wall: Milliseconds(1))
+            let update = books[index].update(view, text: text, name: "gateway \(index)", wall: UnixTime(1))
             cluster.step(.configurations(update.published), index)
         }
         for _ in 0..<3 {

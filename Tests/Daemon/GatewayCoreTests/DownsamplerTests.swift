@@ -103,7 +103,7 @@ struct DownsamplerTests {
         #expect(downsampled((0..<9).map { reading(long, at: Int64($0), .number(1)) }).isEmpty)
         var downsampler = Downsampler(window: .seconds(1))
         for second in 0..<Downsampler.maxWindows * 3 {
-            downsampler.add(reading("t", at: Int64(second), .number(1)), at: Milliseconds(Int64(second) * 1000))
+            downsampler.add(reading("t", at: Int64(second), .number(1)), at: UnixTime(Int64(second) * 1000))
         }
         #expect(downsampler.taken == Downsampler.maxWindows * 3)
         #expect(downsampler.readings().count == Downsampler.maxWindows)

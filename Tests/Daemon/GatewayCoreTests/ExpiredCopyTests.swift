@@ -27,7 +27,7 @@ struct ExpiredCopyTests {
     }
 
     private func expire(_ log: LogID, in cluster: ClusterBench) throws {
-        cluster.step(.expire(before: Milliseconds(1_763_700_000_000 + cluster.time / ClusterBench.millisecond)), 1)
+        cluster.step(.expire(before: UnixTime(1_763_700_000_000 + cluster.time / ClusterBench.millisecond)), 1)
         try #require(cluster.held(log, by: 1) == 0)
         cluster.run(seconds: 60)
     }

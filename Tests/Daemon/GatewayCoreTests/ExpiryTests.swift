@@ -11,8 +11,8 @@ import Testing
 @Suite("Expiry")
 struct ExpiryTests {
     /// The limit that expires all readings until now.
-    private func limit(_ bench: Bench) -> Milliseconds {
-        Milliseconds((1_763_700_000_000_000 + bench.now.nanoseconds / 1000) / 1000)
+    private func limit(_ bench: Bench) -> UnixTime {
+        UnixTime((1_763_700_000_000_000 + bench.now.nanoseconds / 1000) / 1000)
     }
 
     private func fill(_ bench: Bench, rounds: Int) {

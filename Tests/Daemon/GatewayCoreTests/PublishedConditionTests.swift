@@ -5,13 +5,13 @@ import Testing
 @testable import GatewayCore
 
 @Suite struct PublishedConditionTests {
-    private let outage = Condition(.brokerUnavailable, "local", "broker local is waiting", since: Milliseconds(7000))
+    private let outage = Condition(.brokerUnavailable, "local", "broker local is waiting", since: UnixTime(7000))
     private let stale = Condition(.deviceStale, "door", "no recent readings from door")
 
     @Test func `the longest texts fit an entry, and further conditions are counted`() {
         let long = String(repeating: "温", count: 2000)
         let condition = Condition(
-            code: long, severity: .failed, subject: long, text: long, remedy: long, since: Milliseconds(.max))
+            code: long, severity: .failed, subject: long, text: long, remedy: long, since: UnixTime(.max))
         let values = PublishedConditions([outage] + Array(repeating: condition, count: 39)).values
         let read = values.compactMap(PublishedConditions.decode)
         #expect(values.allSatisfy { $0.count <= GossipLimits.valueBytes })

@@ -90,7 +90,7 @@ struct ScriptedHolders {
             ReadingPage.Item(name: Self.log, offset: Offset($0), reading: reading($0))
         }
         func place(_ offset: UInt64) -> QueryPlace {
-            QueryPlace(time: Milliseconds(Int64(offset)), log: Self.log.log, offset: Offset(offset))
+            QueryPlace(time: UnixTime(Int64(offset)), log: Self.log.log, offset: Offset(offset))
         }
         var end = behind.count > question.limit ? items.last.map { place($0.offset.rawValue) } : nil
         switch lies[node] {

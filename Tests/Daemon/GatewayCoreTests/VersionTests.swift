@@ -38,7 +38,7 @@ import Testing
                 ),
                 value: value, quality: .stale)
             let told = PeerValue(
-                StoredReading(log: LogID(5), offset: Offset(6), reading: reading), at: Milliseconds(-7))
+                StoredReading(log: LogID(5), offset: Offset(6), reading: reading), at: UnixTime(-7))
             let head: [UInt8] = [2, 0x61, 0x62, 1, 0x63, 1, 1, 0x25, 13, Quality.stale.rawValue]
             #expect(told.bytes == head + ending)
             #expect(PeerValue(head + ending + [9, 9, 9]) == told)

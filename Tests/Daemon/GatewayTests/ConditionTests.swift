@@ -14,7 +14,7 @@ import Testing
     @Test func `losses of earlier processes are no growth, and a series of losses ends after its limit`() {
         var history = ConditionHistory()
         func amount(_ value: UInt64, _ seconds: Int64) -> UInt64? {
-            defer { _ = history.date([], now: at(seconds), wall: Milliseconds(0)) }
+            defer { _ = history.date([], now: at(seconds), wall: UnixTime(0)) }
             return history.growth(of: "refused", value: value, within: .seconds(100), now: at(seconds))?.amount
         }
         #expect([amount(7, 0), amount(9, 10), amount(10, 60), amount(10, 159)] == [nil, 2, 3, 3])
@@ -25,7 +25,7 @@ import Testing
         var history = ConditionHistory()
         func since(_ text: String?, _ seconds: Int64, wall: Int64) -> Int64? {
             let conditions = text.map { [Condition(.sinkUnavailable, "cloud", $0)] } ?? []
-            return history.date(conditions, now: at(seconds), wall: Milliseconds(wall * 1000)).first?.since.map {
+            return history.date(conditions, now: at(seconds), wall: UnixTime(wall * 1000)).first?.since.map {
                 $0.rawValue / 1000
             }
         }

@@ -30,9 +30,9 @@ import Testing
         let site = try load(
             "site.address = '10.0.0.50'\ncluster.key_file = 'key'\n[[device]]\nid = 'a'\ndriver = 'mqtt'\ntopic = 'a'\ndecoder = 'json'"
         )
-        var running = RunningConfiguration(site, since: Milliseconds(0))
-        _ = running.reload(site.reading(peers: [("east", "10.0.0.3"), ("south", "10.0.0.2")]), at: Milliseconds(0))
-        let steps = running.reload(site.reading(peers: [("south", "10.0.0.2")]), at: Milliseconds(0))
+        var running = RunningConfiguration(site, since: UnixTime(0))
+        _ = running.reload(site.reading(peers: [("east", "10.0.0.3"), ("south", "10.0.0.2")]), at: UnixTime(0))
+        let steps = running.reload(site.reading(peers: [("south", "10.0.0.2")]), at: UnixTime(0))
         #expect(steps.unusedBrokers.map(\.name) == ["site@east"])
     }
 

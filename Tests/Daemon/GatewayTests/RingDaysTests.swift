@@ -6,7 +6,7 @@ import Testing
 
 @Suite("The days that a ring holds")
 struct RingDaysTests {
-    private static let now = Milliseconds(1_800_000_000_000)
+    private static let now = UnixTime(1_800_000_000_000)
 
     /// A ring of 1 GiB with ten days of one reading a second, unless the oldest is given.
     private func days(
@@ -15,7 +15,7 @@ struct RingDaysTests {
         -> RingDays
     {
         var statistics = RingStatistics()
-        statistics.oldest = Milliseconds(oldest)
+        statistics.oldest = UnixTime(oldest)
         statistics.readingsHeld = 864_000
         statistics.readingsStored = stored
         let free = RingInventory.Segments(kind: nil, state: "free", count: 1024)

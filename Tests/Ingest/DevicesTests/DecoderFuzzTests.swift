@@ -69,7 +69,7 @@ struct DecoderFuzzTests {
             let payload = Self.mutated(Self.seeds[round % Self.seeds.count], &random)
             recent = RecentMessages()
             recent.add(
-                Message(topic: "t", payload: payload), at: Milliseconds(0), counts: DeviceCounts(), rejections: [],
+                Message(topic: "t", payload: payload), at: UnixTime(0), counts: DeviceCounts(), rejections: [],
                 now: start)
             #expect(recent.watch(now: start)[0].shown.payload.utf8.count <= 4096)
             let messages = splitters[round % 2].append(payload)

@@ -164,13 +164,13 @@ import Testing
             var metric = SparkplugPayload.Metric(
                 name: "a", content: .value(fuzzer.any(of: [.number(1.5), .flag(true), .text("x")])))
             metric.alias = 1
-            let time = Milliseconds(fuzzer.any(of: [0, -1, 1_763_700_000_000, .max, .min]))
+            let time = UnixTime(fuzzer.any(of: [0, -1, 1_763_700_000_000, .max, .min]))
             let payload = SparkplugPayload(time: time, sequence: UInt64(round % 256), metrics: [metric]).encoded
             let kind = fuzzer.any(of: [
                 "NBIRTH/n", "NDATA/n", "NDATA/n", "DBIRTH/n/d", "DDATA/n/d", "DDEATH/n/d", "NDEATH/n",
             ])
             let sent = Message(topic: "spBv1.0/g/" + kind, payload: fuzzer.mutated(payload))
-            try fuzzer.process(sent, with: host.receive(sent, now: start, wall: Milliseconds(0)).0)
+            try fuzzer.process(sent, with: host.receive(sent, now: start, wall: UnixTime(0)).0)
         }
         #expect(fuzzer.stored > 0)
     }

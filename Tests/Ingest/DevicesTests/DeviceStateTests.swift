@@ -240,7 +240,7 @@ struct DeviceStateTests {
             RoutedMessage(message: message(payload), decoder: json, stamp: arrival, isQueued: true)
         }
         let hour: Int64 = 3_600_000
-        let times = (0..<3).map { Milliseconds(arrival.wall.rawValue - Int64(3 - $0) * hour) }
+        let times = (0..<3).map { UnixTime(arrival.wall.rawValue - Int64(3 - $0) * hour) }
         let dated = device.process(times.map { queued(#"{"a":1,"time":\#($0.rawValue)}"#) }, now: start)
         #expect(dated.readings.filter { $0.series.metric == "a" }.map(\.stamp.wall) == times)
         #expect(dated.readings.allSatisfy { $0.quality == .good })

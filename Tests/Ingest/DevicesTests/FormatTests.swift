@@ -205,7 +205,7 @@ private func message(_ topic: String, _ text: String) -> Message {
             let sent = Message(
                 topic: "spBv1.0/g/\(kind)/n",
                 payload: SparkplugPayload(time: nil, sequence: sequence, metrics: [metric]).encoded)
-            let (decoder, request) = host.receive(sent, now: MonotonicInstant(nanoseconds: 0), wall: Milliseconds(0))
+            let (decoder, request) = host.receive(sent, now: MonotonicInstant(nanoseconds: 0), wall: UnixTime(0))
             return decoder.decode(sent).summary + (request.map { " " + $0.topic } ?? "")
         }
         #expect(receive("NBIRTH", 255, name: "a") == "a 1; online true")

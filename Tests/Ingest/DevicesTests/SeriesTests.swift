@@ -95,7 +95,7 @@ private struct Bench {
         var host = SparkplugHost()
         for topic in ["NBIRTH/n", "DBIRTH/n/press", "DBIRTH/n/gone", "DDEATH/n/gone", "DDATA/n/pump", "NDEATH/n"] {
             _ = host.receive(
-                Message(topic: "spBv1.0/g/" + topic, payload: [0x18, 0]), now: start, wall: Milliseconds(0))
+                Message(topic: "spBv1.0/g/" + topic, payload: [0x18, 0]), now: start, wall: UnixTime(0))
         }
         let deaths = host.takeDeaths().map(\.topic)
         #expect(deaths == ["spBv1.0/g/DDEATH/n/press", "spBv1.0/g/DDEATH/n/pump"])

@@ -18,8 +18,8 @@ import Testing
         anchors: [ClockAnchor] = []
     ) -> Stamp? {
         let clock = BrokerClock(
-            time: Milliseconds(Self.noon - 700 + ahead.broker), uptime: 2 * Self.hour - 700, boot: 1, now: now)
-        let stamp = BrokerStamp(run: 1, birth: 1, number: 1, time: Milliseconds(stamped), uptime: uptime, boot: boot)
+            time: UnixTime(Self.noon - 700 + ahead.broker), uptime: 2 * Self.hour - 700, boot: 1, now: now)
+        let stamp = BrokerStamp(run: 1, birth: 1, number: 1, time: UnixTime(stamped), uptime: uptime, boot: boot)
         let arrival = Stamp(
             boot: BootID(high: 9, low: 9), uptime: Microseconds(50_000_123),
             wallOffset: Microseconds((Self.noon + ahead.gateway) * 1000 - 50_000_123), isTrusted: isTrusted)
@@ -36,9 +36,9 @@ import Testing
     }
 
     @Test func `a live message corrects the age of the notice`() {
-        var clock = BrokerClock(time: Milliseconds(0), uptime: 9300, boot: 1, now: now)
+        var clock = BrokerClock(time: UnixTime(0), uptime: 9300, boot: 1, now: now)
         let stamps = [4000, 10_000].map {
-            BrokerStamp(run: 1, birth: 1, number: 1, time: Milliseconds(0), uptime: $0, boot: 1)
+            BrokerStamp(run: 1, birth: 1, number: 1, time: UnixTime(0), uptime: $0, boot: 1)
         }
         for stamp in stamps { clock.observe(stamp, arrival: now) }
         #expect(stamps.map { clock.date($0, arrival: now).age } == [.seconds(6), .zero])

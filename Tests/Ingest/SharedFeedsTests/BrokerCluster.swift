@@ -114,7 +114,7 @@ struct BrokerCluster {
         let messages = numbers.flatMap { number in
             topics.map { topic in
                 let stamp = BrokerStamp(
-                    run: 1, birth: birth + UInt64(topic), number: UInt64(number), time: Milliseconds(0),
+                    run: 1, birth: birth + UInt64(topic), number: UInt64(number), time: UnixTime(0),
                     uptime: now.nanoseconds / 1_000_000, boot: 1)
                 return SharedMessage(
                     route: route, topic: UInt64(topic), hash: 1, bytes: 9, arrival: now, messageID: UInt16(qos),

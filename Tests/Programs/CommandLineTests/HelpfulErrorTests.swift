@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test func `invalid ranges are reported in local time`() async throws {
-        let now = Milliseconds.now
+        let now = UnixTime.now
         let daemon = FakeDaemon(statusText: #"{"ring":{"oldest_t":\#(now.rawValue - 60_000)}}"#)
         for (options, message) in [
             (

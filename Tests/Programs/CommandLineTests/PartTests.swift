@@ -8,24 +8,24 @@ import Testing
 
 @Suite struct PartTests {
     @Test func `times are durations back from now, or ISO times in the local zone`() throws {
-        let now = Milliseconds(1_763_700_000_000)
-        #expect(try Milliseconds.moment("now", now: now) == now)
-        #expect(try Milliseconds.moment("1h", now: now) == Milliseconds(now.rawValue - 3_600_000))
-        #expect(try Milliseconds.moment("15 min", now: now) == Milliseconds(now.rawValue - 900_000))
-        #expect(try Milliseconds.moment("2025-11-21T04:40:00Z", now: now) == now)
-        #expect(try Milliseconds.moment("2025-11-21T10:25:00+05:45", now: now) == now)
-        #expect(try Milliseconds.moment("15 minutes ago", now: now) == Milliseconds(now.rawValue - 900_000))
-        #expect(try Milliseconds.moment("\(now.rawValue)", now: now) == now)
-        #expect(try Milliseconds.moment("\(now.rawValue / 1000)", now: now) == now)
-        let today = try Milliseconds.moment("today", now: now)
-        #expect(try Milliseconds.moment(LocalTime(now).date, now: now) == today)
-        #expect(try Milliseconds.moment("yesterday", now: now) < today)
+        let now = UnixTime(1_763_700_000_000)
+        #expect(try UnixTime.moment("now", now: now) == now)
+        #expect(try UnixTime.moment("1h", now: now) == UnixTime(now.rawValue - 3_600_000))
+        #expect(try UnixTime.moment("15 min", now: now) == UnixTime(now.rawValue - 900_000))
+        #expect(try UnixTime.moment("2025-11-21T04:40:00Z", now: now) == now)
+        #expect(try UnixTime.moment("2025-11-21T10:25:00+05:45", now: now) == now)
+        #expect(try UnixTime.moment("15 minutes ago", now: now) == UnixTime(now.rawValue - 900_000))
+        #expect(try UnixTime.moment("\(now.rawValue)", now: now) == now)
+        #expect(try UnixTime.moment("\(now.rawValue / 1000)", now: now) == now)
+        let today = try UnixTime.moment("today", now: now)
+        #expect(try UnixTime.moment(LocalTime(now).date, now: now) == today)
+        #expect(try UnixTime.moment("yesterday", now: now) < today)
         for clock in ["00:00", "04:39", "12:00:30", "23:59"] {
-            let last = try Milliseconds.moment(clock, now: now)
+            let last = try UnixTime.moment(clock, now: now)
             #expect(last <= now && now.rawValue - last.rawValue < 25 * 3_600_000, "\(clock)")
         }
         for text in ["", "tomorrow", "25:00", "1", "-1h", "2025-13-01", "2025-11-21T25:00"] {
-            #expect(throws: Failure.self) { try Milliseconds.moment(text, now: now) }
+            #expect(throws: Failure.self) { try UnixTime.moment(text, now: now) }
         }
     }
 
@@ -45,15 +45,15 @@ import Testing
     }
 
     @Test func `times are seconds within a minute, then times of day, then dates`() {
-        let now = Milliseconds(1_763_700_000_000)
+        let now = UnixTime(1_763_700_000_000)
         func ago(_ seconds: Int64) -> String {
-            LocalTime.ago(Milliseconds(now.rawValue - seconds * 1000), now: now)
+            LocalTime.ago(UnixTime(now.rawValue - seconds * 1000), now: now)
         }
         #expect([ago(0), ago(3), ago(59)] == ["now", "3 s ago", "59 s ago"])
-        #expect(ago(60) == LocalTime(Milliseconds(now.rawValue - 60_000)).brief(now: now))
-        #expect(ago(-5) == LocalTime(Milliseconds(now.rawValue + 5000)).brief(now: now))
-        #expect(LocalTime(Milliseconds(.min)).precise(now: now).isEmpty == false)
-        #expect(LocalTime.ago(Milliseconds(.max), now: now).isEmpty == false)
+        #expect(ago(60) == LocalTime(UnixTime(now.rawValue - 60_000)).brief(now: now))
+        #expect(ago(-5) == LocalTime(UnixTime(now.rawValue + 5000)).brief(now: now))
+        #expect(LocalTime(UnixTime(.min)).precise(now: now).isEmpty == false)
+        #expect(LocalTime.ago(UnixTime(.max), now: now).isEmpty == false)
     }
 
     @Test func `fractions have at most seven digits, whole numbers all of theirs`() {

@@ -91,7 +91,7 @@ import Testing
                 """#.utf8))
         for width in [40, 80, 200] {
             let lines = RingText.lines(
-                info, Terminal(width: width, hasColour: false), now: Milliseconds(1_763_700_000_000))
+                info, Terminal(width: width, hasColour: false), now: UnixTime(1_763_700_000_000))
             for line in lines { #expect(columns(line) <= width && !line.contains("\u{1B}"), "\(line)") }
         }
     }

@@ -14,13 +14,13 @@ import Testing
         ("tuesday", "2026-03-31 00:00:00"), ("Tuesday 22:00", "2026-03-24 22:00:00"), ("fri", "2026-03-27 00:00:00"),
     ])
     func `a time has one meaning`(text: String, meaning: String) throws {
-        let now = try Milliseconds.moment("2026-03-31T12:00", now: Milliseconds(0))
-        #expect(LocalTime(try Milliseconds.moment(text, now: now)).full == meaning)
+        let now = try UnixTime.moment("2026-03-31T12:00", now: UnixTime(0))
+        #expect(LocalTime(try UnixTime.moment(text, now: now)).full == meaning)
     }
 
     @Test(arguments: ["01/02/2026", "1.2.26", "1M", "30.2.2026", "yesterday 14", "today 25:00", "202610250230"])
     func `an ambiguous or impossible time is refused`(text: String) {
-        #expect(throws: Failure.self) { try Milliseconds.moment(text, now: Milliseconds(1_774_958_400_000)) }
+        #expect(throws: Failure.self) { try UnixTime.moment(text, now: UnixTime(1_774_958_400_000)) }
     }
 
     @Test func `one day for both ends is explained`() async throws {

@@ -9,7 +9,7 @@ import Testing
 @Suite struct WidthTests {
     /// Swift does not import this function of the C library.
     private static let wcwidth = unsafeBitCast(dlsym(nil, "wcwidth"), to: (@convention(c) (CInt) -> CInt).self)
-    private static let now = Milliseconds(1_763_700_000_000)
+    private static let now = UnixTime(1_763_700_000_000)
 
     init() {
         setlocale(LC_CTYPE, "C.UTF-8")

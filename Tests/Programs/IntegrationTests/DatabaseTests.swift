@@ -15,7 +15,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
     let items = values.enumerated().map {
         NativeBatch.Item(
             offset: Offset(UInt64($0)), series: Series(device: DeviceID(device), metric: metric),
-            time: Milliseconds(time),
+            time: UnixTime(time),
             value: $1, quality: .good)
     }
     return NativeBatch(node: NodeID(high: 1, low: 2), gateway: "g", log: LogID(3), base: .zero, items: items)
@@ -186,7 +186,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             readings.items = [-32, -30, 0, 3].enumerated().map { place, days in
                 NativeBatch.Item(
                     offset: Offset(UInt64(place)), series: Series(device: DeviceID("a"), metric: "b"),
-                    time: Milliseconds(wallNow().rawValue + days * 86_400_000), value: .number(Double(days)),
+                    time: UnixTime(wallNow().rawValue + days * 86_400_000), value: .number(Double(days)),
                     quality: .good)
             }
             let outcome = try await HTTPSink(settings, format: format, transport: transport).send(readings)

@@ -15,9 +15,9 @@ final class LabSite: Sendable {
     let address: String
     private let ports: (receiver: Int, meter: Int, phone: Int)
     private let programs = Mutex<[ChildProcess]>([])
-    private let lines = Mutex<[(text: String, time: Milliseconds)]>([])
+    private let lines = Mutex<[(text: String, time: UnixTime)]>([])
 
-    static var now: Milliseconds { Milliseconds(Int64(Date().timeIntervalSince1970 * 1000)) }
+    static var now: UnixTime { UnixTime(Int64(Date().timeIntervalSince1970 * 1000)) }
 
     /// Runs `body` with a site that is not set up yet, and shows the logs if it throws.
     static func run(_ body: (LabSite) async throws -> Void) async throws {
@@ -150,7 +150,7 @@ final class LabSite: Sendable {
         }
     }
 
-    func lines(with prefix: String) -> [(text: String, time: Milliseconds)] {
+    func lines(with prefix: String) -> [(text: String, time: UnixTime)] {
         lines.withLock { $0.filter { $0.text.hasPrefix(prefix) } }
     }
 
@@ -182,7 +182,7 @@ final class LabSite: Sendable {
 
 extension HTTPReceiver {
     /// The numbers of a device, by time.
-    func numbers(of device: String) -> [(value: Double, time: Milliseconds, gateway: String)] {
+    func numbers(of device: String) -> [(value: Double, time: UnixTime, gateway: String)] {
         readings().filter { $0.device == device }.compactMap { reading in
             reading.value.asNumber.map { ($0, reading.time, reading.gateway) }
         }.sorted { $0.time < $1.time }

@@ -3,7 +3,7 @@ import TestKit
 
 /// What each function of a ``LabSite`` has delivered during each event.
 final class OutageTable {
-    private typealias Sample = (value: Double, time: Milliseconds)
+    private typealias Sample = (value: Double, time: UnixTime)
 
     private enum Kind {
         /// Each message has the next number.
@@ -14,7 +14,7 @@ final class OutageTable {
     }
 
     private let site: LabSite
-    private var events: [(name: String, span: Range<Milliseconds>)] = []
+    private var events: [(name: String, span: Range<UnixTime>)] = []
 
     init(_ site: LabSite) { self.site = site }
 
@@ -71,7 +71,7 @@ final class OutageTable {
     }
 
     /// With the last one before, as a gap may begin with the event.
-    private static func samples(_ all: [Sample], in span: Range<Milliseconds>) -> [Sample] {
+    private static func samples(_ all: [Sample], in span: Range<UnixTime>) -> [Sample] {
         all.filter { $0.time < span.lowerBound }.suffix(1) + all.filter { span.contains($0.time) }
     }
 

@@ -67,12 +67,12 @@ private final class RandomHistory {
             }
         case 5:
             for log in rig.ring.logs { rig.ring.setReleased(log.log, upTo: log.end) }
-            _ = rig.ring.expire(before: Milliseconds(IndexedRing.start + time / 3))
+            _ = rig.ring.expire(before: UnixTime(IndexedRing.start + time / 3))
             rig.commit()
         case 6:
             rig.disk.flip(at: number(0..<rig.disk.size / 4096) * 4096 + 100, mask: 1)
             _ = rig.ring.markDamaged(
-                rig.plan(Milliseconds(.min)..<Milliseconds(.max)).perform(on: rig.disk) { _ in true }.damage)
+                rig.plan(UnixTime(.min)..<UnixTime(.max)).perform(on: rig.disk) { _ in true }.damage)
             rig.disk.healBits()
         default: try rig.store(readings(number(1..<4000)))
         }
@@ -92,7 +92,7 @@ private final class RandomHistory {
     func compare() {
         let selection = SeriesSelection([[], ["a"], ["a/m", "door"], ["m*"], ["*e/m"]][number(0..<5)].map(Glob.init))
         let from = IndexedRing.start + Int64(number(-100..<Int(time) + 1))
-        let times = Milliseconds(from)..<Milliseconds(from + Int64(number(1..<Int(time) + 2)))
+        let times = UnixTime(from)..<UnixTime(from + Int64(number(1..<Int(time) + 2)))
         let page = rig.plan(times, newestFirst: number(0..<2) == 0, limit: number(1..<300))
         let (plain, fast) = (
             page.perform(on: rig.disk, where: selection.matches), rig.index.perform(page, on: rig.disk, selection)

@@ -8,7 +8,7 @@ import Simulator
 import Testing
 
 @Suite struct IndexTests {
-    private static let always = Milliseconds(IndexedRing.start)..<Milliseconds(IndexedRing.start + 1_000_000)
+    private static let always = UnixTime(IndexedRing.start)..<UnixTime(IndexedRing.start + 1_000_000)
 
     /// Readings of `devices` in turn, one each millisecond.
     private func filled(_ count: Int, devices: Int = 1, limit: Int = 1 << 30) throws -> IndexedRing {
@@ -38,7 +38,7 @@ import Testing
 
     @Test func `a scan for some times reads little of the others, and nothing of the ring`() throws {
         let rig = try filled(65_536)
-        let times = TimeRanges([Milliseconds(IndexedRing.start + 20_000)..<Milliseconds(IndexedRing.start + 21_000)])
+        let times = TimeRanges([UnixTime(IndexedRing.start + 20_000)..<UnixTime(IndexedRing.start + 21_000)])
         let known = Dictionary(uniqueKeysWithValues: rig.ring.heldLogs.map { ($0.log, $0.ranges) })
         let table = PointTable(
             of: .all, times: Self.always, demand: .init(known: known, times: times) { _ in times }, limit: 4096)

@@ -40,7 +40,7 @@ final class IndexedRing {
             wallOffset: Microseconds(start * 1000), isTrusted: untrustedBoot == nil)
         return Reading(
             series: Series(device: DeviceID(device), metric: "m", unit: device == "a" ? "°C" : nil), stamp: stamp,
-            value: value, quality: quality, deviceTime: deviceTime.map(Milliseconds.init))
+            value: value, quality: quality, deviceTime: deviceTime.map(UnixTime.init))
     }
 
     func store(_ readings: [Reading]) throws {
@@ -84,7 +84,7 @@ final class IndexedRing {
 
     // MARK: Answers
 
-    func plan(_ times: Range<Milliseconds>, newestFirst: Bool = false, limit: Int = 1 << 30) -> QueryPlan {
+    func plan(_ times: Range<UnixTime>, newestFirst: Bool = false, limit: Int = 1 << 30) -> QueryPlan {
         ring.queryPlan(
             from: times.lowerBound, to: times.upperBound, newestFirst: newestFirst, limit: limit, copies: true)
     }
@@ -105,7 +105,7 @@ final class IndexedRing {
     }
 
     /// All readings of these times, page by page, as the gateway reads them.
-    func points(_ selection: SeriesSelection, in times: Range<Milliseconds>, limit: Int = 1 << 17) -> [(
+    func points(_ selection: SeriesSelection, in times: Range<UnixTime>, limit: Int = 1 << 17) -> [(
         series: Series, log: LogID, point: SeriesPoint
     )] {
         var (rest, points) = (times, [(series: Series, log: LogID, point: SeriesPoint)]())

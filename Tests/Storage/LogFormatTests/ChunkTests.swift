@@ -71,7 +71,7 @@ struct RunDigestTests {
         series: series("soil-3", "moisture", "%"), stamp: stamp(1_000_000), value: .number(41.2))
     private let two = Reading(
         series: series("plug", "state"), stamp: stamp(2_000_007, offset: 5, trusted: false), value: .text("Online"),
-        quality: .clockUnsynced, deviceTime: Milliseconds(-3))
+        quality: .clockUnsynced, deviceTime: UnixTime(-3))
 
     @Test
     func `digests equal those of released versions`() {
@@ -99,7 +99,7 @@ struct RunDigestTests {
     func `any difference in a reading or its offset changes the digest`() {
         func changed(
             _ series: Series? = nil, _ stamp: Stamp? = nil, _ value: Value? = nil, _ quality: Quality? = nil,
-            time: Milliseconds? = nil
+            time: UnixTime? = nil
         ) -> Reading {
             Reading(
                 series: series ?? one.series, stamp: stamp ?? one.stamp, value: value ?? one.value,
@@ -111,7 +111,7 @@ struct RunDigestTests {
             changed(nil, stamp(1_000_000, offset: 1)), changed(nil, stamp(1_000_000, trusted: false)),
             changed(nil, nil, .number(-41.2)), changed(nil, nil, .number(0)), changed(nil, nil, .number(-0.0)),
             changed(nil, nil, .flag(false)), changed(nil, nil, .text("")), changed(nil, nil, nil, .stale),
-            changed(time: Milliseconds(0)),
+            changed(time: UnixTime(0)),
         ]
         var digests = readings.map { RunDigest(log: log, first: .zero, readings: [$0]) }
         digests.append(RunDigest(log: log, first: Offset(1), readings: [one]))

@@ -119,7 +119,7 @@ struct ColdTrace {
                     Reading(
                         series: series("device-\(device)", "metric-\(metric)", metric == 0 ? "°C" : nil), stamp: stamp,
                         value: value(metric), quality: random.next() % 9 == 0 ? .bad : .good,
-                        deviceTime: (random.next() % 50 == 0 ? .min : time).map { Milliseconds($0) }))
+                        deviceTime: (random.next() % 50 == 0 ? .min : time).map { UnixTime($0) }))
             }
         }
         return readings

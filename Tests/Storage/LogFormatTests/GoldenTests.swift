@@ -10,7 +10,7 @@ struct GoldenTests {
         Reading(series: series("soil-3", "DS18B20.Temperature", "°C"), stamp: stamp(1_000_000), value: .number(-3.25)),
         Reading(
             series: series("door", "level"), stamp: stamp(1_250_321), value: .flag(true), quality: .edgesMissed,
-            deviceTime: Milliseconds(1_763_700_000_250)),
+            deviceTime: UnixTime(1_763_700_000_250)),
         Reading(series: series("soil-3", "moisture", "%"), stamp: stamp(2_000_007), value: .number(41.3)),
         Reading(
             series: series("plug", "state"), stamp: stamp(2_000_007, offset: 5, trusted: false), value: .text("Online"),

@@ -62,7 +62,7 @@ func mixedReadings(seed: UInt64, count: Int) -> [Reading] {
                 uptime, offset: 1_763_700_000_000_000 + Int64(random.next() % 3) * 5000, trusted: random.next() % 7 != 0
             ),
             value: value, quality: Quality.allCases[random.next() % 4 == 0 ? Int(random.next() % 5) : 0],
-            deviceTime: random.next() % 3 == 0 ? Milliseconds(Int64(random.next() % 1_000_000_000)) : nil)
+            deviceTime: random.next() % 3 == 0 ? UnixTime(Int64(random.next() % 1_000_000_000)) : nil)
     }
 }
 

@@ -19,7 +19,7 @@ import Testing
 
     @Test func `a stamp counts only for its message and its broker`() {
         let expected = BrokerStamp(
-            run: 0x83c5_06c1_52e4_ade2, birth: 60_086_640_324, number: 2, time: Milliseconds(1_798_594_644_767),
+            run: 0x83c5_06c1_52e4_ade2, birth: 60_086_640_324, number: 2, time: UnixTime(1_798_594_644_767),
             uptime: 60_086_640,
             boot: 0xa7c4_6608)
         #expect(verified() == expected && verified(Self.stamp + ":later") == expected)

@@ -17,7 +17,7 @@ struct BlockCacheTests {
                     return reading(
                         "d\((index + commit) % 120)", values[(index + commit) % 3], at: rig.uptime + Int64(index),
                         trusted: commit > 3, quality: index == 7 ? .stale : .good,
-                        deviceTime: index % 5 == 0 ? Milliseconds(rig.uptime) : nil)
+                        deviceTime: index % 5 == 0 ? UnixTime(rig.uptime) : nil)
                 })
             rig.commitAll(maintain: isMerged)
         }

@@ -100,7 +100,7 @@ struct History {
         let quality = draw.next() % 20 == 0 ? Quality.stale : .good
         return reading(
             device, value, at: rig.uptime, trusted: draw.next() % 30 != 0, quality: quality,
-            deviceTime: draw.next() % 10 == 0 ? Milliseconds(Int64(draw.next() % 1_000_000)) : nil)
+            deviceTime: draw.next() % 10 == 0 ? UnixTime(Int64(draw.next() % 1_000_000)) : nil)
     }
 
     /// Stores ranges of two logs: out of order, with gaps, and some of them again.
@@ -149,7 +149,7 @@ struct History {
     private mutating func expireSome() {
         let age = Int64(draw.next() % UInt64(rig.uptime))
         let before = rig.ring.statistics.expired
-        rig.note(rig.ring.expire(before: Milliseconds((wallBase + rig.uptime - age) / 1000)))
+        rig.note(rig.ring.expire(before: UnixTime((wallBase + rig.uptime - age) / 1000)))
         expired += rig.ring.statistics.expired - before
     }
 

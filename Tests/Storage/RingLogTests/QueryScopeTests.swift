@@ -22,7 +22,7 @@ struct QueryScopeTests {
 
     /// Follows a query with few blocks per page to its end.
     private func paged(
-        _ rig: Rig, from: Milliseconds? = nil, to: Milliseconds? = nil, newestFirst: Bool, limit: Int, blocks: Int,
+        _ rig: Rig, from: UnixTime? = nil, to: UnixTime? = nil, newestFirst: Bool, limit: Int, blocks: Int,
         scope: (LogID) -> LogScope = { _ in .all }
     ) throws -> (found: [TimedReading], most: Int) {
         var found: [TimedReading] = []

@@ -17,7 +17,7 @@ struct ReadTests {
         return (rig, try #require(rig.ring.currentLog))
     }
 
-    private func wall(second: Int) -> Milliseconds { Milliseconds(wallBase / 1000 + Int64(second + 1) * 1000) }
+    private func wall(second: Int) -> UnixTime { UnixTime(wallBase / 1000 + Int64(second + 1) * 1000) }
 
     @Test
     func `a read stops at its limit and returns where to continue`() throws {
@@ -82,14 +82,14 @@ struct ReadTests {
             Reading(series: Series(device: DeviceID("a"), metric: "value"), stamp: stray, value: .number(1))
         ])
         rig.commitAll()
-        #expect(rig.ring.time(of: stray) == RenderedTime(time: Milliseconds(5000), isTrusted: false))
+        #expect(rig.ring.time(of: stray) == RenderedTime(time: UnixTime(5000), isTrusted: false))
         rig.ring.anchor(ClockAnchor(boot: boot, wallOffset: Microseconds(wallBase)))
         rig.commitAll()
         try rig.cutPower { _ in false }
-        let right = Milliseconds(wallBase / 1000 + 5000)
+        let right = UnixTime(wallBase / 1000 + 5000)
         #expect(rig.ring.time(of: stray) == RenderedTime(time: right, isTrusted: true))
         let plan = rig.ring.queryPlan(
-            from: Milliseconds(right.rawValue - 10), to: nil, newestFirst: true, limit: 10)
+            from: UnixTime(right.rawValue - 10), to: nil, newestFirst: true, limit: 10)
         #expect(plan.perform(on: rig.disk) { _ in true }.readings.map { $0.time } == [right])
     }
 

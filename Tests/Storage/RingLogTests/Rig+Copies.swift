@@ -24,7 +24,7 @@ func peerReading(_ name: LogName, _ offset: UInt64) -> Reading {
             boot: BootID(high: name.node.high, low: 5), uptime: Microseconds(Int64(offset) * 1000),
             wallOffset: Microseconds(wallBase + Int64(offset % 3)), isTrusted: offset % 11 != 0),
         value: value, quality: offset % 13 == 0 ? .stale : .good,
-        deviceTime: offset % 4 == 0 ? Milliseconds(Int64(offset)) : nil)
+        deviceTime: offset % 4 == 0 ? UnixTime(Int64(offset)) : nil)
 }
 
 func peerReadings(_ name: LogName, _ range: Range<UInt64>) -> [Reading] { range.map { peerReading(name, $0) } }

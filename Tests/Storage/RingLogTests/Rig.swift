@@ -22,7 +22,7 @@ let wallBase: Int64 = 1_763_700_000_000_000
 
 func reading(
     _ device: String, _ value: Value, at uptime: Int64, trusted: Bool = true,
-    quality: Quality = .good, deviceTime: Milliseconds? = nil
+    quality: Quality = .good, deviceTime: UnixTime? = nil
 ) -> Reading {
     Reading(
         series: Series(device: DeviceID(device), metric: "value", unit: "°C"),

@@ -157,7 +157,7 @@ struct SpaceTests {
     }
 
     /// Wall time of the next readings that ``fill(_:rounds:maintain:)`` adds.
-    private func wall(_ rig: Rig) -> Milliseconds { Milliseconds((wallBase + rig.uptime + 1_000_000) / 1000) }
+    private func wall(_ rig: Rig) -> UnixTime { UnixTime((wallBase + rig.uptime + 1_000_000) / 1000) }
 
     @Test
     func `old readings are evicted if every sink has them, and not if one lacks them`() throws {

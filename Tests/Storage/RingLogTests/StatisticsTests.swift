@@ -15,7 +15,7 @@ struct StatisticsTests {
         let after = rig.ring.statistics
         #expect(after.commits - before.commits >= 3 && after.failedCommits == 0)
         #expect(after.blocks == 3 && after.readingsHeld == 30 && after.readingsStored == 30)
-        #expect(after.oldest == Milliseconds(wallBase / 1000 + 1000))
+        #expect(after.oldest == UnixTime(wallBase / 1000 + 1000))
         let segments = [
             after.freeSegments, after.hotSegments, after.coldSegments, after.retiredSegments, after.setAsideSegments,
         ]

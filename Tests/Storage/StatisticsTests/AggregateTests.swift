@@ -206,7 +206,7 @@ import Testing
         let old = series("old/energy", unit: "kWh", (0..<30).map { ($0 * hour, 1000 + Double($0)) })
         let new = series("new/energy", unit: "kWh", (20..<48).map { ($0 * hour + minute, 1400 + 2 * Double($0)) })
         try await inAllStates(old + new) { (board) async throws in
-            let end = Retirement(at: Milliseconds(newYear + 29 * hour + 1), successor: DeviceID("new"))
+            let end = Retirement(at: UnixTime(newYear + 29 * hour + 1), successor: DeviceID("new"))
             board.catalogue.retirements = Retirements([DeviceID("old"): end])
             #expect(try await board.numbers("1d", .increase, of: "new", to: 2 * day) == [23, 42])
             #expect(try await board.numbers("1d", .increase, to: 2 * day) == [23, 42])

@@ -18,7 +18,7 @@ import Testing
         try board.evictAll()
         let keep = Duration.seconds(100 * 86_400)
         while try await board.summarizer.hours.removeOldest(
-            keeping: keep, now: Milliseconds(newYear + 9000 * day), byteLimit: .max)
+            keeping: keep, now: UnixTime(newYear + 9000 * day), byteLimit: .max)
         {}
         try await board.cutPower()
         #expect((86...143).contains(try await board.numbers("1d", .count).count))

@@ -49,7 +49,7 @@ final class SummarizingBoard {
         var disk: any Disk { state.withLock { $0.disk } }
         var snapshot: (hours: HourStore, saves: Int)? { state.withLock { $0.hours.map { ($0, 0) } } }
 
-        func plan(_ times: Range<Milliseconds>, offsets: [LogID: OffsetRanges]?) -> QueryPlan {
+        func plan(_ times: Range<UnixTime>, offsets: [LogID: OffsetRanges]?) -> QueryPlan {
             state.withLock { state in
                 state.ring.queryPlan(from: times.lowerBound, to: times.upperBound, newestFirst: false, limit: .max) {
                     log in
@@ -175,8 +175,8 @@ final class SummarizingBoard {
     ) throws -> WindowQuery {
         WindowQuery(
             try TimeWindows(every, zone: zone), try AggregateChoice(aggregates, limits: limits), limits: limits,
-            since: from.map { Milliseconds(newYear + $0) }, until: to.map { Milliseconds(newYear + $0) },
-            now: Milliseconds(newYear + now))
+            since: from.map { UnixTime(newYear + $0) }, until: to.map { UnixTime(newYear + $0) },
+            now: UnixTime(newYear + now))
     }
 
     func rows(_ query: WindowQuery, of globs: [String] = [], pageReadings: Int = 1 << 17) async throws -> [WindowRow] {

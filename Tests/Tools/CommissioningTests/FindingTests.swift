@@ -69,7 +69,9 @@ import Testing
                 Finding("broker site", .ok, "10.0.0.9:1883 answers with MQTT 5, keeps sessions, 2 subscriptions")
             ])
         facts.grantedExpiry = .seconds(3600)
-        facts.refusals = (0..<10).map { BrokerFacts.Refusal(filter: "secret/\($0)", reason: "not authorized") }
+        facts.refusals = (0..<10).map {
+            BrokerFacts.RefusedSubscription(filter: "secret/\($0)", reason: "not authorized")
+        }
         let findings = facts.findings(for: broker)
         #expect(findings.count == 10)
         #expect(

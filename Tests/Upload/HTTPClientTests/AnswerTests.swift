@@ -11,7 +11,7 @@ import Testing
     ) -> SendOutcome {
         let answer = HTTPResponse(
             status: status, reasonPhrase: "", headers: headers, body: Array(body.utf8), isTruncated: isTruncated)
-        return answer.outcome(for: batch(2, base: 8), confirmation: confirmation, now: Milliseconds(0))
+        return answer.outcome(for: batch(2, base: 8), confirmation: confirmation, now: UnixTime(0))
     }
 
     @Test func anyBodyButAWebPageIsAccepted() {
@@ -76,9 +76,9 @@ import Testing
     }
 
     @Test func onlyHTTPDatesAreParsed() {
-        #expect(Milliseconds(httpDate: "Sun, 06 Nov 1994 08:49:37 GMT") == Milliseconds(784_111_777_000))
+        #expect(UnixTime(httpDate: "Sun, 06 Nov 1994 08:49:37 GMT") == UnixTime(784_111_777_000))
         for text in ["", "Sun, 06 Nov 1994", "Sun, 06 Foo 1994 08:49:37 GMT", "Sun, 06 Nov 1994 28:49:37 GMT", "7"] {
-            #expect(Milliseconds(httpDate: text) == nil)
+            #expect(UnixTime(httpDate: text) == nil)
         }
     }
 }

@@ -15,7 +15,7 @@ func batch(_ count: Int, base: UInt64 = 0, log: LogID = testLog, poison: Set<UIn
         let device = DeviceID(poison.contains(offset) ? "poison" : "soil-3")
         return NativeBatch.Item(
             offset: Offset(offset), series: Series(device: device, metric: "moisture", unit: "%"),
-            time: Milliseconds(1_763_700_000_000 + Int64(offset)), value: .number(Double(offset) / 4), quality: .good)
+            time: UnixTime(1_763_700_000_000 + Int64(offset)), value: .number(Double(offset) / 4), quality: .good)
     }
     return NativeBatch(node: testNode, gateway: "greenhouse-a", log: log, base: Offset(base), items: items)
 }

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct MonthlyUseTests {
     @Test func `the bytes of a month outlast a restart without a clock, and a new month begins with none`() {
-        let april = Milliseconds(1_775_001_600_000)
+        let april = UnixTime(1_775_001_600_000)
         var use = MonthlyUse(saved: "2026-03 700")
         use.update(meter: 100, at: nil)
         #expect(use.text == "2026-03 800")

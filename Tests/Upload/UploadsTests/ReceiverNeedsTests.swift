@@ -7,7 +7,7 @@ import Testing
 private func partial(_ range: Range<Offset>, isLate: Bool = false, refusing isBad: (UInt64) -> Bool) -> SendOutcome {
     let entries = offsets(range).filter(isBad).map { offset in
         let item = NativeBatch.Item(
-            offset: Offset(offset), series: Series(device: DeviceID("d"), metric: "m"), time: Milliseconds(0),
+            offset: Offset(offset), series: Series(device: DeviceID("d"), metric: "m"), time: UnixTime(0),
             value: .number(1),
             quality: .good)
         return Verdict.Entry(item, reason: "named", isLate: isLate)

@@ -11,7 +11,7 @@ private struct StrictReceiver {
     var future: Int64 = .max
     var needsOrder = false
     var badSeries: Set<String> = []
-    var newest: [Series: Milliseconds] = [:]
+    var newest: [Series: UnixTime] = [:]
     var stored: Set<UInt64> = []
     var requests = 0
     /// The answer to this request is lost.
@@ -22,7 +22,7 @@ private struct StrictReceiver {
         if items.contains(where: { badSeries.contains($0.series.metric) }) { return .refusal(Refusal(.series, "bad")) }
         if items.contains(where: { $0.time.rawValue < horizon }) {
             var refusal = Refusal(.age, "old")
-            refusal.horizon = expectedHorizon.map(Milliseconds.init)
+            refusal.horizon = expectedHorizon.map(UnixTime.init)
             return .refusal(refusal)
         }
         if items.contains(where: { $0.time.rawValue > future }) { return .refusal(Refusal(.future, "future")) }
@@ -48,7 +48,7 @@ private func batch(_ offsets: Range<UInt64>) -> NativeBatch {
     let items = offsets.map {
         NativeBatch.Item(
             offset: Offset($0), series: Series(device: DeviceID("d"), metric: "m\($0 % 10)"),
-            time: Milliseconds(Int64($0)),
+            time: UnixTime(Int64($0)),
             value: .number(1), quality: .good)
     }
     return NativeBatch(
@@ -142,7 +142,7 @@ private func refused(_ outcome: SendOutcome) -> [UInt64] {
         var (receiver, memory) = (StrictReceiver(needsOrder: true), RefusalMemory())
         let batch = batch(0..<300)
         for item in batch.items.prefix(10) where Bool.random(using: &random) {
-            receiver.newest[item.series] = Milliseconds(Int64.random(in: 0..<400, using: &random))
+            receiver.newest[item.series] = UnixTime(Int64.random(in: 0..<400, using: &random))
         }
         let late = batch.items.filter { $0.time < receiver.newest[$0.series] ?? $0.time }.map(\.offset.rawValue)
         #expect(refused(receiver.send(batch, &memory)) == late)
@@ -152,7 +152,7 @@ private func refused(_ outcome: SendOutcome) -> [UInt64] {
 
 @Suite struct RefusalJournalTests {
     private func subject(_ metric: String, _ time: Int64, isLate: Bool = false) -> RefusalSubject {
-        RefusalSubject(series: Series(device: DeviceID("d"), metric: metric), time: Milliseconds(time), isLate: isLate)
+        RefusalSubject(series: Series(device: DeviceID("d"), metric: metric), time: UnixTime(time), isLate: isLate)
     }
 
     @Test func `any number of series fits, each reading is found again, and the stored form has all`() throws {

@@ -21,12 +21,12 @@ package struct Condition: Hashable, Sendable {
     /// What to do, as one line.
     package let remedy: String
     /// When it began; `nil` until that is known.
-    package var since: Milliseconds?
+    package var since: UnixTime?
     /// The name of the other gateway that has reported it; `nil` for a condition of this one.
     package var peer: String?
 
     package init(
-        _ kind: ConditionKind, _ subject: String = "", _ text: String, remedy: String? = nil, since: Milliseconds? = nil
+        _ kind: ConditionKind, _ subject: String = "", _ text: String, remedy: String? = nil, since: UnixTime? = nil
     ) {
         code = kind.code
         severity = kind.severity
@@ -37,8 +37,7 @@ package struct Condition: Hashable, Sendable {
     }
 
     /// A condition whose kind may be of a later version.
-    package init(code: String, severity: Severity, subject: String, text: String, remedy: String, since: Milliseconds?)
-    {
+    package init(code: String, severity: Severity, subject: String, text: String, remedy: String, since: UnixTime?) {
         self.code = code
         self.severity = severity
         self.subject = subject
@@ -55,7 +54,7 @@ package struct Condition: Hashable, Sendable {
         severity = Severity(rawValue: json.text("severity")) ?? .warning
         subject = json.text("subject")
         remedy = json.text("remedy")
-        since = json["since_t"]?.integer.map { Milliseconds($0) }
+        since = json["since_t"]?.integer.map { UnixTime($0) }
         peer = json["peer"]?.string
     }
 

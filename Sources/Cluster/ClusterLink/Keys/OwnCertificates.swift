@@ -127,7 +127,7 @@ struct OwnCertificates: Sendable {
     // MARK: The certificates of peers
 
     /// The reason why a peer's certificate is refused.
-    struct Refusal: Error {
+    struct CertificateFault: Error {
         /// The reason under which it is counted.
         let kind: String
         /// The subject and the problem, for display.
@@ -161,7 +161,7 @@ struct OwnCertificates: Sendable {
     fileprivate static func name(_ certificate: Certificate) -> String { String(certificate.subject.prefix(64)) }
 
     fileprivate static func day(_ seconds: Int64) -> String {
-        String(Milliseconds(min(max(seconds, -60_000_000_000), 250_000_000_000) * 1000).iso8601.prefix(10))
+        String(UnixTime(min(max(seconds, -60_000_000_000), 250_000_000_000) * 1000).iso8601.prefix(10))
     }
 }
 

@@ -12,7 +12,7 @@ package struct HybridTime: Hashable, Comparable, Sendable {
     }
 
     /// Times before 1970 and after the year 9999 are clamped.
-    package init(_ wall: Milliseconds) {
+    package init(_ wall: UnixTime) {
         rawValue = UInt64(min(max(wall.rawValue, 0), 253_402_300_800_000)) << 16
     }
 
@@ -27,7 +27,7 @@ package struct HybridTime: Hashable, Comparable, Sendable {
 package struct HybridClock: Sendable {
     private let maxSkew: Int64
     private var last = HybridTime(0)
-    private var wall: (time: Milliseconds, at: MonotonicInstant)?
+    private var wall: (time: UnixTime, at: MonotonicInstant)?
 
     package init(maxSkew: Duration) {
         self.maxSkew = maxSkew.nanoseconds / 1_000_000
@@ -35,7 +35,7 @@ package struct HybridClock: Sendable {
 
     /// Sets the wall clock. If the hybrid clock is too far ahead of it, because it followed others without a wall
     /// clock, it is set back.
-    package mutating func set(wall time: Milliseconds, now: MonotonicInstant) {
+    package mutating func set(wall time: UnixTime, now: MonotonicInstant) {
         wall = (time, now)
         if let horizon = horizon(now), last > horizon { last = HybridTime(time) }
     }
@@ -56,11 +56,11 @@ package struct HybridClock: Sendable {
         return true
     }
 
-    private func estimate(_ now: MonotonicInstant) -> Milliseconds? {
-        wall.map { Milliseconds($0.time.rawValue &+ (now.nanoseconds &- $0.at.nanoseconds) / 1_000_000) }
+    private func estimate(_ now: MonotonicInstant) -> UnixTime? {
+        wall.map { UnixTime($0.time.rawValue &+ (now.nanoseconds &- $0.at.nanoseconds) / 1_000_000) }
     }
 
     private func horizon(_ now: MonotonicInstant) -> HybridTime? {
-        estimate(now).map { HybridTime(Milliseconds($0.rawValue &+ maxSkew)) }
+        estimate(now).map { HybridTime(UnixTime($0.rawValue &+ maxSkew)) }
     }
 }

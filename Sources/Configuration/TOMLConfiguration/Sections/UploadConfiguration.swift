@@ -26,7 +26,7 @@ package struct UploadConfiguration: Hashable, Sendable {
     /// See ``GatewayConfiguration/tags(of:)``.
     var tags: UploadTags
     /// Older readings are left out; `nil` sends all.
-    package var since: Milliseconds?
+    package var since: UnixTime?
     package var monthlyBudget: ByteCount?
 
     /// What it sends in place of readings.
@@ -147,9 +147,9 @@ extension UploadConfiguration {
         }
     }
 
-    fileprivate static var time: ValueType<Milliseconds> {
+    fileprivate static var time: ValueType<UnixTime> {
         ValueType(ValueForm(#"such as `"2026-03-01"` or `"2026-03-01T08:00+01:00"`"#)) { item in
-            guard case .string(let text) = item.value, let time = Milliseconds(iso8601: text) else {
+            guard case .string(let text) = item.value, let time = UnixTime(iso8601: text) else {
                 throw InvalidValue(
                     #"must be a date in quotes, such as "2026-03-01" or "2026-03-01T08:00+01:00", not \#(item.description)"#
                 )

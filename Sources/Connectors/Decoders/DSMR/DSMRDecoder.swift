@@ -43,7 +43,7 @@ struct DSMRDecoder: Decoder {
         }
     }
 
-    private func addSubmeter(_ line: Line, kind: Int?, sent: Milliseconds?, to decoded: inout Decoded) {
+    private func addSubmeter(_ line: Line, kind: Int?, sent: UnixTime?, to decoded: inout Decoded) {
         guard var text = line.parts.last, line.parts.count >= 2 else { return }
         // Versions 2 and 3 have the unit before the value.
         if line.code == "24.3.0" { text += "*" + line.parts[line.parts.count - 2] }
@@ -61,7 +61,7 @@ struct DSMRDecoder: Decoder {
         }
     }
 
-    private static func measurement(_ name: String, _ text: Substring, time: Milliseconds?) throws(Rejection)
+    private static func measurement(_ name: String, _ text: Substring, time: UnixTime?) throws(Rejection)
         -> Measurement?
     {
         if text.isEmpty { return nil }
@@ -75,17 +75,17 @@ struct DSMRDecoder: Decoder {
     }
 
     /// `YYMMDDhhmmss`, and `S` in summer or `W` in winter.
-    private func time(_ text: Substring) -> Milliseconds? {
+    private func time(_ text: Substring) -> UnixTime? {
         guard (12...13).contains(text.count) else { return nil }
         let pairs = stride(from: 0, to: 12, by: 2).map { text.dropFirst($0).prefix(2) }
         let local = "20" + pairs[..<3].joined(separator: "-") + "T" + pairs[3...].joined(separator: ":")
-        guard let utc = Milliseconds(iso8601: local), let first = Milliseconds(iso8601: local, zone: zone) else {
+        guard let utc = UnixTime(iso8601: local), let first = UnixTime(iso8601: local, zone: zone) else {
             return nil
         }
         // The letter decides, as Nordic meters keep standard time all year.
         let offsets = [-182, -91, 0, 91].map { zone.offset(at: utc.rawValue / 1000 + $0 * 86_400) }
         guard text.count == 13, let offset = text.last == "S" ? offsets.max() : offsets.min() else { return first }
-        return Milliseconds(utc.rawValue - Int64(offset) * 1000)
+        return UnixTime(utc.rawValue - Int64(offset) * 1000)
     }
 
     private static func lines(of payload: [UInt8]) throws(Rejection) -> [Line] {

@@ -113,7 +113,7 @@ struct FormDecoder: Decoder {
                 members.isEmpty
                 ? Decoded()
                 : DocumentDecoder(settings).decode(Message(topic: "", payload: JSONValue.object(members).payload))
-            let time = fields.first { $0.name == "dateutc" }.flatMap { Milliseconds(iso8601: $0.value) }
+            let time = fields.first { $0.name == "dateutc" }.flatMap { UnixTime(iso8601: $0.value) }
             for (index, found) in decoded.measurements.enumerated() {
                 decoded.measurements[index].deviceTime = found.deviceTime ?? time
                 guard case .number = found.value, found.unit == nil else { continue }

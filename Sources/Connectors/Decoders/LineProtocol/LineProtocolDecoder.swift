@@ -57,7 +57,7 @@ struct LineProtocolDecoder: Decoder {
         }
     }
 
-    private func time(_ text: ArraySlice<UInt8>) throws(Rejection) -> Milliseconds? {
+    private func time(_ text: ArraySlice<UInt8>) throws(Rejection) -> UnixTime? {
         if text.isEmpty { return nil }
         if let number = Int64(String(decoding: text, as: UTF8.self)) {
             // A double cannot hold nanoseconds.

@@ -112,7 +112,7 @@ struct LoRaWANDecoder: Decoder {
     }
 
     /// ChirpStack's event `status`.
-    private static func status(_ json: JSONValue, time: Milliseconds?) -> Decoded {
+    private static func status(_ json: JSONValue, time: UnixTime?) -> Decoded {
         let hasBattery = json["batteryLevelUnavailable"] != .flag(true) && json["externalPowerSource"] != .flag(true)
         var decoded = Decoded()
         for (metric, unit, value) in [

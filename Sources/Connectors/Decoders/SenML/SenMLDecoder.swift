@@ -53,7 +53,7 @@ struct SenMLDecoder: Decoder {
         guard let milliseconds = Int64(exactly: (seconds * 1000).rounded()), seconds.magnitude < 1e11 else {
             return decoded.rejections.append(Rejection(.wrongType, "$.\(index).t: not a time"))
         }
-        let time = seconds < Self.firstAbsoluteTime ? nil : Milliseconds(milliseconds)
+        let time = seconds < Self.firstAbsoluteTime ? nil : UnixTime(milliseconds)
         let timing: Measurement.Timing = time != nil ? .atDeviceTime : seconds == 0 ? .current : .earlier(-milliseconds)
         // `C` and `F` are coulomb and farad in RFC 8428.
         let unit = (fields["u"] ?? fields["bu"])?.string.flatMap { ["C", "F"].contains($0) ? $0 : Units.announced($0) }

@@ -73,7 +73,7 @@ struct SparkplugDecoder: Decoder {
         }
     }
 
-    private func measurement(_ metric: SparkplugPayload.Metric, sent: Milliseconds?) throws(Rejection) -> Measurement? {
+    private func measurement(_ metric: SparkplugPayload.Metric, sent: UnixTime?) throws(Rejection) -> Measurement? {
         let known = definition(of: metric)
         guard let name = metric.name ?? known?.name else {
             throw Rejection(.noBirth, "no birth names the alias \(metric.alias.map(String.init) ?? "of a template")")

@@ -44,7 +44,7 @@ package struct SparkplugHost: Sendable {
 
     /// Returns the decoder for this message, and a request for a rebirth to publish if one is needed.
     package mutating func receive(
-        _ message: Message, now: MonotonicInstant, wall: Milliseconds
+        _ message: Message, now: MonotonicInstant, wall: UnixTime
     ) -> (decoder: any Decoder, request: Message?) {
         lacksDevices = false
         guard let topic = SparkplugTopic(message.topic), let payload = try? SparkplugPayload(message.payload),

@@ -6,7 +6,7 @@ package struct SparkplugPayload: Sendable {
     package struct Metric: Sendable {
         package var name: String?
         package var alias: UInt64?
-        package var time: Milliseconds?
+        package var time: UnixTime?
         /// The number of its data type, which usually only a birth has.
         package var type: UInt64?
         package var unit: String?
@@ -16,7 +16,7 @@ package struct SparkplugPayload: Sendable {
         package var statesQuality = false
         package var content = Content.null
 
-        package init(name: String? = nil, time: Milliseconds? = nil, type: UInt64? = nil, content: Content = .null) {
+        package init(name: String? = nil, time: UnixTime? = nil, type: UInt64? = nil, content: Content = .null) {
             self.name = name
             self.time = time
             self.type = type
@@ -37,12 +37,12 @@ package struct SparkplugPayload: Sendable {
     /// Pairs the birth of a node with its death.
     package static let session = "bdSeq"
 
-    package var time: Milliseconds?
+    package var time: UnixTime?
     package var sequence: UInt64?
     /// The members of templates are metrics `INSTANCE/MEMBER`.
     package var metrics: [Metric]
 
-    package init(time: Milliseconds?, sequence: UInt64? = nil, metrics: [Metric]) {
+    package init(time: UnixTime?, sequence: UInt64? = nil, metrics: [Metric]) {
         self.time = time
         self.sequence = sequence
         self.metrics = metrics
@@ -75,7 +75,7 @@ package struct SparkplugPayload: Sendable {
         do throws(FormatError) {
             while let field = try reader.protobufField() {
                 switch field {
-                case (1, .varint(let value)): time = Milliseconds(Int64(clamping: value))
+                case (1, .varint(let value)): time = UnixTime(Int64(clamping: value))
                 case (2, .bytes(let metric)): try add(metric, in: nil, depth: 0)
                 case (3, .varint(let value)): sequence = value
                 case (4, .bytes(let uuid)): isCompressed = uuid.remainingText == "SPBV1.0_COMPRESSED"
@@ -102,7 +102,7 @@ package struct SparkplugPayload: Sendable {
                 // One byte too many is enough for the rejection.
                 metric.name = name.map { String(decoding: $0.utf8.prefix(Limits.metricNameBytes + 1), as: UTF8.self) }
             case (2, .varint(let alias)): metric.alias = alias
-            case (3, .varint(let time)): metric.time = Milliseconds(Int64(clamping: time))
+            case (3, .varint(let time)): metric.time = UnixTime(Int64(clamping: time))
             case (4, .varint(let type)) where type != 0: metric.type = type
             case (5, .varint(let flag)): metric.isHistorical = flag != 0
             case (7, .varint(let flag)): isNull = flag != 0

@@ -63,7 +63,7 @@ package struct TasmotaDecoder: Decoder {
 
     private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {
         var leaves = try LeafCollector.collect(payload, rules: rules)
-        var time: Milliseconds?
+        var time: UnixTime?
         var units = PayloadUnits()
         for remark in leaves.metadata {
             switch remark.path.suffix(4).elementsEqual("Time".utf8) {

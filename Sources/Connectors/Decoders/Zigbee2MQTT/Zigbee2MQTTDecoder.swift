@@ -72,7 +72,7 @@ package struct Zigbee2MQTTDecoder: Decoder {
 
     private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {
         var leaves = try LeafCollector.collect(payload, rules: rules)
-        var time: Milliseconds?
+        var time: UnixTime?
         if let remark = leaves.metadata.last {
             time = DeviceTime.read(remark.value, zone: settings.zone)
             if time == nil { leaves.reject(Rejection(.wrongType, "\(place(remark.path)): not a time")) }

@@ -11,23 +11,23 @@ struct ModbusCommands: CommandTaker {
     let settings: ModbusSettings
     let terms: CommandTerms
 
-    func check(verb: String, argument: String?) throws(Refusal) { _ = try write(verb, argument) }
+    func check(verb: String, argument: String?) throws(CommandRefusal) { _ = try write(verb, argument) }
 
     func level(afterVerb verb: String, argument: String?) -> Bool? {
         guard let (register, words) = try? write(verb, argument), register.metric == settings.relay else { return nil }
         return words != [0]
     }
 
-    private func write(_ verb: String, _ argument: String?) throws(Refusal) -> (ModbusRegister, [UInt16]) {
+    private func write(_ verb: String, _ argument: String?) throws(CommandRefusal) -> (ModbusRegister, [UInt16]) {
         let switches = settings.relay == nil ? [] : ["on", "off"]
         if switches.contains(verb), argument == nil { return try write(settings.relay ?? "", verb) }
         let writable = settings.profile.registers.filter { $0.writable != nil }
         guard let register = writable.first(where: { $0.metric == verb }) else {
             let verbs = switches + writable.map { $0.metric + " VALUE" }
-            throw Refusal("no such command; it has " + verbs.joined(separator: ", "))
+            throw CommandRefusal("no such command; it has " + verbs.joined(separator: ", "))
         }
         guard let words = argument.flatMap(register.words(for:)) else {
-            throw Refusal("\(verb) needs \(Self.values(of: register))")
+            throw CommandRefusal("\(verb) needs \(Self.values(of: register))")
         }
         return (register, words)
     }

@@ -39,7 +39,7 @@ package struct AzureLogin: Sendable {
     }
 
     /// A shared access signature.
-    package func token(now: Milliseconds) -> String {
+    package func token(now: UnixTime) -> String {
         let resource = "\(hub)/devices/\(device)".percentEncoded()
         let expiry = now.rawValue / 1000 + Self.lifetimeSeconds
         let signature = Data(hmac(Array("\(resource)\n\(expiry)".utf8), key: key)).base64EncodedString()

@@ -31,7 +31,7 @@ package actor HomeAssistantSink: SessionSink {
 
     /// Overdue series of living devices, which are published as unknown.
     private var unknown: Set<Series> = []
-    private let startedAt: Milliseconds
+    private let startedAt: UnixTime
 
     /// Messages that are under way at a time, so that neither each waits for a round trip nor the link's queue overflows.
     private static let window = 32

@@ -20,7 +20,7 @@ extension PostgresSink {
         for text in [batch.node.description, batch.log.description] { origin.append(column: text) }
         var tags = [UInt8]()
         for (_, text) in tagColumns(of: batch) { tags.append(column: text) }
-        var time: (value: Milliseconds?, text: String) = (nil, "")
+        var time: (value: UnixTime?, text: String) = (nil, "")
         for item in batch.items {
             if time.value != item.time { time = (item.time, item.time.iso8601) }
             rows += time.text.utf8

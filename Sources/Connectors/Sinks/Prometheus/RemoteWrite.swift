@@ -5,7 +5,7 @@ package enum RemoteWrite {
     /// Texts are left out. Of the readings of a series with the same time only the last is sent, as Prometheus would
     /// refuse the request.
     package static func encode(_ batch: NativeBatch) -> [UInt8] {
-        var samples: [Series: [Milliseconds: Double]] = [:]
+        var samples: [Series: [UnixTime: Double]] = [:]
         for item in batch.items {
             if let number = item.value.asNumber { samples[item.series, default: [:]][item.time] = number }
         }

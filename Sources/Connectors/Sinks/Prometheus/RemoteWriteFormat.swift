@@ -11,13 +11,13 @@ package import Uploads
 /// | Mimir | 400 | is stored | the first fault, with its series and time |
 /// | Thanos | 409 | is stored | the number of samples for each fault |
 package struct RemoteWriteFormat: HTTPFormat {
-    private let now: @Sendable () -> Milliseconds
+    private let now: @Sendable () -> UnixTime
 
     private static let advice = "; set storage.tsdb.out_of_order_time_window in prometheus.yml"
     /// Without a window, Prometheus takes samples that are up to an hour older than its newest.
     private static let headSpan: Int64 = 3_600_000
 
-    package init(now: @escaping @Sendable () -> Milliseconds) { self.now = now }
+    package init(now: @escaping @Sendable () -> UnixTime) { self.now = now }
 
     package var headers: KeyValuePairs<String, String> {
         [
@@ -54,7 +54,7 @@ package struct RemoteWriteFormat: HTTPFormat {
         }
         if text.contains("out of bounds") {
             var refusal = Refusal(.age, "over an hour older than the receiver's newest sample" + Self.advice)
-            refusal.horizon = Milliseconds(now().rawValue - Self.headSpan)
+            refusal.horizon = UnixTime(now().rawValue - Self.headSpan)
             return refusal
         }
         if text.contains("duplicate sample") { return Refusal(.order, "the receiver has another value for this time") }

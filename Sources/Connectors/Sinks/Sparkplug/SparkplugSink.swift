@@ -240,7 +240,7 @@ package actor SparkplugSink: SessionSink {
     }
 
     /// Its type is Int64.
-    private static func session(_ number: UInt64, _ time: Milliseconds?) -> SparkplugPayload.Metric {
+    private static func session(_ number: UInt64, _ time: UnixTime?) -> SparkplugPayload.Metric {
         .init(name: SparkplugPayload.session, time: time, type: 4, content: .integer(number % 256))
     }
 }

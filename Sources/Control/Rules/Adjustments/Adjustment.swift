@@ -52,10 +52,10 @@ package struct Adjustment: Hashable, Sendable {
     package let newAlarm: NewAlarm?
     /// The name of a phone.
     package let author: String?
-    package let time: Milliseconds
+    package let time: UnixTime
 
     /// Keeps only the values that differ from the rule's, so that later changes of the others in the configuration apply.
-    package init(_ wanted: Values, of rule: some AdjustableRule, by author: String?, at time: Milliseconds) {
+    package init(_ wanted: Values, of rule: some AdjustableRule, by author: String?, at time: UnixTime) {
         let periods = wanted.schedule.map { Schedule.Period($0)?.text ?? $0 }
         values = Values(
             limits: wanted.limits.filter { rule.numbers[$0.key] != $0.value },
@@ -66,7 +66,7 @@ package struct Adjustment: Hashable, Sendable {
         self.time = time
     }
 
-    package init(_ alarm: NewAlarm, limits: [String: Double], by author: String?, at time: Milliseconds) {
+    package init(_ alarm: NewAlarm, limits: [String: Double], by author: String?, at time: UnixTime) {
         values = Values(limits: limits, schedule: [])
         original = Values(limits: [:], schedule: [])
         newAlarm = alarm
@@ -182,7 +182,7 @@ extension Adjustment {
                 severity: AlarmRule.Severity(rawValue: alarm.text("severity")) ?? .warning)
         }
         author = json["by"]?.string
-        self.time = Milliseconds(time)
+        self.time = UnixTime(time)
     }
 
     package var json: String {

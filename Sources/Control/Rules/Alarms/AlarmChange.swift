@@ -30,7 +30,7 @@ package struct AlarmChange: Hashable, Sendable {
     }
 
     /// The members of its notification, except those that name the sender.
-    func members(now: Duration, wall: Milliseconds) -> [String: String] {
+    func members(now: Duration, wall: UnixTime) -> [String: String] {
         var members = [
             "alarm": rule.name, "series": series, "state": isActive ? "active" : "cleared", "text": text,
             "severity": rule.severity.rawValue,
@@ -44,6 +44,6 @@ package struct AlarmChange: Hashable, Sendable {
     }
 }
 
-extension Milliseconds {
-    func earlier(by duration: Duration) -> Milliseconds { Milliseconds(rawValue &- duration.nanoseconds / 1_000_000) }
+extension UnixTime {
+    func earlier(by duration: Duration) -> UnixTime { UnixTime(rawValue &- duration.nanoseconds / 1_000_000) }
 }

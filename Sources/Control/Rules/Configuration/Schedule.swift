@@ -95,7 +95,7 @@ package struct Schedule: Hashable, Sendable {
         return .seconds(lengths.max() ?? 0)
     }
 
-    package func nextStart(after time: Milliseconds) -> Milliseconds? {
+    package func nextStart(after time: UnixTime) -> UnixTime? {
         let now = time.rawValue.flooredDivision(by: 1000)
         let today = day(at: now)
         let starts = (today...today + 7).flatMap { day in
@@ -103,7 +103,7 @@ package struct Schedule: Hashable, Sendable {
                 zone.unixTime(local: day * 86_400 + $0.seconds.lowerBound)
             }
         }
-        return starts.filter { $0 > now }.min().map { Milliseconds($0 * 1000) }
+        return starts.filter { $0 > now }.min().map { UnixTime($0 * 1000) }
     }
 
     /// Local days since 1970.
@@ -114,7 +114,7 @@ package struct Schedule: Hashable, Sendable {
 
     /// Each period runs once on each of its days. A time that clocks show twice means the first, and one that they skip means an
     /// hour later.
-    package func contains(_ time: Milliseconds) -> Bool {
+    package func contains(_ time: UnixTime) -> Bool {
         let now = time.rawValue.flooredDivision(by: 1000)
         let today = day(at: now)
         return [today - 1, today].contains { day in

@@ -7,10 +7,10 @@ package struct AlarmView: Hashable, Sendable {
     package let metric: String
     /// The gateway that has raised it.
     package let gateway: String
-    package let since: Milliseconds
+    package let since: UnixTime
     /// Those of its first notification.
     package let members: [String: String]
-    package let acknowledgedAt: Milliseconds?
+    package let acknowledgedAt: UnixTime?
     package let isSilenced: Bool
     package let isEscalated: Bool
 }
@@ -84,11 +84,11 @@ extension RuleEngine {
     }
 
     /// The oldest first.
-    package var history: [(time: Milliseconds, gateway: String, event: AlarmEvent)] {
+    package var history: [(time: UnixTime, gateway: String, event: AlarmEvent)] {
         ledger.index.events.suffix(AlarmHandling.historyLimit).map { ($0.entry.time, $0.entry.author, $0.content) }
     }
 
-    package var silences: [(pattern: String, until: Milliseconds)] {
+    package var silences: [(pattern: String, until: UnixTime)] {
         ledger.index.silences.map { ($0.content.pattern, $0.entry.time.earlier(by: .zero - $0.content.length)) }
     }
 
@@ -156,7 +156,7 @@ extension RuleEngine {
         }
     }
 
-    package var overrides: [(device: String, until: Milliseconds)] {
+    package var overrides: [(device: String, until: UnixTime)] {
         ledger.index.overrides.map { ($0.content.demand.device, $0.entry.time.earlier(by: .zero - $0.content.length)) }
     }
 }

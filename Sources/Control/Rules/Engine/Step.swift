@@ -28,7 +28,7 @@ struct Step {
     /// The person whose order this step carries out.
     var author: String?
 
-    var wall: Milliseconds { siteTime.wall }
+    var wall: UnixTime { siteTime.wall }
     var index: LedgerIndex { ledger.index }
 
     // MARK: The ledger

@@ -22,7 +22,7 @@ extension RuleLedger.Entry {
 
     init(from reader: inout ByteReader) throws {
         try self.init(
-            id: reader.entryID(), author: reader.words(), time: Milliseconds(reader.signed()),
+            id: reader.entryID(), author: reader.words(), time: UnixTime(reader.signed()),
             isTimeTrusted: reader.flag(),
             content: RuleLedger.Content(from: &reader))
     }

@@ -50,7 +50,7 @@ package struct RuleLedger: Hashable, Sendable {
         /// The gateway that has added it.
         let author: String
         /// When that was, by its clock.
-        let time: Milliseconds
+        let time: UnixTime
         let isTimeTrusted: Bool
         let content: Content
     }

@@ -73,8 +73,8 @@ struct Digest {
     /// `03:10`, with the date if that was on another day. `12 min ago` without a trusted clock.
     private func time(of item: Item) -> String {
         guard siteTime.isTrusted else { return "\(item.age.wholeUnits.text) ago" }
-        func local(_ time: Milliseconds) -> String {
-            Milliseconds(time.rawValue + Int64(zone.offset(at: time.rawValue / 1000)) * 1000).iso8601
+        func local(_ time: UnixTime) -> String {
+            UnixTime(time.rawValue + Int64(zone.offset(at: time.rawValue / 1000)) * 1000).iso8601
         }
         let text = local(siteTime.wall.earlier(by: item.age))
         let clock = String(text.dropFirst(11).prefix(5))

@@ -163,7 +163,7 @@ enum RuleMessage {
                 kind: Interest.Kind(rawValue: try reader.byte()) ?? .values,
                 text: try reader.text(limit: 1 << 16, "pattern"))
         }
-        let clock = try reader.optional { SiteClock.Offer(time: Milliseconds(try $0.signed()), isOwn: try $0.flag()) }
+        let clock = try reader.optional { SiteClock.Offer(time: UnixTime(try $0.signed()), isOwn: try $0.flag()) }
         return State(
             saved: saved, evidence: evidence, interests: interests, clock: clock, ages: try EntryAge.list(from: &reader)
         )

@@ -6,7 +6,7 @@ import Model
 struct SiteClock: Sendable {
     /// A peer's wall clock, in a message of its rules.
     struct Offer: Sendable {
-        let time: Milliseconds
+        let time: UnixTime
         /// `false` if the peer has it from another gateway.
         let isOwn: Bool
     }

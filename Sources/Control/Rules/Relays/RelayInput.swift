@@ -8,7 +8,7 @@ package struct RelayInput: Hashable, Sendable {
     /// `nil` if the series has no usable value.
     package let value: Double?
     /// When the value was last known to hold, by this board's clock.
-    package let time: Milliseconds
+    package let time: UnixTime
 
     /// For each relay. One alarm may be active for thousands of series.
     static let limit = 16

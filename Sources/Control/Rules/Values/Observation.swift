@@ -70,10 +70,10 @@ package struct RingSnapshot: Sendable {
         let source: SiteSeries
         let value: Value
         let quality: Quality
-        let time: Milliseconds
+        let time: UnixTime
         let storer: Storer
 
-        package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: Milliseconds, storer: Storer) {
+        package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: UnixTime, storer: Storer) {
             self.source = source
             self.value = value
             self.quality = quality
@@ -96,7 +96,7 @@ extension Stamp {
     var sinceBoot: Duration { .microseconds(uptime.rawValue) }
 
     /// Never in the future, whatever another gateway's clock says.
-    func sinceBoot(at time: Milliseconds) -> Duration {
+    func sinceBoot(at time: UnixTime) -> Duration {
         sinceBoot - .milliseconds(min(max(0, wall.rawValue &- time.rawValue), 1 << 38))
     }
 }

@@ -196,7 +196,7 @@ actor QueryReadings {
     }
 
     private func perform(
-        from: Milliseconds?, newestFirst: Bool, limit: Int, _ scope: LocalScope
+        from: UnixTime?, newestFirst: Bool, limit: Int, _ scope: LocalScope
     ) async throws -> QueryResult {
         for _ in 0..<8 {
             let plan = await plan(from: from, to: request.until, newestFirst: newestFirst, limit: limit, scope)
@@ -212,7 +212,7 @@ actor QueryReadings {
     }
 
     private func plan(
-        from: Milliseconds?, to: Milliseconds?, newestFirst: Bool, limit: Int, _ scope: LocalScope
+        from: UnixTime?, to: UnixTime?, newestFirst: Bool, limit: Int, _ scope: LocalScope
     ) async -> QueryPlan {
         await parts.gateway.read { [nodes, name = parts.name, node = parts.node] core in
             let owners = core.owners(node: node, name: name)

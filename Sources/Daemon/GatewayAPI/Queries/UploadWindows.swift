@@ -43,7 +43,7 @@ package actor UploadWindows {
     private let parts: GatewayParts
     /// For each work, the readings that its windows have had.
     private var seen: [String: [LogID: OffsetRanges]] = [:]
-    private var checkedUntil: [String: Milliseconds] = [:]
+    private var checkedUntil: [String: UnixTime] = [:]
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { parts.threads.queries.asUnownedSerialExecutor() }
 
@@ -83,12 +83,12 @@ package actor UploadWindows {
     private func perform(_ work: Work, atStart: [LogID: OffsetRanges]) async throws {
         let windows = TimeWindows(length: work.length, zone: ZoneFiles.local)
         let wait = max(min(work.length / 2, Self.grace), parts.live.current.storage.commitWindow + .milliseconds(500))
-        let end = windows.window(of: Milliseconds(parts.clock.stamp.wall.rawValue - wait.nanoseconds / 1_000_000))
+        let end = windows.window(of: UnixTime(parts.clock.stamp.wall.rawValue - wait.nanoseconds / 1_000_000))
             .lowerBound
         guard checkedUntil[work.key] != end else { return }
         let bucket = parts.control.windowProgress
         let saved = try await bucket.entries().first { $0.key == work.key }.flatMap { Int64($0.text) }.map(
-            Milliseconds.init)
+            UnixTime.init)
         let oldest = await parts.gateway.read { $0.ring.statistics.oldest }
         // Progress in the future is from a wrong clock.
         let progress = min(
@@ -112,13 +112,13 @@ package actor UploadWindows {
 
     /// The time of the earliest new reading of each series that has one before `progress`. The series have no units.
     private func lateSeries(
-        before progress: Milliseconds, in present: [LogID: OffsetRanges], except seen: [LogID: OffsetRanges]
-    ) async -> [Series: Milliseconds] {
+        before progress: UnixTime, in present: [LogID: OffsetRanges], except seen: [LogID: OffsetRanges]
+    ) async -> [Series: UnixTime] {
         let new = Dictionary(
             uniqueKeysWithValues: present.map { ($0.key, $0.value.subtracting(seen[$0.key] ?? OffsetRanges())) })
-        let times = Milliseconds(progress.rawValue - Self.lateLimit)..<progress
+        let times = UnixTime(progress.rawValue - Self.lateLimit)..<progress
         var plan = await RingArchive(parts).plan(times, offsets: new)
-        var late: [Series: Milliseconds] = [:]
+        var late: [Series: UnixTime] = [:]
         while case let part = plan.removeFirst(readings: 65_536, before: progress), part.blocks > 0 {
             _ = part.forEach(on: parts.disk, where: { !$0.isDownsampled }) { _, _, reading in
                 let time = part.clocks.time(of: reading.stamp).time
@@ -133,7 +133,7 @@ package actor UploadWindows {
 
     /// Returns the number of stored readings, when they are durable.
     private func store(
-        _ work: Work, _ windows: TimeWindows, in times: Range<Milliseconds>, where isWanted: (WindowRow) -> Bool
+        _ work: Work, _ windows: TimeWindows, in times: Range<UnixTime>, where isWanted: (WindowRow) -> Bool
     ) async throws -> Int {
         guard !times.isEmpty else { return 0 }
         let wanted = Set(work.uploads.flatMap { $0.windows?.aggregates ?? UploadConfiguration.Windows.automatic })

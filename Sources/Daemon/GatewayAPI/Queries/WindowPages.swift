@@ -54,7 +54,7 @@ actor WindowPages {
             }
             form = .windows
         case .steps(let length, let series):
-            windows = TimeWindows(length: length, origin: query.since ?? Milliseconds(0))
+            windows = TimeWindows(length: length, origin: query.since ?? UnixTime(0))
             subject.names = series
             form = .chart(namesSeries: series.count > 1)
         }

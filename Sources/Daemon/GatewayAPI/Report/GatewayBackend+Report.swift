@@ -73,7 +73,7 @@ extension GatewayBackend {
     }
 
     /// Without patterns: the main values, the counters, the relays, and all that alarms watch, which come first.
-    private func subjects(matching globs: [Glob], since: Milliseconds) async -> [Subject] {
+    private func subjects(matching globs: [Glob], since: UnixTime) async -> [Subject] {
         let (catalogue, alarms) = (parts.context.catalogue, parts.live.adjustedRules.alarms)
         let hasPeers = await parts.gateway.read { $0.cluster != nil }
         var seen: Set<String> = []
@@ -97,7 +97,7 @@ extension GatewayBackend {
 
     /// The numbers and flags of the devices in service, and of those that were retired since then. A successor has the history of its
     /// predecessor.
-    private func candidates(matching globs: [Glob], since: Milliseconds) async -> [(
+    private func candidates(matching globs: [Glob], since: UnixTime) async -> [(
         series: Series, board: String?, isFlag: Bool
     )] {
         let (context, core) = (parts.context, await parts.gateway.read { $0 })
@@ -172,17 +172,17 @@ extension GatewayBackend {
         // An alarm may have begun before the month, or ended after it.
         let margin: Int64 = 31 * 86_400_000
         let request = QueryRequest(
-            globs: [Glob(DeviceID.alarms.rawValue)], since: Milliseconds(month.times.lowerBound.rawValue - margin),
-            until: Milliseconds(month.times.upperBound.rawValue + margin), limit: Self.reportedAlarmChanges)
+            globs: [Glob(DeviceID.alarms.rawValue)], since: UnixTime(month.times.lowerBound.rawValue - margin),
+            until: UnixTime(month.times.upperBound.rawValue + margin), limit: Self.reportedAlarmChanges)
         let rows = try await lines(of: request, notes: &notes)
         let oldest = await parts.gateway.read { $0.ring.inventory.statistics.oldest }
-        let start = rows.count < Self.reportedAlarmChanges ? oldest : rows.first?["t"]?.integer.map(Milliseconds.init)
+        let start = rows.count < Self.reportedAlarmChanges ? oldest : rows.first?["t"]?.integer.map(UnixTime.init)
         if let start, start > month.times.lowerBound {
             notes.append("Alarms before \(month.text(of: start)) are not known.")
         }
         let changes = rows.map { row in
             (
-                metric: row.text("metric"), time: Milliseconds(row["t"]?.integer ?? 0),
+                metric: row.text("metric"), time: UnixTime(row["t"]?.integer ?? 0),
                 isActive: row["value"] == .flag(true)
             )
         }.filter { change in

@@ -60,10 +60,10 @@ struct ReportTable {
     ///
     /// - Parameter changes: Those of the device `(alarms)`, the oldest first. Gateways may repeat one.
     init(
-        alarms changes: [(metric: String, time: Milliseconds, isActive: Bool)], acknowledgements: [Acknowledgement],
+        alarms changes: [(metric: String, time: UnixTime, isActive: Bool)], acknowledgements: [Acknowledgement],
         month: ReportMonth
     ) {
-        var spells: [(metric: String, began: Milliseconds, ended: Milliseconds?)] = []
+        var spells: [(metric: String, began: UnixTime, ended: UnixTime?)] = []
         var open: [String: Int] = [:]
         for (metric, time, isActive) in changes {
             if isActive, open[metric] == nil {

@@ -15,10 +15,10 @@ package struct RingDays: Hashable, Sendable {
     /// A shorter time says little about the rate of sensors that send every few minutes.
     private static let shortestSample = 1.0 / 48
     /// 2020. An earlier time is from a clock that was not set.
-    private static let earliest = Milliseconds(1_577_836_800_000)
+    private static let earliest = UnixTime(1_577_836_800_000)
 
     /// - Parameter keep: The age at which readings expire; `nil` if they never do.
-    package init(_ ring: RingInventory, uptime: Duration, now: Milliseconds, keep: Duration?, pendingPercent: Int) {
+    package init(_ ring: RingInventory, uptime: Duration, now: UnixTime, keep: Duration?, pendingPercent: Int) {
         let statistics = ring.statistics
         if let oldest = statistics.oldest, oldest >= Self.earliest, oldest <= now {
             history = .milliseconds(now.rawValue - oldest.rawValue) / Self.day

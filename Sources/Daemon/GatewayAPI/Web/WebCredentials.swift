@@ -20,7 +20,7 @@ struct WebCredentials: Hashable, Sendable {
     private static let day: Int64 = 86_400_000
 
     /// - Parameter hosts: Names and IPv4 addresses for the certificate.
-    init(hosts: [String], now: Milliseconds) throws(TLSError) {
+    init(hosts: [String], now: UnixTime) throws(TLSError) {
         readToken = Self.newToken()
         controlToken = Self.newToken()
         scalar = Self.random(32)
@@ -74,7 +74,7 @@ struct WebCredentials: Hashable, Sendable {
 
     /// `YYMMDDHHMMSSZ`, which RFC 5280 requires until 2049.
     private static func text(_ time: Int64) -> String {
-        let digits = Milliseconds(time).iso8601.filter(\.isNumber).prefix(14)
+        let digits = UnixTime(time).iso8601.filter(\.isNumber).prefix(14)
         return (digits < "2050" ? digits.dropFirst(2) : digits) + "Z"
     }
 }

@@ -111,7 +111,7 @@ package final class WebListener: Sendable {
     }
 
     /// Revokes all earlier credentials if `revokes`, and adds the stored form of new ones. Without any, the listeners close.
-    func change(revokes: Bool, adding new: String?, now: Milliseconds) async throws(ControlError) {
+    func change(revokes: Bool, adding new: String?, now: UnixTime) async throws(ControlError) {
         let old = try await bucket.entries()
         // Later than all that is known, even if the clock is behind.
         let time = max(now.rawValue, (old.map { Self.time(of: $0.key) }.max() ?? 0) + 1)

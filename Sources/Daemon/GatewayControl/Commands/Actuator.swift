@@ -14,7 +14,7 @@ protocol Actuator: AnyObject, Sendable {
     /// Why it will probably not answer; `nil` if nothing is known.
     var remark: String? { get }
     /// Throws if the device has no such verb, or the argument does not fit it.
-    func check(_ command: Command) throws(Refusal)
+    func check(_ command: Command) throws(CommandRefusal)
     /// The level to which the command switches the relay; `nil` if it does something else.
     func level(after command: Command) -> Bool?
     /// Sends the command once. Returns `false` if it is certain that nothing was sent.
@@ -25,7 +25,7 @@ extension OutputDriver: Actuator {
     var timeout: Duration { .seconds(5) }
     var remark: String? { nil }
 
-    func check(_ command: Command) throws(Refusal) {
+    func check(_ command: Command) throws(CommandRefusal) {
         _ = try OutputAction(verb: command.verb, argument: command.argument)
     }
 
@@ -57,7 +57,7 @@ final class MQTTActuator: Actuator {
 
     var remark: String? { state.withLock { $0.isOffline } ? "it is offline" : nil }
 
-    func check(_ command: Command) throws(Refusal) {
+    func check(_ command: Command) throws(CommandRefusal) {
         _ = try output.message(verb: command.verb, argument: command.argument)
     }
 
@@ -130,7 +130,7 @@ final class MQTTActuator: Actuator {
 
 /// What a message of a device means.
 enum DeviceNews {
-    case outcome(ticket: UInt64, CommandOutcome, awaited: Refusal.MinimumTime? = nil)
+    case outcome(ticket: UInt64, CommandOutcome, awaited: CommandRefusal.MinimumTime? = nil)
     case remark(ticket: UInt64, String)
     case level(Bool)
     case presenceChanged

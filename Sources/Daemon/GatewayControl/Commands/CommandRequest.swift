@@ -14,20 +14,20 @@ package struct CommandRequest: Hashable, Sendable {
     package let expiry: Duration
 
     /// `field` returns `verb`, `argument`, `id` and `expires`. `newID` is used if there is no id.
-    init(device: String, newID: UInt64, field: (String) -> String?) throws(Refusal) {
-        guard let verb = field("verb") else { throw Refusal("the command has no verb") }
+    init(device: String, newID: UInt64, field: (String) -> String?) throws(CommandRefusal) {
+        guard let verb = field("verb") else { throw CommandRefusal("the command has no verb") }
         command = Command(
             id: field("id") ?? String(newID, radix: 36), device: device, verb: verb, argument: field("argument"))
         guard let expiry = field("expires").map(Duration.init(text:)) ?? CommandLimits.defaultExpiry else {
-            throw Refusal("the expiry must be a duration, such as 30s or 1min")
+            throw CommandRefusal("the expiry must be a duration, such as 30s or 1min")
         }
         self.expiry = expiry
     }
 
     /// Reads the payload of an MQTT message. `ON` and `OFF`, which most dashboards send, stand for `on` and `off`.
-    package init(device: String, newID: UInt64, payload: [UInt8]) throws(Refusal) {
+    package init(device: String, newID: UInt64, payload: [UInt8]) throws(CommandRefusal) {
         guard payload.count <= Self.payloadBytes else {
-            throw Refusal("more than \(Self.payloadBytes) bytes; \(Self.form)")
+            throw CommandRefusal("more than \(Self.payloadBytes) bytes; \(Self.form)")
         }
         let words = String(decoding: payload, as: UTF8.self).split(whereSeparator: \.isWhitespace).map(String.init)
         var fields = Dictionary(uniqueKeysWithValues: zip(["verb", "argument", "more"], words))
@@ -35,13 +35,13 @@ package struct CommandRequest: Hashable, Sendable {
         if let verb = fields["verb"], verb == "ON" || verb == "OFF" { fields["verb"] = verb.lowercased() }
         try self.init(device: device, newID: newID) { fields.removeValue(forKey: $0) }
         // A misspelt expiry must not be ignored.
-        guard fields.isEmpty else { throw Refusal("the command has unknown parts; \(Self.form)") }
+        guard fields.isEmpty else { throw CommandRefusal("the command has unknown parts; \(Self.form)") }
     }
 
-    private static func fields(inJSON payload: [UInt8]) throws(Refusal) -> [String: String] {
+    private static func fields(inJSON payload: [UInt8]) throws(CommandRefusal) -> [String: String] {
         let message = Message(topic: "", payload: payload)
         let all = DocumentDecoder().decode(message)
-        if let rejection = all.rejections.first { throw Refusal("\(rejection.detail); \(form)") }
+        if let rejection = all.rejections.first { throw CommandRefusal("\(rejection.detail); \(form)") }
         // Once more as texts, since the decoder takes "5s" for a number with a unit.
         let paths = all.measurements.map { PathSetting(path: $0.metric, kind: .text) }
         var fields: [String: String] = [:]

@@ -28,7 +28,7 @@ final class CommandService: Sendable {
         var targets: [String: Target] = [:]
         var callers: [UInt64: @Sendable (CommandOutcome) -> Void] = [:]
         var outcomes: [String: Int] = [:]
-        var alarm = Alarm()
+        var timer = TickTimer()
         /// For each relay, the last wanted state that was sent.
         var switches: [String: (ticket: UInt64, isOn: Bool)] = [:]
         /// The ticket of each device's last command, if that switches it.
@@ -55,7 +55,9 @@ final class CommandService: Sendable {
     func replace(_ removed: [String], with targets: [String: Target]) {
         let described = targets.map { device, target in
             CommandTarget(device: device, isShared: target.isShared, timeout: target.actuator.timeout) { command in
-                do throws(Refusal) { try target.actuator.check(command) } catch { return "device \(device): \(error)" }
+                do throws(CommandRefusal) { try target.actuator.check(command) } catch {
+                    return "device \(device): \(error)"
+                }
                 return nil
             }
         }
@@ -113,7 +115,7 @@ final class CommandService: Sendable {
     }
 
     private static func deadline(for actuator: any Actuator) -> MonotonicInstant {
-        MonotonicInstant(nanoseconds: (Alarm.now + actuator.timeout).nanoseconds)
+        MonotonicInstant(nanoseconds: (TickTimer.now + actuator.timeout).nanoseconds)
     }
 
     /// Sends a wanted state. It needs no claim, as it may be sent any number of times.
@@ -157,8 +159,8 @@ final class CommandService: Sendable {
     }
 
     private func step(_ event: CommandMachine.Event, _ state: inout State) {
-        if case .tick = event { state.alarm.clear() }
-        for directive in state.machine.step(event, now: Alarm.now) {
+        if case .tick = event { state.timer.clear() }
+        for directive in state.machine.step(event, now: TickTimer.now) {
             switch directive {
             case .send(let message, let peer): link.send(message, on: Self.channel, to: peer)
             case .answer(let ticket, let outcome):
@@ -186,7 +188,7 @@ final class CommandService: Sendable {
                 Task.detached { await self.sendIfPermitted(command, isOn: isOn, ticket: ticket, before: deadline) }
             }
         }
-        state.alarm.set(state.machine.nextTick) { [weak self] in self?.handle(.tick) }
+        state.timer.set(state.machine.nextTick) { [weak self] in self?.handle(.tick) }
     }
 
     private func sendIfPermitted(_ command: Command, isOn: Bool?, ticket: UInt64, before: MonotonicInstant) async {

@@ -27,7 +27,9 @@ final class DriverActuator: Actuator {
     var timeout: Duration { taker.terms.timeout }
     var remark: String? { nil }
 
-    func check(_ command: Command) throws(Refusal) { try taker.check(verb: command.verb, argument: command.argument) }
+    func check(_ command: Command) throws(CommandRefusal) {
+        try taker.check(verb: command.verb, argument: command.argument)
+    }
 
     func level(after command: Command) -> Bool? { taker.level(afterVerb: command.verb, argument: command.argument) }
 

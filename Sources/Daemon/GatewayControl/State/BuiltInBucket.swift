@@ -26,7 +26,7 @@ package final class BuiltInBucket: Sendable {
     func run() async throws {
         if !isInUse.load(ordering: .relaxed) { _ = try await firstUse.next(upTo: 1) }
         do { try await hosted.bucket.run() } catch {
-            failedAt.withLock { $0 = Alarm.now }
+            failedAt.withLock { $0 = TickTimer.now }
             // Wakes the followers.
             hosted.view.replace(by: [])
             throw error
@@ -35,7 +35,7 @@ package final class BuiltInBucket: Sendable {
 
     /// `true` if the store has failed lately, so that it may lack a change of a peer. While the fault lasts, each restart of
     /// the bucket fails again within this time.
-    package var mayBeOutdated: Bool { failedAt.withLock { $0.map { Alarm.now - $0 < .seconds(30) } ?? false } }
+    package var mayBeOutdated: Bool { failedAt.withLock { $0.map { TickTimer.now - $0 < .seconds(30) } ?? false } }
 
     /// The first message of a peer is dropped, as the store is not open yet. The peer repeats it.
     func receive(_ message: [UInt8], model: Substring, from peer: String) {

@@ -43,7 +43,7 @@ final class HostedBucket: Sendable {
                 DiskStateStore(path: configuration.path(in: gateway.gateway.dataDirectory)) {
                     [losses] damage in
                     log(.error, "bucket \(name)", "its damaged store is \(damage)")
-                    losses.state.withLock { $0 = ($0.count + 1, ("its store was damaged", Alarm.now)) }
+                    losses.state.withLock { $0 = ($0.count + 1, ("its store was damaged", TickTimer.now)) }
                 }
             }
         bucket = Bucket(replica: own, model: model, store: store) {
@@ -54,7 +54,7 @@ final class HostedBucket: Sendable {
             case .changed(let key, let entry): view.set(key, to: entry)
             case .loss(let reason):
                 log(.error, "bucket \(name)", "writes may be lost, as \(reason); check its values")
-                losses.state.withLock { $0 = ($0.count + 1, (reason, Alarm.now)) }
+                losses.state.withLock { $0 = ($0.count + 1, (reason, TickTimer.now)) }
             }
         }
     }
@@ -68,7 +68,7 @@ final class HostedBucket: Sendable {
 
     /// The other gateways that run with this bucket, and their models.
     var replicas: [String: Substring] {
-        let now = Alarm.now
+        let now = TickTimer.now
         return peers.withLock { peers in
             let limit = max(Self.peerTime, .seconds(peers.count))
             peers = peers.filter { now - $0.value.heardAt < limit }
@@ -84,7 +84,7 @@ final class HostedBucket: Sendable {
     }
 
     func receive(_ message: [UInt8], model: Substring, from peer: String) {
-        peers.withLock { $0[peer] = (model, Alarm.now) }
+        peers.withLock { $0[peer] = (model, TickTimer.now) }
         if model == configuration.model.rawValue { bucket.receive(message, from: peer) }
     }
 
@@ -97,6 +97,6 @@ final class HostedBucket: Sendable {
         return BucketDocument(
             configuration, status: status, keys: view.entries.count, losses: count,
             requests: results.withLock { $0 },
-            recentLoss: latest.flatMap { Alarm.now - $0.at < Self.lossTime ? $0.reason : nil })
+            recentLoss: latest.flatMap { TickTimer.now - $0.at < Self.lossTime ? $0.reason : nil })
     }
 }

@@ -27,7 +27,7 @@ package struct ConfigurationBook: Sendable {
     ///   - text: The configuration of this gateway; `nil` if it is not known or too long.
     ///   - wall: The present time. It may be wrong.
     package mutating func update(
-        _ view: ConfigurationView, text: [UInt8]?, name: String, wall: Milliseconds
+        _ view: ConfigurationView, text: [UInt8]?, name: String, wall: UnixTime
     ) -> Update {
         var update = Update()
         if let text {
@@ -37,7 +37,7 @@ package struct ConfigurationBook: Sendable {
             if let known, known.text == text, known.name == name {
                 keep(known, &update)
             } else {
-                let changed = max(wall, known.map { Milliseconds($0.changed.rawValue + 1) } ?? wall)
+                let changed = max(wall, known.map { UnixTime($0.changed.rawValue + 1) } ?? wall)
                 keep(ConfigurationCopy(node: view.own, name: name, changed: changed, text: text), &update)
             }
         }

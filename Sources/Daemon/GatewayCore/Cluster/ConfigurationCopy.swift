@@ -7,14 +7,14 @@ package struct ConfigurationCopy: Hashable, Sendable {
     /// The name of the gateway with this configuration.
     package let name: String
     /// When the gateway began to use it. Of several copies the latest one counts.
-    package let changed: Milliseconds
+    package let changed: UnixTime
     package let text: [UInt8]
 
     /// Larger ones are not copied. Some hundred devices need 20 kB.
     package static let maxBytes = 48 << 10
     private static let maxNameBytes = 255
 
-    package init(node: NodeID, name: String, changed: Milliseconds, text: [UInt8]) {
+    package init(node: NodeID, name: String, changed: UnixTime, text: [UInt8]) {
         self.node = node
         self.name = name
         self.changed = changed
@@ -40,7 +40,7 @@ package struct ConfigurationCopy: Hashable, Sendable {
         else { return nil }
         let text = Array(record[reader.position...])
         guard text.count <= Self.maxBytes else { return nil }
-        self.init(node: node, name: name, changed: Milliseconds(Int64(bitPattern: changed)), text: text)
+        self.init(node: node, name: name, changed: UnixTime(Int64(bitPattern: changed)), text: text)
     }
 
     // MARK: Publication

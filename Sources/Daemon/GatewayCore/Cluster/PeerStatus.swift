@@ -51,7 +51,7 @@ extension Cluster {
 /// The newest value of a series, as published to peers.
 package struct PeerValue: Hashable, Sendable {
     package let series: Series
-    package let time: Milliseconds
+    package let time: UnixTime
     package let value: Value
     package let quality: Quality
 
@@ -82,7 +82,7 @@ package struct PeerValue: Hashable, Sendable {
         return bytes
     }
 
-    init(_ stored: StoredReading, at time: Milliseconds) {
+    init(_ stored: StoredReading, at time: UnixTime) {
         series = stored.reading.series
         self.time = time
         value = stored.reading.value
@@ -95,7 +95,7 @@ package struct PeerValue: Hashable, Sendable {
         self = read
     }
 
-    private init(series: Series, time: Milliseconds, value: Value, quality: Quality) {
+    private init(series: Series, time: UnixTime, value: Value, quality: Quality) {
         self.series = series
         self.time = time
         self.value = value
@@ -106,7 +106,7 @@ package struct PeerValue: Hashable, Sendable {
         let device = try reader.text(limit: Limits.deviceNameBytes, "device")
         let metric = try reader.text(limit: Limits.metricNameBytes, "metric")
         let unit = try reader.byte() == 0 ? nil : try reader.text(limit: Limits.unitBytes, "unit")
-        let time = Milliseconds(try reader.signed())
+        let time = UnixTime(try reader.signed())
         guard let quality = Quality(rawValue: try reader.byte()) else { throw .invalid("quality") }
         let value: Value
         switch try reader.byte() {

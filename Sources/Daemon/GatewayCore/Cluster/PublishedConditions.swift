@@ -51,7 +51,7 @@ struct PublishedConditions: Sendable {
         else { return nil }
         return Condition(
             code: texts[0], severity: Condition.Severity(rawValue: texts[1]) ?? .warning, subject: texts[2],
-            text: texts[3], remedy: texts[4], since: since > 0 ? Milliseconds(since) : nil)
+            text: texts[3], remedy: texts[4], since: since > 0 ? UnixTime(since) : nil)
     }
 
     private static func cut(_ text: String, toBytes limit: Int) -> String {

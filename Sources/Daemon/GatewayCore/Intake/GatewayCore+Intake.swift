@@ -5,7 +5,7 @@ import RingLog
 
 extension GatewayCore {
     /// Why a ring does not accept readings, as the ledger names it.
-    package enum Refusal: String, Hashable, Sendable, CaseIterable {
+    package enum IntakeLoss: String, Hashable, Sendable, CaseIterable {
         case tooLarge = "too-large"
         case ringFull = "ring-full"
         case readOnly = "read-only"

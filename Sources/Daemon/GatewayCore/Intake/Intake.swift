@@ -17,7 +17,7 @@ struct Intake: Sendable {
     /// The result of appending a submission to the ring.
     struct Appended {
         /// Entries that the ring will never accept.
-        var refused: [(entry: Entry, reason: GatewayCore.Refusal)] = []
+        var refused: [(entry: Entry, reason: GatewayCore.IntakeLoss)] = []
         /// Readings from here on have no trusted time yet, entry by entry.
         var undated: [Offset] = []
         /// How long readings and tickets may wait for their commit; `nil` if there are only counts.

@@ -10,7 +10,7 @@ package struct NewestValue: Sendable {
     /// `true` if the series belongs to the site, and not to that gateway.
     package let isOfSite: Bool
     /// When its source has ended the value; `nil` if it has not.
-    package let endedAt: Milliseconds?
+    package let endedAt: UnixTime?
 
     package var reading: Reading { entry.stored.reading }
 }

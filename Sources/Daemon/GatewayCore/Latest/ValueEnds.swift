@@ -22,7 +22,7 @@ struct ValueEnds: Sendable {
     }
 
     /// The time of an end that is later than the reading; `nil` if there is none.
-    func time(after reading: Reading, clock: ClockTable) -> Milliseconds? {
+    func time(after reading: Reading, clock: ClockTable) -> UnixTime? {
         guard !stamps.isEmpty else { return nil }
         let candidates = [reading.series.metric, nil].compactMap {
             stamps[Key(device: reading.series.device, metric: $0)]

@@ -82,7 +82,7 @@ struct Downsampler: Sendable {
         self.window = window
     }
 
-    mutating func add(_ reading: Reading, at time: Milliseconds) {
+    mutating func add(_ reading: Reading, at time: UnixTime) {
         taken += 1
         guard !reading.series.isDownsampled else {
             if items.count < Self.maxWindows { items.append(.old(reading)) }

@@ -18,7 +18,7 @@ package final class AddressWatcher: Sendable {
     private struct State {
         var holders: [String] = []
         var changedAt: Duration
-        var movedAt: Milliseconds?
+        var movedAt: UnixTime?
         var awaitsPacket = false
     }
 
@@ -55,7 +55,7 @@ package final class AddressWatcher: Sendable {
     package func holds(broker name: String) -> Bool { brokers.holders.contains(name) }
 
     /// When this gateway last saw the address move.
-    var movedAt: Milliseconds? { state.withLock { $0.movedAt } }
+    var movedAt: UnixTime? { state.withLock { $0.movedAt } }
 
     /// `true` if this board has received no packet since it has no peers, and so does not take the address.
     var awaitsPacket: Bool { state.withLock { $0.awaitsPacket } }

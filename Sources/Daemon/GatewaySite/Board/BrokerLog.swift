@@ -8,7 +8,7 @@
 /// In place of the id of a refused client, version 2.0.11 writes `<unknown>`.
 package struct BrokerLog: Sendable {
     /// A client that the broker has turned away.
-    private struct Refusal {
+    private struct RefusedClient {
         var count = 0
         var last = Duration.zero
     }
@@ -24,8 +24,8 @@ package struct BrokerLog: Sendable {
     /// Connections without a login, as `HOST:PORT`.
     private var pending: [(endpoint: String, at: Duration)] = []
     /// By the client's host, or by its id if the host is unknown.
-    private var refusedLogins: [String: Refusal] = [:]
-    private var oversized: [String: Refusal] = [:]
+    private var refusedLogins: [String: RefusedClient] = [:]
+    private var oversized: [String: RefusedClient] = [:]
     /// The user of each connection.
     package private(set) var users: [String: String] = [:]
 
@@ -55,10 +55,10 @@ package struct BrokerLog: Sendable {
         }
     }
 
-    private static func count(_ client: String, in refusals: inout [String: Refusal], now: Duration) {
+    private static func count(_ client: String, in refusals: inout [String: RefusedClient], now: Duration) {
         refusals = refusals.filter { now - $0.value.last < memory }
         guard refusals.count < limit || refusals[client] != nil else { return }
-        refusals[client, default: Refusal()].count += 1
+        refusals[client, default: RefusedClient()].count += 1
         refusals[client]?.last = now
     }
 

@@ -80,7 +80,7 @@ final class BatchRelay: Sendable {
         let duty = DutyID(try reader.fixed(UInt64.self))
         let items = try reader.list(limit: 1 << 16, "readings") {
             NativeBatch.Item(
-                offset: Offset(try $0.varint()), series: try $0.series(), time: Milliseconds(try $0.signed()),
+                offset: Offset(try $0.varint()), series: try $0.series(), time: UnixTime(try $0.signed()),
                 value: try $0.value(), quality: Quality(rawValue: try $0.byte()) ?? .bad)
         }
         let handler = state.withLock { state -> Handler? in

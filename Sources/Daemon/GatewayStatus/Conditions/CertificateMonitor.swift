@@ -9,7 +9,7 @@ import Threads
 package final class CertificateMonitor: Sendable {
     private struct State {
         var conditions: [Condition] = []
-        var lastLook: (time: MonotonicInstant, configuredAt: Milliseconds)?
+        var lastLook: (time: MonotonicInstant, configuredAt: UnixTime)?
         var isLooking = false
     }
 
@@ -18,7 +18,7 @@ package final class CertificateMonitor: Sendable {
     private let state = Mutex(State())
 
     /// Returns the result of the last look.
-    package func conditions(of configuration: RunningConfiguration, now: MonotonicInstant, wall: Milliseconds)
+    package func conditions(of configuration: RunningConfiguration, now: MonotonicInstant, wall: UnixTime)
         -> [Condition]
     {
         state.withLock { state in

@@ -56,7 +56,7 @@ package struct ConditionHistory: Sendable {
 
     /// Gives each condition its beginning, and forgets those that have ended. Beginnings are kept by the monotonic clock,
     /// so that they stay right when the wall clock is set.
-    mutating func date(_ conditions: [Condition], now: MonotonicInstant, wall: Milliseconds) -> [Condition] {
+    mutating func date(_ conditions: [Condition], now: MonotonicInstant, wall: UnixTime) -> [Condition] {
         let known = exchange(&beginnings, with: [:])
         isFirstLook = false
         return conditions.map { condition in
@@ -66,7 +66,7 @@ package struct ConditionHistory: Sendable {
             var dated = condition
             // In whole seconds, or it would differ between two answers.
             let since = wall.rawValue - beginning.duration(to: now).nanoseconds / 1_000_000
-            dated.since = condition.since ?? Milliseconds(since - since % 1000)
+            dated.since = condition.since ?? UnixTime(since - since % 1000)
             return dated
         }
     }

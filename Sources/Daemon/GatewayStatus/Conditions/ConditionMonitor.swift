@@ -8,7 +8,7 @@ import Synchronization
 package final class ConditionMonitor: Sendable {
     private struct CheckedReferences {
         let seriesCount: Int
-        let configuredAt: Milliseconds
+        let configuredAt: UnixTime
         let checkedAt: MonotonicInstant
         let conditions: [Condition]
     }

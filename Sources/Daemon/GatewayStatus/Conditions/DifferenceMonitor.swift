@@ -11,7 +11,7 @@ import TOMLConfiguration
 /// Compares the configuration with the copies that the other gateways publish. For any thread.
 package final class DifferenceMonitor: Sendable {
     private struct Parsed {
-        let changed: Milliseconds
+        let changed: UnixTime
         /// `nil` if this version cannot read it.
         let configuration: GatewayConfiguration?
     }

@@ -29,7 +29,7 @@ extension ConditionHistory {
         }
         let dropped = core.ledger.total.dropped
         let causes =
-            [DropReason.lowPriority, .mailboxFull].map(\.rawValue) + GatewayCore.Refusal.allCases.map(\.rawValue)
+            [DropReason.lowPriority, .mailboxFull].map(\.rawValue) + GatewayCore.IntakeLoss.allCases.map(\.rawValue)
         for cause in causes {
             conditions += lasting(.readingsDropped, cause, dropped[cause], now: now) {
                 "\(readings($0)) dropped: \(cause)"

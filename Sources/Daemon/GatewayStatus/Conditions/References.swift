@@ -212,12 +212,12 @@ package struct References {
     }
 
     /// - Parameter words: The device, the verb, and possibly an argument.
-    private func refusal(of words: [String]) -> Refusal? {
+    private func refusal(of words: [String]) -> CommandRefusal? {
         guard words.count >= 2,
             let device = configuration.devices.first(where: { $0.acceptsCommands && $0.id == words[0] })
         else { return nil }
         let argument = words.dropFirst(2).first
-        do throws(Refusal) {
+        do throws(CommandRefusal) {
             if let output = device.mqtt?.commands {
                 _ = try output.message(verb: words[1], argument: argument)
             } else if let taker = device.source.commandTaker {

@@ -149,7 +149,7 @@ package struct MetricsPage: Sendable {
                 "\(name)_rejected_total", "Readings that could not be used.", entry.count,
                 labels + [("reason", entry.reason)])
         }
-        let drops = DropReason.allCases.map(\.rawValue) + GatewayCore.Refusal.allCases.map(\.rawValue)
+        let drops = DropReason.allCases.map(\.rawValue) + GatewayCore.IntakeLoss.allCases.map(\.rawValue)
         for entry in counts.dropped.with(isTotal ? drops : []) {
             text.counter(
                 "\(name)_dropped_total", "Readings that were given up.", entry.count,

@@ -28,7 +28,7 @@ package struct RingArchive: ReadingArchive {
     package var disk: any Disk { parts.disk }
     package var index: HistoryIndex { parts.history }
 
-    package func plan(_ times: Range<Milliseconds>, offsets: [LogID: OffsetRanges]?) async -> QueryPlan {
+    package func plan(_ times: Range<UnixTime>, offsets: [LogID: OffsetRanges]?) async -> QueryPlan {
         await parts.gateway.read { [scope] core in
             core.ring.queryPlan(from: times.lowerBound, to: times.upperBound, newestFirst: false, limit: .max) { log in
                 offsets.map { $0[log].map { .only($0.ranges) } ?? .nothing } ?? scope(log)

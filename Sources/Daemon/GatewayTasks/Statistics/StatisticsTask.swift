@@ -64,12 +64,12 @@ package struct StatisticsTask {
 
     /// Readings before it expire now; `nil` if that is not due. Each expiry walks over the index of the ring, which takes some
     /// milliseconds for a large one.
-    private var expiryLimit: Milliseconds? {
+    private var expiryLimit: UnixTime? {
         let stamp = parts.clock.stamp
         guard let keep = storage.keep, stamp.isTrusted,
             expiredAt.map({ now - $0 >= min(keep / 64, .seconds(600)) }) ?? true
         else { return nil }
-        return Milliseconds(stamp.wall.rawValue - keep.nanoseconds / 1_000_000)
+        return UnixTime(stamp.wall.rawValue - keep.nanoseconds / 1_000_000)
     }
 
     /// Returns `true` if more work is waiting.

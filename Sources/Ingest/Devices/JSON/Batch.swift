@@ -13,7 +13,7 @@ package struct Batch {
         /// The beginning of the names of its values.
         package let name: String
         package let json: JSONValue
-        fileprivate var time: Milliseconds?
+        fileprivate var time: UnixTime?
         fileprivate var timing = Measurement.Timing.current
 
         /// Gives one of its values the time of the record.
@@ -35,7 +35,7 @@ package struct Batch {
     private struct Element {
         let json: JSONValue
         let name: ElementName?
-        let time: (key: String, value: Milliseconds)?
+        let time: (key: String, value: UnixTime)?
         /// What else may tell elements apart, by key.
         let labels: [String: String]
     }
@@ -109,7 +109,7 @@ package struct Batch {
 
     private func element(_ json: JSONValue, isHistory: Bool) -> Element {
         let name = ElementName(of: json)
-        let times = json.members.compactMap { member -> (key: String, value: Milliseconds)? in
+        let times = json.members.compactMap { member -> (key: String, value: UnixTime)? in
             guard Self.timeKeys.contains(member.name.lowercased()), let value = member.value.scalar,
                 let time = DeviceTime.read(value, zone: zone),
                 // In a history, an early time is that of a clock that was not set.

@@ -56,7 +56,7 @@ extension JSONValue {
         return json.bytes
     }
 
-    package var time: Milliseconds? { scalar.flatMap { DeviceTime.read($0, zone: .utc) } }
+    package var time: UnixTime? { scalar.flatMap { DeviceTime.read($0, zone: .utc) } }
 }
 
 extension Decoded {
@@ -66,7 +66,7 @@ extension Decoded {
     ///   - skipped: Names of members that are no readings.
     ///   - units: A table of ``Units`` by the ends of names.
     package mutating func add(
-        _ json: JSONValue, as name: String, time: Milliseconds? = nil, skipping skipped: Set<String> = [],
+        _ json: JSONValue, as name: String, time: UnixTime? = nil, skipping skipped: Set<String> = [],
         units: [String: String] = [:]
     ) throws(Rejection) {
         try checkSize()

@@ -287,7 +287,7 @@ extension Decoded {
     /// The measurements of a document: each value with the unit from the configuration, the payload or the format, and
     /// with the device's time.
     package init(
-        _ leaves: LeafCollector, time: Milliseconds?, units: [String: String],
+        _ leaves: LeafCollector, time: UnixTime?, units: [String: String],
         unit: (LeafCollector.Found) -> String? = { _ in nil }
     ) {
         let measurements = leaves.found.map { leaf in

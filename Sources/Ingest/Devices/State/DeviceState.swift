@@ -132,7 +132,7 @@ package struct DeviceState: Sendable {
         let records = decoded.asBatch.filter { $0.timing == .history }
         if let first = records.first, series.contains(metric: first.metric) { return true }
         // A clock in another zone is less than a day ahead.
-        let horizon = Milliseconds(input.stamp.wall.rawValue + 15 * 3_600_000)
+        let horizon = UnixTime(input.stamp.wall.rawValue + 15 * 3_600_000)
         return decoded.isLikelyBatch
             && (!input.stamp.isTrusted || records.allSatisfy { $0.deviceTime ?? horizon <= horizon })
     }

@@ -7,7 +7,7 @@ package struct RecentMessages: Sendable {
     package struct Entry: Sendable {
         /// Counts the messages from 1.
         package let number: Int
-        package let time: Milliseconds
+        package let time: UnixTime
         package let topic: String
         /// The beginning of the payload, with its credentials.
         let payload: [UInt8]
@@ -64,7 +64,7 @@ package struct RecentMessages: Sendable {
 
     /// - Parameter following: The number of messages that follow at once, and would displace this one.
     package mutating func add(
-        _ message: Message, at time: Milliseconds, following: Int = 0, readings: ArraySlice<Reading> = [],
+        _ message: Message, at time: UnixTime, following: Int = 0, readings: ArraySlice<Reading> = [],
         counts: @autoclosure () -> DeviceCounts, rejections: ArraySlice<Rejection>, now: MonotonicInstant
     ) {
         count += 1

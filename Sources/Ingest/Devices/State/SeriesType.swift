@@ -18,7 +18,7 @@ enum SeriesType: Sendable {
     /// With the hash of the only text so far.
     case texts(only: UInt64?)
 
-    enum Refusal {
+    enum Mismatch {
         case noValue
         /// It belongs to the series whose name has this suffix.
         case sibling(String)
@@ -29,7 +29,7 @@ enum SeriesType: Sendable {
     ]
 
     /// `nil` if the series can have the value. It can have every number.
-    func refusal(of value: Value) -> Refusal? {
+    func refusal(of value: Value) -> Mismatch? {
         switch (self, value) {
         case (.numbers, .text(let text)), (.flags, .text(let text)):
             if Self.absenceWords.contains(text.lowercased()) { return .noValue }

@@ -30,7 +30,7 @@ struct MissingMessages: Sendable {
         let fingerprint: UInt64
         let run: UInt64
         let uptime: UInt64
-        let time: Milliseconds
+        let time: UnixTime
         var hasHadPeers = false
 
         var record: [UInt8] {
@@ -76,7 +76,7 @@ struct MissingMessages: Sendable {
         guard let record = saved.subscription else { return }
         var reader = ByteReader(record, 0..<record.count)
         guard let fingerprint = try? reader.fixed(UInt64.self), let run = try? reader.fixed(UInt64.self),
-            let uptime = try? reader.varint(), let time = try? Milliseconds(reader.signed()),
+            let uptime = try? reader.varint(), let time = try? UnixTime(reader.signed()),
             let flags = try? reader.byte()
         else { return }
         subscription = Subscription(

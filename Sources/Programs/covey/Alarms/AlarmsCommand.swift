@@ -76,13 +76,13 @@ struct AlarmsCommand: ParsableCommand {
         var since: String?
 
         func run() throws {
-            let start = try since.map { try Milliseconds.moment($0, now: .now).rawValue } ?? .min
+            let start = try since.map { try UnixTime.moment($0, now: .now).rawValue } ?? .min
             let terminal = Terminal.current
             try options.print("/v1/alarms/history", member: "events") { events in
                 names.matching(events, by: "alarm").filter { $0["t"]?.integer ?? 0 >= start }
             } text: { events, _ in
                 let lines = events.flatMap { event in
-                    let time = LocalTime(Milliseconds(event["t"]?.integer ?? 0)).full
+                    let time = LocalTime(UnixTime(event["t"]?.integer ?? 0)).full
                     return hanging(time + "  ", printable(event.text("text")), to: terminal.width)
                 }
                 return lines.isEmpty
@@ -106,7 +106,7 @@ struct AlarmsCommand: ParsableCommand {
                 (alarm["silenced"] == .flag(true), "silenced"),
                 (alarm["escalated"] == .flag(true), "escalated"),
             ]
-            let since = LocalTime.ago(Milliseconds(alarm["since_t"]?.integer ?? 0), now: .now)
+            let since = LocalTime.ago(UnixTime(alarm["since_t"]?.integer ?? 0), now: .now)
             table.rows.append(
                 [
                     alarm.text("alarm"), alarm.text("series"), alarm.text("severity"), since,
@@ -115,7 +115,7 @@ struct AlarmsCommand: ParsableCommand {
             table.note("began with: " + alarm.text("text").dropFirst("ALARM \(alarm.text("alarm")): ".count), .dim)
         }
         let silences = (answer["silences"]?.elements ?? []).map { silence in
-            "\(printable(silence.text("pattern"))) is silenced until \(LocalTime(Milliseconds(silence["until_t"]?.integer ?? 0)).full)"
+            "\(printable(silence.text("pattern"))) is silenced until \(LocalTime(UnixTime(silence["until_t"]?.integer ?? 0)).full)"
         }
         let none = answer["alarms"]?.elements.isEmpty == false ? "No active alarm matches." : "No alarm is active."
         return (table.rows.isEmpty ? [none] : table.lines(terminal)) + silences

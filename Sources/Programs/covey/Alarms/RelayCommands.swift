@@ -25,7 +25,7 @@ struct RelaysCommand: ParsableCommand {
         for relay in relays {
             let protection = relay["protection"]?.string
             let preposition = protection == nil ? ", until " : "; an override lasts until "
-            let until = relay["override_until_t"]?.integer.map { preposition + LocalTime(Milliseconds($0)).full } ?? ""
+            let until = relay["override_until_t"]?.integer.map { preposition + LocalTime(UnixTime($0)).full } ?? ""
             let cells = ["device", "gateway", "reported", "wanted"].map { relay[$0]?.string ?? "–" }
             table.rows.append(
                 (cells + [(protection == nil ? relay.text("reason") : "a protection") + until]).map { Cell($0) })
@@ -40,7 +40,7 @@ struct RelaysCommand: ParsableCommand {
     private static func text(ofInput input: JSONValue) -> String {
         let unit = input["unit"]?.string.map { " " + $0 } ?? ""
         let value = input["value"].flatMap { $0.double == nil ? nil : "is " + ReadingRow.text(of: $0) + unit }
-        let age = LocalTime.ago(Milliseconds(input["t"]?.integer ?? 0), now: .now)
+        let age = LocalTime.ago(UnixTime(input["t"]?.integer ?? 0), now: .now)
         return "\(input.text("rule")): \(input.text("series")) \(value ?? "has no usable value") (\(age))"
     }
 }

@@ -70,10 +70,10 @@ struct RetirementOptions: ParsableArguments {
         if undo, at != nil { throw ValidationError("--undo has no --at") }
     }
 
-    static func time(of retirement: JSONValue) -> String { LocalTime(Milliseconds(retirement["t"]?.integer ?? 0)).full }
+    static func time(of retirement: JSONValue) -> String { LocalTime(UnixTime(retirement["t"]?.integer ?? 0)).full }
 
     func send(_ device: String, successor: String?, _ parent: DevicesCommand) throws {
-        let time = try at.map { try Milliseconds.moment($0, now: .now) }
+        let time = try at.map { try UnixTime.moment($0, now: .now) }
         if let time, time > .now { throw Failure(.usage, "--at (\(LocalTime(time).full)) is in the future") }
         let parameters = [("successor", successor), ("t", time.map { "\($0.rawValue)" })].compactMap { name, value in
             value.map { (name: name, value: $0) }

@@ -50,13 +50,13 @@ struct MessageWatch {
     }
 
     private static func lines(of message: JSONValue) -> [String] {
-        let time = Milliseconds(message["t"]?.integer ?? 0)
+        let time = UnixTime(message["t"]?.integer ?? 0)
         let payload = message["payload"]?.string ?? message.text("payload_hex")
         var lines = ["\(time.iso8601)  \(message["bytes"]?.plain ?? "0") bytes  \(message.text("topic"))"]
         lines += payload.split(whereSeparator: \.isNewline).map { "  | " + $0 }
         let readings = message["readings"]?.elements ?? []
         lines += readings.map { reading in
-            let own = Milliseconds(reading["t"]?.integer ?? 0)
+            let own = UnixTime(reading["t"]?.integer ?? 0)
             let notes = [
                 reading["unit"]?.string, abs(own.rawValue - time.rawValue) > 1000 ? "at \(own.iso8601)" : nil,
                 reading.text("quality") == "good" ? nil : "(\(reading.text("quality")))",

@@ -51,7 +51,7 @@ struct PlotCommand: ParsableCommand {
             for line in Self.chart(columns, width: width) { try output.line(line) }
             try output.line(
                 String(repeating: " ", count: Self.margin + 2)
-                    + "\(LocalTime(Milliseconds(since)).full) to \(LocalTime(until).full)")
+                    + "\(LocalTime(UnixTime(since)).full) to \(LocalTime(until).full)")
         }
         try output.flush()
     }

@@ -102,7 +102,7 @@ struct QueryCommand: ParsableCommand {
     }
 
     func run() throws {
-        let now = Milliseconds.now
+        let now = UnixTime.now
         var request = try range.request(now: now, limit: limit, gateways: gateway)
         let windows = try windowQuery(for: request, now: now)
         // Days of a zone without a name are computed here.
@@ -127,7 +127,7 @@ struct QueryCommand: ParsableCommand {
         }
     }
 
-    private func windowQuery(for request: QueryRequest, now: Milliseconds) throws(Failure) -> WindowQuery? {
+    private func windowQuery(for request: QueryRequest, now: UnixTime) throws(Failure) -> WindowQuery? {
         guard let every else { return nil }
         let limits = ValueLimits(above: above, below: below)
         let windows: TimeWindows
@@ -181,12 +181,12 @@ struct RangeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("End of the range, exclusive.", valueName: "time"))
     var until: String?
 
-    func request(now: Milliseconds, limit: Int? = nil, gateways: [String] = []) throws -> QueryRequest {
-        let since = try since.map { try Milliseconds.moment($0, now: now) }
-        let until = try until.map { try Milliseconds.moment($0, now: now) }
+    func request(now: UnixTime, limit: Int? = nil, gateways: [String] = []) throws -> QueryRequest {
+        let since = try since.map { try UnixTime.moment($0, now: now) }
+        let until = try until.map { try UnixTime.moment($0, now: now) }
         if let since, since == until {
             // Noon of the next day, because a day may have 25 hours.
-            let next = LocalTime(Milliseconds(since.rawValue &+ 36 * 3_600_000)).full.prefix(10)
+            let next = LocalTime(UnixTime(since.rawValue &+ 36 * 3_600_000)).full.prefix(10)
             let isMidnight = LocalTime(since).full.hasSuffix("00:00:00")
             throw Failure(
                 .usage,

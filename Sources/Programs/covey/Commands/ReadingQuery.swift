@@ -13,7 +13,7 @@ struct ReadingQuery {
     let isForPerson: Bool
 
     func run(
-        _ open: () throws -> any ReadingSource, _ consumer: some ReadingConsumer, _ now: Milliseconds
+        _ open: () throws -> any ReadingSource, _ consumer: some ReadingConsumer, _ now: UnixTime
     ) throws {
         var consumer = consumer
         defer { Progress.end() }
@@ -97,9 +97,9 @@ protocol ReadingSource {
     /// `true` if there are no other gateways that may have readings.
     func isAlone() throws -> Bool
     /// The time of the oldest reading held; `nil` if there is none or it is unknown.
-    func oldest() throws -> Milliseconds?
+    func oldest() throws -> UnixTime?
     /// The progress of a query, in words.
-    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: Milliseconds) -> String
+    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: UnixTime) -> String
 }
 
 extension DaemonClient: ReadingSource {
@@ -112,11 +112,11 @@ extension DaemonClient: ReadingSource {
 
     func isAlone() throws -> Bool { try document("/v1/peers").elements.isEmpty }
 
-    func oldest() throws -> Milliseconds? {
-        try document("/v1/status")["ring"]?["oldest_t"]?.integer.map(Milliseconds.init)
+    func oldest() throws -> UnixTime? {
+        try document("/v1/status")["ring"]?["oldest_t"]?.integer.map(UnixTime.init)
     }
 
-    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: Milliseconds) -> String {
+    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: UnixTime) -> String {
         var text = "\(grouped(printer.count)) readings"
         guard let reached = printer.reached else { return text }
         text += ", at \(LocalTime(reached).brief(now: now))"

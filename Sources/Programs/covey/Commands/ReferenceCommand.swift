@@ -26,7 +26,7 @@ struct ReferenceCommand: ParsableCommand {
         case .schema: try output.write(configurationSchema(sections) + "\n".utf8)
         case .man:
             // Packages set the variable, so that equal sources give equal files.
-            let time = environment("SOURCE_DATE_EPOCH").flatMap { Int64($0) }.map { Milliseconds($0 &* 1000) } ?? .now
+            let time = environment("SOURCE_DATE_EPOCH").flatMap { Int64($0) }.map { UnixTime($0 &* 1000) } ?? .now
             try output.write(manualPage(sections, version: programVersion, date: String(time.iso8601.prefix(10))))
         }
         try output.flush()

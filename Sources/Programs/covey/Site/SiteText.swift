@@ -48,13 +48,13 @@ struct SiteText {
         let name = site["name"]?.string.map { "site " + printable($0) } ?? "site without a name"
         guard let address = site["address"]?.string else { return name }
         let since =
-            site["address_moved_t"]?.integer.map { " (seen there \(LocalTime.ago(Milliseconds($0), now: wallTime)))" }
+            site["address_moved_t"]?.integer.map { " (seen there \(LocalTime.ago(UnixTime($0), now: wallTime)))" }
             ?? ""
         return "\(name), address \(address) at "
             + (holders.isEmpty ? "no gateway" : holders.joined(separator: " and ") + since)
     }
 
-    private var wallTime: Milliseconds { SystemClock(trust: .always).stamp.wall }
+    private var wallTime: UnixTime { SystemClock(trust: .always).stamp.wall }
 
     var gateways: Table {
         var table = Table([.left("GATEWAY", least: 10), .left("STATE"), .left("SITE FILE")])
@@ -88,7 +88,7 @@ struct SiteText {
     private var history: Table {
         var table = Table([.left("VERSION"), .left("APPLIED"), .left("ON", least: 10)])
         for version in versions {
-            let time = LocalTime.ago(Milliseconds(version["t"]?.integer ?? 0), now: wallTime)
+            let time = LocalTime.ago(UnixTime(version["t"]?.integer ?? 0), now: wallTime)
             table.rows.append([Cell(version.text("version")), Cell(time), Cell(version.text("author"))])
             if version["set_aside"] == .flag(true) {
                 table.note("set aside: the newest was applied without knowing it")

@@ -23,7 +23,7 @@ extension SpreadsheetLocale {
     }
 
     /// Local time to the second. With a space in place of the `T`, or with a zone, LibreOffice keeps it as a text.
-    func field(_ time: Milliseconds) -> String { String(LocalTime(time).full.map { $0 == " " ? "T" : $0 }) }
+    func field(_ time: UnixTime) -> String { String(LocalTime(time).full.map { $0 == " " ? "T" : $0 }) }
 
     func row(_ fields: [String]) -> String { fields.joined(separator: separator) + "\r\n" }
 

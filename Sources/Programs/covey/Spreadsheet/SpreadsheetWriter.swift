@@ -72,7 +72,7 @@ final class SpreadsheetWriter {
         }
     }
 
-    private func write(_ time: Milliseconds, _ series: WindowSeries, _ values: [JSONValue?], quality: [String]) throws {
+    private func write(_ time: UnixTime, _ series: WindowSeries, _ values: [JSONValue?], quality: [String]) throws {
         let before = [series.device, series.metric].map { locale.field($0) }
         let after = ([series.unit ?? ""] + quality + [series.gatewayText]).map { locale.field($0) }
         let fields = before + values.map { locale.field($0) } + after

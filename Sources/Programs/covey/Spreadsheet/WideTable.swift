@@ -45,7 +45,7 @@ struct WideTable {
     private static let byteLimit = 32 << 20
 
     /// A second value of a column in the same second begins another row, so that none is lost.
-    mutating func add(_ field: String, at time: Milliseconds, to column: Column) throws(Failure) {
+    mutating func add(_ field: String, at time: UnixTime, to column: Column) throws(Failure) {
         let index = indices[column] ?? indices.count
         let bytes = texts.count + cells.count * MemoryLayout<Cell>.stride + rows.count * 16
         guard index < Self.columnLimit, bytes < Self.byteLimit else {
@@ -85,7 +85,7 @@ struct WideTable {
     }
 
     /// Passes the time of each row, and its fields by the index of their column.
-    func forEachRow(_ body: (Milliseconds, [String]) throws -> Void) rethrows {
+    func forEachRow(_ body: (UnixTime, [String]) throws -> Void) rethrows {
         var textStart = 0
         for (number, row) in rows.enumerated() {
             var fields = [String](repeating: "", count: indices.count)
@@ -94,7 +94,7 @@ struct WideTable {
                 fields[Int(cell.column)] = String(decoding: texts[textStart..<Int(cell.textEnd)], as: UTF8.self)
                 textStart = Int(cell.textEnd)
             }
-            try body(Milliseconds(row.second * 1000), fields)
+            try body(UnixTime(row.second * 1000), fields)
         }
     }
 }

@@ -56,8 +56,8 @@ struct ChildProgram {
     /// Ends them by SIGTERM, and by SIGKILL after `grace`. Returns when none is left that this user may end.
     mutating func terminateAll(grace: Duration) {
         signalAll(SIGTERM)
-        let end = Alarm.now + grace
-        while Descendants.running.count(where: { kill($0, Alarm.now < end ? 0 : SIGKILL) == 0 }) > 0 {
+        let end = TickTimer.now + grace
+        while Descendants.running.count(where: { kill($0, TickTimer.now < end ? 0 : SIGKILL) == 0 }) > 0 {
             usleep(10_000)
             reap()
         }

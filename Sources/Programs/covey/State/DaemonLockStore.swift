@@ -32,7 +32,7 @@ struct DaemonLockStore: LockStore {
 
     private func send(_ request: StateRequest, until deadline: Duration?) throws -> (StateResult, Duration) {
         var client = client
-        if let deadline { client.daemon.timeout = max(deadline - Alarm.now, .milliseconds(1)) }
+        if let deadline { client.daemon.timeout = max(deadline - TickTimer.now, .milliseconds(1)) }
         let answer = try client.send(request).json
         if let code = answer["code"]?.string, code != "absent" {
             return (.failure(StateError(StateError.Code(rawValue: code) ?? .unknown, answer.text("error"))), .zero)

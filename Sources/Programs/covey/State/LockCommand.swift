@@ -48,7 +48,7 @@ struct LockCommand: AsyncParsableCommand {
             guard let time = Duration(text: text) else {
                 throw Failure(.usage, "--timeout must be a duration such as 0s or 5min, not \(text)")
             }
-            return Alarm.now + time
+            return TickTimer.now + time
         }
         let daemon = options.client.daemon
         let gateway = try daemon.document("/v1/status")["gateway"]?.string ?? ""

@@ -4,7 +4,7 @@ import Model
 /// The tables of `devices`, `uploads`, `peers` and `latest`.
 enum ListText {
     /// The column `PROCESSED BY` appears only if another gateway processes messages of a device.
-    static func devices(_ devices: [JSONValue], now: Milliseconds) -> Table {
+    static func devices(_ devices: [JSONValue], now: UnixTime) -> Table {
         let hasOwners = devices.contains { $0["taken_by"]?.string != nil }
         var table = Table(
             [
@@ -68,7 +68,7 @@ enum ListText {
     private static func refusals(_ upload: JSONValue, _ table: inout Table) {
         for group in upload["refusals"]?.elements ?? [] {
             let series = group["device"]?.string.map { "\($0)/\(plain(group["metric"]))" } ?? "several series"
-            let times = ["first_t", "last_t"].map { LocalTime(Milliseconds(group[$0]?.integer ?? 0)).full }
+            let times = ["first_t", "last_t"].map { LocalTime(UnixTime(group[$0]?.integer ?? 0)).full }
             table.note("refused: \(plain(group["count"])) of \(series), \(times[0]) to \(times[1])")
             table.note(group["reason"]?.string, .dim)
         }
@@ -120,7 +120,7 @@ enum ListText {
     }
 
     /// The column `QUALITY` appears only if a quality is not good, `GATEWAY` only if there are several gateways.
-    static func latest(_ readings: [JSONValue], now: Milliseconds) -> Table {
+    static func latest(_ readings: [JSONValue], now: UnixTime) -> Table {
         let rows = readings.compactMap { json in ReadingRow(json).map { ($0, json["history"]?.elements ?? []) } }
         let isAllGood = rows.allSatisfy { $0.0.quality == "good" }
         let hasOneGateway = Set(rows.map(\.0.node)).count <= 1
@@ -155,7 +155,7 @@ enum ListText {
         seconds?.double.flatMap { abs($0) < 1e9 ? Duration.seconds($0).text : nil } ?? "–"
     }
 
-    private static func time(_ value: JSONValue?, _ now: Milliseconds) -> String {
-        value?.integer.map { LocalTime.ago(Milliseconds($0), now: now) } ?? "–"
+    private static func time(_ value: JSONValue?, _ now: UnixTime) -> String {
+        value?.integer.map { LocalTime.ago(UnixTime($0), now: now) } ?? "–"
     }
 }

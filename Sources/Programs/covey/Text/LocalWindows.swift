@@ -21,8 +21,8 @@ struct LocalWindows {
     private var descriptions: [WindowSeries: SeriesDescription] = [:]
     private var names: [SeriesIdentity: WindowSeries] = [:]
     private var waiting = 0
-    private var newest = Milliseconds(.min)
-    private var used = Milliseconds(.min)
+    private var newest = UnixTime(.min)
+    private var used = UnixTime(.min)
 
     init(_ query: WindowQuery) {
         choice = query.choice
@@ -56,7 +56,7 @@ struct LocalWindows {
     }
 
     /// - Parameter time: `nil` after the last reading.
-    mutating func flush(until time: Milliseconds?, _ line: (ArraySlice<UInt8>) throws -> Void) throws {
+    mutating func flush(until time: UnixTime?, _ line: (ArraySlice<UInt8>) throws -> Void) throws {
         for (series, points) in exchange(&points, with: [:]) {
             if let description = descriptions[series] {
                 engine.add(points.sorted { $0.time < $1.time }, of: description)

@@ -21,7 +21,7 @@ protocol ReadingConsumer {
     /// Readings received so far.
     var count: Int { get }
     /// Time of one of the last readings, for the progress line.
-    var reached: Milliseconds? { get }
+    var reached: UnixTime? { get }
     var notes: StreamNotes { get }
 
     mutating func begin() throws
@@ -71,7 +71,7 @@ struct ReadingPrinter: ReadingConsumer {
     private var isMeasured = false
     private var hasBegun = false
     private(set) var count = 0
-    private(set) var reached: Milliseconds?
+    private(set) var reached: UnixTime?
     private(set) var notes = StreamNotes()
 
     /// Rows that set the column widths: enough to have seen the names, few enough to start at once.
@@ -81,7 +81,7 @@ struct ReadingPrinter: ReadingConsumer {
 
     init(
         _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter? = nil, terminal: Terminal,
-        now: Milliseconds = .now
+        now: UnixTime = .now
     ) {
         self.sheet = sheet
         self.format = format

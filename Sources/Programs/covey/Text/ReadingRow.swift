@@ -6,7 +6,7 @@ struct ReadingRow {
     let device: String
     let metric: String
     let unit: String?
-    let time: Milliseconds
+    let time: UnixTime
     let value: JSONValue
     let quality: String
     let gateway: String
@@ -23,7 +23,7 @@ struct ReadingRow {
         else { return nil }
         self.device = device
         self.metric = metric
-        self.time = Milliseconds(time)
+        self.time = UnixTime(time)
         self.value = value
         unit = json["unit"]?.string
         quality = json["quality"]?.string ?? ""

@@ -13,7 +13,7 @@ struct ReadingTable {
     }
 
     private let terminal: Terminal
-    private let now: Milliseconds
+    private let now: UnixTime
     /// `false` if the first readings are from several gateways. The table then has the column `GATEWAY`.
     private var hasOneGateway = true
     private var table = ReadingTable.table(ofOneGateway: true)
@@ -21,7 +21,7 @@ struct ReadingTable {
     private var layout: Table.Layout?
 
     /// Readings of the same day as `now` show only their time of day.
-    init(_ terminal: Terminal, now: Milliseconds) {
+    init(_ terminal: Terminal, now: UnixTime) {
         self.terminal = terminal
         self.now = now
     }

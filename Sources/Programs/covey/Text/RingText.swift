@@ -5,12 +5,12 @@ import Model
 struct RingText {
     private let info: JSONValue
     private let terminal: Terminal
-    private let now: Milliseconds
+    private let now: UnixTime
 
     /// Limit for the gaps that are listed per log. `--json` has all.
     private static let gapsShown = 4
 
-    static func lines(_ info: JSONValue, _ terminal: Terminal, now: Milliseconds) -> [String] {
+    static func lines(_ info: JSONValue, _ terminal: Terminal, now: UnixTime) -> [String] {
         let text = RingText(info: info, terminal: terminal, now: now)
         let logs = info["logs"]?.elements ?? []
         var lines = text.heading() + [""] + text.segments().lines(terminal)
@@ -79,7 +79,7 @@ struct RingText {
     }
 
     private func time(_ value: JSONValue?) -> String {
-        value?.integer.map { LocalTime.ago(Milliseconds($0), now: now) } ?? "–"
+        value?.integer.map { LocalTime.ago(UnixTime($0), now: now) } ?? "–"
     }
 
     private func plain(_ value: JSONValue?) -> String { value?.plain ?? "–" }

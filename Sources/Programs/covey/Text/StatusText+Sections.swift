@@ -18,7 +18,7 @@ extension StatusText {
         fact("Brokers", states("brokers"))
         if let cluster = status["covey"], !cluster.members.isEmpty { fact("Cluster", summary(of: cluster)) }
         let ring = status["ring"]
-        let oldest = ring?["oldest_t"]?.integer.map { ", the oldest from " + LocalTime.ago(Milliseconds($0), now: now) }
+        let oldest = ring?["oldest_t"]?.integer.map { ", the oldest from " + LocalTime.ago(UnixTime($0), now: now) }
         let life = ring?["wear"]?["card_years"]?.double.map { "; the card lasts " + Self.span(years: $0) }
         fact("History", "\(plain(ring?["readings"])) readings\(oldest ?? "")\(life ?? "")")
         let advice = status["configuration"]?["advice"]?.elements.count ?? 0
@@ -151,7 +151,7 @@ extension StatusText {
     mutating func ring() {
         let ring = status["ring"]
         section("Ring")
-        let oldest = ring?["oldest_t"]?.integer.map { LocalTime.ago(Milliseconds($0), now: now) } ?? "–"
+        let oldest = ring?["oldest_t"]?.integer.map { LocalTime.ago(UnixTime($0), now: now) } ?? "–"
         var parts = [
             "\(plain(ring?["segments"])) segments, \(plain(ring?["free"])) free",
             "\(plain(ring?["readings"])) readings",

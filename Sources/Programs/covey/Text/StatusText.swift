@@ -7,13 +7,13 @@ import Model
 struct StatusText {
     let status: JSONValue
     let terminal: Terminal
-    let now: Milliseconds
+    let now: UnixTime
     private(set) var lines: [String] = []
 
     /// Limit for the reasons, and for the warnings, that are listed. The others are counted.
     private static let reasonsShown = 8
 
-    static func lines(_ status: JSONValue, _ terminal: Terminal, now: Milliseconds, isBrief: Bool = false) -> [String] {
+    static func lines(_ status: JSONValue, _ terminal: Terminal, now: UnixTime, isBrief: Bool = false) -> [String] {
         var text = StatusText(status: status, terminal: terminal, now: now)
         text.heading()
         for step in text.nextSteps { text.remark("next", step) }
@@ -32,7 +32,7 @@ struct StatusText {
         return text.lines
     }
 
-    private init(status: JSONValue, terminal: Terminal, now: Milliseconds) {
+    private init(status: JSONValue, terminal: Terminal, now: UnixTime) {
         self.status = status
         self.terminal = terminal
         self.now = now

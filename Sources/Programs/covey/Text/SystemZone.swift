@@ -13,7 +13,7 @@ struct SystemZone: WindowZone {
         return name.flatMap { ZoneFiles.named($0) == nil ? nil : $0 }
     }
 
-    func offset(at time: Int64) -> Int { LocalTime(Milliseconds(time &* 1000)).zone.offset(at: 0) }
+    func offset(at time: Int64) -> Int { LocalTime(UnixTime(time &* 1000)).zone.offset(at: 0) }
 
     /// `mktime` may give either occurrence of a repeated time. This gives the first.
     func unixTime(local: Int64) -> Int64 {

@@ -3,7 +3,7 @@ import Statistics
 
 /// The aggregates of one series in one window.
 struct WindowLine {
-    let window: Range<Milliseconds>
+    let window: Range<UnixTime>
     let series: WindowSeries
     let values: [(aggregate: Aggregate, value: JSONValue?)]
     /// The line as the gateway has written it.
@@ -50,7 +50,7 @@ extension WindowLine {
         let aggregates = aggregates ?? Aggregate.allCases.filter { json[$0.rawValue] != nil }
         guard let start = json["t"]?.integer, let end = json["end_t"]?.integer, start <= end else { return nil }
         self.init(
-            window: Milliseconds(start)..<Milliseconds(end), series: WindowSeries(json),
+            window: UnixTime(start)..<UnixTime(end), series: WindowSeries(json),
             values: aggregates.map { ($0, json[$0.rawValue].flatMap { $0 == .null ? nil : $0 }) }, json: Array(line))
     }
 }

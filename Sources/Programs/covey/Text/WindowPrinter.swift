@@ -14,12 +14,12 @@ struct WindowPrinter: ReadingConsumer {
     private var hasBegun = false
     private var rows = 0
     private(set) var count = 0
-    private(set) var reached: Milliseconds?
+    private(set) var reached: UnixTime?
     private(set) var notes = StreamNotes()
 
     init(
         _ query: WindowQuery, _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter?, terminal: Terminal,
-        now: Milliseconds
+        now: UnixTime
     ) {
         aggregates = if case .listed(let list) = query.choice { list } else { nil }
         self.sheet = sheet

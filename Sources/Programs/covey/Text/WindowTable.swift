@@ -8,7 +8,7 @@ struct WindowTable {
     /// `true` if each series has the aggregates that fit it.
     private let isAutomatic: Bool
     private let terminal: Terminal
-    private let now: Milliseconds
+    private let now: UnixTime
     private var hasOneGateway = true
     private var table: Table
     private var natural: Table.NaturalWidths
@@ -22,7 +22,7 @@ struct WindowTable {
     ]
 
     /// - Parameter aggregates: `nil` for those that fit each series.
-    init(_ aggregates: [Aggregate]?, _ terminal: Terminal, now: Milliseconds) {
+    init(_ aggregates: [Aggregate]?, _ terminal: Terminal, now: UnixTime) {
         self.aggregates = aggregates ?? []
         isAutomatic = aggregates == nil
         self.terminal = terminal

@@ -148,11 +148,11 @@ struct WebCommand: ParsableCommand {
         }
         let holds = list("/v1/relays", "relays").compactMap { relay in
             relay["override_until_t"]?.integer.map {
-                "the override of \(relay.text("device")), until \(Milliseconds($0).iso8601)"
+                "the override of \(relay.text("device")), until \(UnixTime($0).iso8601)"
             }
         }
         let silences = list("/v1/alarms", "silences").map {
-            "the silence of \($0.text("pattern")), until \(Milliseconds($0["until_t"]?.integer ?? 0).iso8601)"
+            "the silence of \($0.text("pattern")), until \(UnixTime($0["until_t"]?.integer ?? 0).iso8601)"
         }
         return (holds + silences + list("/v1/rules", "adjustments").map { $0.text("text") }).map { printable($0) }
     }

@@ -31,7 +31,7 @@ struct IndexFile: Hashable, Sendable {
 
     let log: LogID
     let offsets: Range<Offset>
-    let times: ClosedRange<Milliseconds>
+    let times: ClosedRange<UnixTime>
     let clocks: [ClockUse]
     let seriesCount: Int
     let directory: Extent

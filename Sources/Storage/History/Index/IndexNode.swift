@@ -39,7 +39,7 @@ struct IndexNode: Sendable {
     let height: UInt8
     let count: Int
     let offsets: Range<Offset>
-    let times: ClosedRange<Milliseconds>
+    let times: ClosedRange<UnixTime>
     /// `nil` if a point is a text or has the quality `bad`, or if their sum is not finite.
     let summary: NumberSummary?
     var content: Extent
@@ -47,7 +47,7 @@ struct IndexNode: Sendable {
     /// - Parameter points: At least one, ascending by offset.
     init(_ points: ArraySlice<SeriesPoint>, content: Extent) {
         var summary = NumberSummary()
-        var (earliest, latest) = (Milliseconds(.max), Milliseconds(.min))
+        var (earliest, latest) = (UnixTime(.max), UnixTime(.min))
         for point in points {
             earliest = min(earliest, point.time)
             latest = max(latest, point.time)
@@ -112,7 +112,7 @@ extension [UInt8] {
         append(varint: offsets.length)
     }
 
-    mutating func append(times: ClosedRange<Milliseconds>) {
+    mutating func append(times: ClosedRange<UnixTime>) {
         append(signed: times.lowerBound.rawValue)
         append(varint: UInt64(bitPattern: times.upperBound.rawValue &- times.lowerBound.rawValue))
     }
@@ -124,10 +124,10 @@ extension ByteReader {
         return first..<first.advanced(by: try count(limit: 1 << 40, "offsets"))
     }
 
-    mutating func times() throws(FormatError) -> ClosedRange<Milliseconds> {
+    mutating func times() throws(FormatError) -> ClosedRange<UnixTime> {
         let earliest = try signed()
         let latest = earliest &+ Int64(bitPattern: try varint())
         guard earliest <= latest else { throw .invalid("times") }
-        return Milliseconds(earliest)...Milliseconds(latest)
+        return UnixTime(earliest)...UnixTime(latest)
     }
 }

@@ -39,7 +39,7 @@ package struct PointTable: Sendable {
 
     let selection: SeriesSelection
     /// The times that it has.
-    package private(set) var times: Range<Milliseconds>
+    package private(set) var times: Range<UnixTime>
     package private(set) var sources: [Source] = []
     package private(set) var count = 0
     private let demand: Demand
@@ -49,7 +49,7 @@ package struct PointTable: Sendable {
     private var places: [Key: Int] = [:]
 
     /// - Parameter limit: It keeps its first millisecond, however many readings that has.
-    package init(of selection: SeriesSelection, times: Range<Milliseconds>, demand: Demand, limit: Int) {
+    package init(of selection: SeriesSelection, times: Range<UnixTime>, demand: Demand, limit: Int) {
         self.selection = selection
         self.times = times
         self.demand = demand
@@ -58,11 +58,11 @@ package struct PointTable: Sendable {
     }
 
     /// - Parameter times: `nil` if they are uncertain.
-    func mayWant(_ log: LogID, _ offsets: Range<Offset>, _ times: ClosedRange<Milliseconds>?) -> Bool {
+    func mayWant(_ log: LogID, _ offsets: Range<Offset>, _ times: ClosedRange<UnixTime>?) -> Bool {
         demand.known[log]?.contains(offsets) != true || times.map(demand.times.overlaps) ?? true
     }
 
-    func wants(_ offsets: Range<Offset>, _ times: ClosedRange<Milliseconds>, of source: Int) -> Bool {
+    func wants(_ offsets: Range<Offset>, _ times: ClosedRange<UnixTime>, of source: Int) -> Bool {
         times.overlaps(self.times)
             && (sources[source].times.overlaps(times) || !sources[source].known.contains(offsets))
     }
@@ -94,11 +94,11 @@ package struct PointTable: Sendable {
         let all = sources.flatMap { $0.points.map(\.time.rawValue) }.sorted()
         let end = max(all[all.count * 2 / 3], all[0] + 1)
         let hour = end.flooredDivision(by: Self.hour) * Self.hour
-        shorten(to: Milliseconds(hour > times.lowerBound.rawValue ? hour : end))
+        shorten(to: UnixTime(hour > times.lowerBound.rawValue ? hour : end))
         threshold = max(limit, count * 3 / 2)
     }
 
-    private mutating func shorten(to end: Milliseconds) {
+    private mutating func shorten(to end: UnixTime) {
         times = times.lowerBound..<min(end, times.upperBound)
         for index in sources.indices { sources[index].points.removeAll { $0.time >= end } }
         count = sources.reduce(0) { $0 + $1.points.count }

@@ -3,9 +3,9 @@ package import Model
 /// A set of times.
 package struct TimeRanges: Sendable {
     /// Ascending, and none touches the next.
-    private var ranges: [Range<Milliseconds>] = []
+    private var ranges: [Range<UnixTime>] = []
 
-    package init(_ unsorted: [Range<Milliseconds>] = []) {
+    package init(_ unsorted: [Range<UnixTime>] = []) {
         for range in unsorted.sorted(by: { $0.lowerBound < $1.lowerBound }) where !range.isEmpty {
             if let last = ranges.last, range.lowerBound <= last.upperBound {
                 ranges[ranges.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
@@ -15,7 +15,7 @@ package struct TimeRanges: Sendable {
         }
     }
 
-    package func overlaps(_ times: ClosedRange<Milliseconds>) -> Bool {
+    package func overlaps(_ times: ClosedRange<UnixTime>) -> Bool {
         var (low, high) = (0, ranges.count)
         while low < high {
             let middle = (low + high) / 2
@@ -24,5 +24,5 @@ package struct TimeRanges: Sendable {
         return low < ranges.count && ranges[low].lowerBound <= times.upperBound
     }
 
-    package func contains(_ time: Milliseconds) -> Bool { overlaps(time...time) }
+    package func contains(_ time: UnixTime) -> Bool { overlaps(time...time) }
 }

@@ -121,7 +121,7 @@ struct ColdColumns {
     /// index, uptime, value, quality and device time.
     func forEach(
         at places: Range<Int>, isWanted: (Int) -> Bool,
-        _ body: (Int, Int, Int64, Value, Quality, Milliseconds?) throws(FormatError) -> Void
+        _ body: (Int, Int, Int64, Value, Quality, UnixTime?) throws(FormatError) -> Void
     ) throws(FormatError) {
         let wanted = tracks.map { isWanted($0.series) }
         // The number of readings per message for groups that can be skipped: no series is wanted, and all are in every
@@ -160,7 +160,7 @@ struct ColdColumns {
                 }
                 try body(
                     place, tracks[track].series, messages.times[head], column.values[cursor], quality,
-                    column.deviceTimes?.times[cursor].map { Milliseconds($0) })
+                    column.deviceTimes?.times[cursor].map { UnixTime($0) })
             }
         }
     }

@@ -3,12 +3,12 @@ package import Model
 /// A reading whose series and log are known from its surroundings, as queries report it.
 package struct SeriesPoint: Hashable, Sendable {
     package let offset: Offset
-    package let time: Milliseconds
+    package let time: UnixTime
     package let value: Value
     package let quality: Quality
-    package let deviceTime: Milliseconds?
+    package let deviceTime: UnixTime?
 
-    package init(offset: Offset, time: Milliseconds, value: Value, quality: Quality, deviceTime: Milliseconds?) {
+    package init(offset: Offset, time: UnixTime, value: Value, quality: Quality, deviceTime: UnixTime?) {
         self.offset = offset
         self.time = time
         self.value = value
@@ -64,9 +64,9 @@ package enum PointList {
             timeForm, uptimes: timeForm == 0 ? [] : times.map { $0 &* 1000 }, first: nil, from: &reader)
         return offsets.indices.map { index in
             SeriesPoint(
-                offset: Offset(UInt64(bitPattern: offsets[index])), time: Milliseconds(times[index]),
+                offset: Offset(UInt64(bitPattern: offsets[index])), time: UnixTime(times[index]),
                 value: values[index], quality: qualities?[index] ?? .good,
-                deviceTime: deviceTimes?.times[index].map(Milliseconds.init))
+                deviceTime: deviceTimes?.times[index].map(UnixTime.init))
         }
     }
 }

@@ -10,7 +10,7 @@ package struct BrokerStamp: Hashable, Sendable {
     /// Counts the messages of the epoch from 1.
     package let number: UInt64
     /// By the broker's clock, plus ``lead``.
-    package let time: Milliseconds
+    package let time: UnixTime
     /// Milliseconds that were added to the time, so that it differs from that of the topic's previous message.
     package let lead: Int64
     /// The broker's, in milliseconds.
@@ -23,7 +23,7 @@ package struct BrokerStamp: Hashable, Sendable {
     static let timeLimit: UInt64 = 1 << 43
 
     package init(
-        run: UInt64, birth: UInt64, number: UInt64, time: Milliseconds, lead: Int64 = 0, uptime: Int64, boot: UInt32
+        run: UInt64, birth: UInt64, number: UInt64, time: UnixTime, lead: Int64 = 0, uptime: Int64, boot: UInt32
     ) {
         self.run = run
         self.birth = birth
@@ -58,7 +58,7 @@ package struct ClaimedStamp: Sendable {
             let check = fields.hexadecimal()
         else { return nil }
         stamp = BrokerStamp(
-            run: run, birth: birth, number: number, time: Milliseconds(time), lead: lead, uptime: uptime, boot: boot)
+            run: run, birth: birth, number: number, time: UnixTime(time), lead: lead, uptime: uptime, boot: boot)
         self.check = check
         digest = covey_message_digest(topic, payload.baseAddress, payload.count)
     }
@@ -78,7 +78,7 @@ package struct StampNotice: Sendable {
     package static let topic = "$SYS/covey/stamps"
 
     let key: (low: UInt64, high: UInt64)
-    package let time: Milliseconds
+    package let time: UnixTime
     package let uptime: Int64
     package let boot: UInt32
 
@@ -88,7 +88,7 @@ package struct StampNotice: Sendable {
             let uptime = fields.milliseconds(), let boot = fields.boot()
         else { return nil }
         key = (low, high)
-        self.time = Milliseconds(time)
+        self.time = UnixTime(time)
         self.uptime = uptime
         self.boot = boot
     }

@@ -59,7 +59,7 @@ package struct StampSet: Hashable, Sendable {
         for mark in marks { insert(mark) }
     }
 
-    package static func hour(of time: Milliseconds) -> UInt32 {
+    package static func hour(of time: UnixTime) -> UInt32 {
         min(UInt32(clamping: time.rawValue / 3_600_000), lastHour)
     }
 

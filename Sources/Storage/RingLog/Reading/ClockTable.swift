@@ -3,11 +3,11 @@ package import Model
 
 /// A time in the form that readers and sinks get.
 package struct RenderedTime: Hashable, Sendable {
-    package let time: Milliseconds
+    package let time: UnixTime
     /// `true` if the clock was correct at that time, or an anchor has corrected it since.
     package let isTrusted: Bool
 
-    package init(time: Milliseconds, isTrusted: Bool) {
+    package init(time: UnixTime, isTrusted: Bool) {
         self.time = time
         self.isTrusted = isTrusted
     }

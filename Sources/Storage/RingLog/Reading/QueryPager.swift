@@ -13,12 +13,12 @@ package struct QueryPager: Sendable {
     private static let pageReadings = 4096
 
     /// Start time of the next page; `nil` for the oldest reading held.
-    package private(set) var from: Milliseconds?
+    package private(set) var from: UnixTime?
     /// `true` after the last page.
     package private(set) var isDone = false
     private var returned: Set<Place> = []
 
-    package init(from: Milliseconds?) {
+    package init(from: UnixTime?) {
         self.from = from
     }
 

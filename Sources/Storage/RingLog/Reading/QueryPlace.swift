@@ -2,23 +2,23 @@ package import Model
 
 /// Position of a reading in a query's order: by time, then log, then offset.
 package struct QueryPlace: Hashable, Comparable, Sendable {
-    package let time: Milliseconds
+    package let time: UnixTime
     package let log: LogID
     package let offset: Offset
 
-    package init(time: Milliseconds, log: LogID, offset: Offset) {
+    package init(time: UnixTime, log: LogID, offset: Offset) {
         self.time = time
         self.log = log
         self.offset = offset
     }
 
     /// The last position before all readings of `time`, in the direction of the query.
-    package init(before time: Milliseconds, newestFirst: Bool) {
+    package init(before time: UnixTime, newestFirst: Bool) {
         let edge = newestFirst ? UInt64.min : UInt64.max
         let next =
             newestFirst ? time.rawValue.addingReportingOverflow(1) : time.rawValue.subtractingReportingOverflow(1)
         self.init(
-            time: next.overflow ? time : Milliseconds(next.partialValue), log: LogID(edge), offset: Offset(edge))
+            time: next.overflow ? time : UnixTime(next.partialValue), log: LogID(edge), offset: Offset(edge))
     }
 
     package static func < (left: QueryPlace, right: QueryPlace) -> Bool {
@@ -31,12 +31,12 @@ package struct QueryPlace: Hashable, Comparable, Sendable {
     }
 
     /// The first time that readings behind this position can have.
-    func nextTime(newestFirst: Bool) -> Milliseconds {
+    func nextTime(newestFirst: Bool) -> UnixTime {
         let edge = newestFirst ? UInt64.min : UInt64.max
         guard log.rawValue == edge, offset.rawValue == edge else { return time }
         let next =
             newestFirst ? time.rawValue.subtractingReportingOverflow(1) : time.rawValue.addingReportingOverflow(1)
-        return next.overflow ? time : Milliseconds(next.partialValue)
+        return next.overflow ? time : UnixTime(next.partialValue)
     }
 }
 

@@ -12,10 +12,10 @@ extension QueryPlan {
     }
 
     /// The times that readings of the result may have.
-    package var times: Range<Milliseconds> {
-        let start = from ?? Milliseconds(.min)
-        let behind = newestFirst ? after.map { Milliseconds(min($0.time.rawValue, .max - 1) + 1) } : nil
-        return start..<max(start, min(to ?? Milliseconds(.max), behind ?? Milliseconds(.max)))
+    package var times: Range<UnixTime> {
+        let start = from ?? UnixTime(.min)
+        let behind = newestFirst ? after.map { UnixTime(min($0.time.rawValue, .max - 1) + 1) } : nil
+        return start..<max(start, min(to ?? UnixTime(.max), behind ?? UnixTime(.max)))
     }
 
     package mutating func exclude(_ ranges: [LogID: OffsetRanges]) {
@@ -30,7 +30,7 @@ extension QueryPlan {
     }
 
     /// Keeps the blocks for which `isWanted` returns `true`. It gets their times if those are certain.
-    package mutating func keep(where isWanted: (LogID, Range<Offset>, ClosedRange<Milliseconds>?) -> Bool) {
+    package mutating func keep(where isWanted: (LogID, Range<Offset>, ClosedRange<UnixTime>?) -> Bool) {
         candidates.removeAll {
             !isWanted($0.log, $0.range, $0.isTrusted ? $0.earliest...max($0.earliest, $0.latest) : nil)
         }
@@ -38,7 +38,7 @@ extension QueryPlan {
 
     /// Removes the blocks whose readings are all at `end` or later. Then removes the first blocks, which hold about so many
     /// readings, and returns a plan for them.
-    package mutating func removeFirst(readings: Int, before end: Milliseconds) -> QueryPlan {
+    package mutating func removeFirst(readings: Int, before end: UnixTime) -> QueryPlan {
         candidates.removeAll { $0.isTrusted && $0.earliest >= end }
         var room = readings
         var part = self

@@ -9,8 +9,8 @@ package struct QueryPlan: Sendable {
         let place: BlockPlace
         let first: UInt64
         let end: UInt64
-        let earliest: Milliseconds
-        let latest: Milliseconds
+        let earliest: UnixTime
+        let latest: UnixTime
         /// `earliest` and `latest` bound the reported times only if this is `true`.
         let isTrusted: Bool
     }
@@ -20,13 +20,13 @@ package struct QueryPlan: Sendable {
     let tables: [Int: SeriesTable]
     package let clocks: ClockTable
     var candidates: [Candidate]
-    let from: Milliseconds?
-    let to: Milliseconds?
+    let from: UnixTime?
+    let to: UnixTime?
     package let newestFirst: Bool
     package let limit: Int
     var after: QueryPlace?
     /// From this time on, in the direction of the query, the plan lacks some blocks.
-    var completeUntil: Milliseconds?
+    var completeUntil: UnixTime?
 
     /// Maximum number of blocks that the plan reads.
     package var blocks: Int { candidates.count }
@@ -116,11 +116,11 @@ package struct QueryPlan: Sendable {
 /// A reading with the time to report for it.
 package struct TimedReading: Hashable, Sendable {
     package let stored: StoredReading
-    package let time: Milliseconds
+    package let time: UnixTime
     /// `true` if the clock was correct at that time, or an anchor has corrected it since.
     package let isTrusted: Bool
 
-    package init(stored: StoredReading, time: Milliseconds, isTrusted: Bool) {
+    package init(stored: StoredReading, time: UnixTime, isTrusted: Bool) {
         self.stored = stored
         self.time = time
         self.isTrusted = isTrusted

@@ -5,7 +5,7 @@ extension RingLog {
     /// A query for readings from `from` up to, but not including, `to`, in all logs that this ring created, and with
     /// `copies` in all others too. At most `limit` readings: the newest with `newestFirst`, else the oldest.
     package func queryPlan(
-        from: Milliseconds?, to: Milliseconds?, newestFirst: Bool, limit: Int, copies: Bool = false
+        from: UnixTime?, to: UnixTime?, newestFirst: Bool, limit: Int, copies: Bool = false
     ) -> QueryPlan {
         queryPlan(from: from, to: to, newestFirst: newestFirst, limit: limit) { log in
             copies || indexes[log]?.origin == .own ? .all : .nothing
@@ -18,7 +18,7 @@ extension RingLog {
     ///   before the first block that is left out. Blocks with uncertain times, and those that reach back to the start,
     ///   are always included.
     package func queryPlan(
-        from: Milliseconds?, to: Milliseconds?, newestFirst: Bool, limit: Int, after: QueryPlace? = nil,
+        from: UnixTime?, to: UnixTime?, newestFirst: Bool, limit: Int, after: QueryPlace? = nil,
         blocks: Int = .max, scope: (LogID) -> LogScope
     ) -> QueryPlan {
         let bound = after?.nextTime(newestFirst: newestFirst)
@@ -29,7 +29,7 @@ extension RingLog {
             let part = scope(log)
             if case .nothing = part { continue }
             for entry in indexes[log]?.entries ?? [] {
-                let (earliest, latest) = (Milliseconds(entry.earliest), Milliseconds(entry.latest))
+                let (earliest, latest) = (UnixTime(entry.earliest), UnixTime(entry.latest))
                 if entry.isTrusted {
                     if let from, latest < from { continue }
                     if let to, earliest >= to { continue }
@@ -60,20 +60,20 @@ extension RingLog {
 private struct CandidateList {
     private(set) var all: [QueryPlan.Candidate] = []
     /// Start of the part that was left out.
-    private(set) var horizon: Milliseconds?
+    private(set) var horizon: UnixTime?
     private let newestFirst: Bool
     /// Start of the answer.
-    private let start: Milliseconds?
+    private let start: UnixTime?
     private let most: Int
 
-    init(newestFirst: Bool, start: Milliseconds?, most: Int) {
+    init(newestFirst: Bool, start: UnixTime?, most: Int) {
         self.newestFirst = newestFirst
         self.start = start
         self.most = most
     }
 
     /// `true` if the block is not completely behind the horizon.
-    func includes(_ earliest: Milliseconds, _ latest: Milliseconds, isTrusted: Bool) -> Bool {
+    func includes(_ earliest: UnixTime, _ latest: UnixTime, isTrusted: Bool) -> Bool {
         guard isTrusted, let horizon else { return true }
         return newestFirst ? latest > horizon : earliest < horizon
     }

@@ -8,7 +8,7 @@ extension RingLog {
     ///
     /// Only whole blocks are evicted, when even their newest reading is old enough, and when their segment is merged or
     /// no commit needs it.
-    package mutating func expire(before limit: Milliseconds) -> [RingEvent] {
+    package mutating func expire(before limit: UnixTime) -> [RingEvent] {
         let candidates = Set(evictable.map { UInt16($0) })
         for log in logOrder {
             guard let index = indexes[log] else { continue }
@@ -29,7 +29,7 @@ extension RingLog {
 
     /// Ranges of offsets, ascending; adjacent ones are joined.
     private func expired(
-        in index: LogIndex, before limit: Milliseconds, _ candidates: Set<UInt16>
+        in index: LogIndex, before limit: UnixTime, _ candidates: Set<UInt16>
     ) -> [Range<UInt64>] {
         var ranges: [Range<UInt64>] = []
         for entry in index.entries {

@@ -54,9 +54,9 @@ package struct HourStore: Sendable {
     package var bytes: Int { directory.values.reduce(0) { $0 + $1.values.reduce(0) { $0 + $1.bytes } } }
     package var hasUnsaved: Bool { unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty }
     /// The earliest reading that a power cut would take out of the rows.
-    package var oldestUnsaved: Milliseconds? { unsaved.values.flatMap(\.values).map { Milliseconds($0.start) }.min() }
+    package var oldestUnsaved: UnixTime? { unsaved.values.flatMap(\.values).map { UnixTime($0.start) }.min() }
     /// The start of the oldest period with rows.
-    package var oldest: Milliseconds? { periods.first.map { Hour.times(HourChunk.hours(of: $0)).lowerBound } }
+    package var oldest: UnixTime? { periods.first.map { Hour.times(HourChunk.hours(of: $0)).lowerBound } }
 
     /// Ascending.
     var periods: [Int64] { Set(series.flatMap(periods)).sorted() }
@@ -99,11 +99,11 @@ package struct HourStore: Sendable {
     }
 
     /// The series of a device, each with the time of its last reading.
-    package func lastTimes(of device: DeviceID) async throws -> [(series: Series, time: Milliseconds)] {
-        var times: [(series: Series, time: Milliseconds)] = []
+    package func lastTimes(of device: DeviceID) async throws -> [(series: Series, time: UnixTime)] {
+        var times: [(series: Series, time: UnixTime)] = []
         for stored in series where stored.series.device == device {
             guard let hour = lastHour(of: stored) else { continue }
-            times += try await rows(of: stored, in: hour..<hour + 1).map { (stored.series, Milliseconds($0.end)) }
+            times += try await rows(of: stored, in: hour..<hour + 1).map { (stored.series, UnixTime($0.end)) }
         }
         return times
     }
@@ -221,7 +221,7 @@ package struct HourStore: Sendable {
     /// ``save(held:)``.
     ///
     /// - Parameter now: `nil` if the clock is not trusted.
-    package mutating func removeOldest(keeping age: Duration, now: Milliseconds?, byteLimit: Int)
+    package mutating func removeOldest(keeping age: Duration, now: UnixTime?, byteLimit: Int)
         async throws(KeyValueError) -> Bool
     {
         let periods = periods

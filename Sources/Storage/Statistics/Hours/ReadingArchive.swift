@@ -9,7 +9,7 @@ package protocol ReadingArchive: Sendable {
     var disk: any Disk { get }
     var index: HistoryIndex { get }
     /// - Parameter offsets: `nil` for all.
-    func plan(_ times: Range<Milliseconds>, offsets: [LogID: OffsetRanges]?) async -> QueryPlan
+    func plan(_ times: Range<UnixTime>, offsets: [LogID: OffsetRanges]?) async -> QueryPlan
     /// Gets the damage and the failure that the ring has shown.
     func report(_ faults: QueryResult) async
 }

@@ -32,7 +32,7 @@ package struct Summarizer: Sendable {
 
     /// Hours that one call computes again.
     private static let hoursAtOnce = 16_384
-    private static let allTimes = Milliseconds(-WindowQuery.farthest)..<Milliseconds(WindowQuery.farthest)
+    private static let allTimes = UnixTime(-WindowQuery.farthest)..<UnixTime(WindowQuery.farthest)
 
     package var hours: HourStore
     private let archive: any ReadingArchive
@@ -147,7 +147,7 @@ package struct Summarizer: Sendable {
     /// Computes the hours of some series again whose meaning has changed. Returns `false` if there are none.
     package mutating func refresh(_ meanings: Meanings) async throws -> Bool {
         var stale: [StoredSeries: [Int64: Summary]] = [:]
-        var wanted: [StoredSeries: [Range<Milliseconds>]] = [:]
+        var wanted: [StoredSeries: [Range<UnixTime>]] = [:]
         var room = Self.hoursAtOnce
         for series in hours.series + hours.recipes.keys where room > 0 && wanted[series] == nil {
             let recipe = meanings.recipe(series)
@@ -173,7 +173,7 @@ package struct Summarizer: Sendable {
 
     /// Also returns the number of readings in each hour that were left out as copies.
     private func recompute(
-        _ wanted: [StoredSeries: [Range<Milliseconds>]], from offsets: [LogID: OffsetRanges], _ meanings: Meanings
+        _ wanted: [StoredSeries: [Range<UnixTime>]], from offsets: [LogID: OffsetRanges], _ meanings: Meanings
     ) async throws -> (rows: Rows, copies: [StoredSeries: [Int64: Int]]) {
         let all = Array(wanted.values.joined())
         guard let start = all.map(\.lowerBound).min(), let end = all.map(\.upperBound).max() else { return ([:], [:]) }

@@ -55,9 +55,9 @@ enum Hour {
     @inline(__always)
     static func of(_ time: Int64) -> Int64 { time >= 0 ? time / length : time.flooredDivision(by: length) }
 
-    static func times(_ hours: Range<Int64>) -> Range<Milliseconds> {
-        Milliseconds(hours.lowerBound * length)..<Milliseconds(hours.upperBound * length)
+    static func times(_ hours: Range<Int64>) -> Range<UnixTime> {
+        UnixTime(hours.lowerBound * length)..<UnixTime(hours.upperBound * length)
     }
 
-    static func times(_ hour: Int64) -> Range<Milliseconds> { times(hour..<hour + 1) }
+    static func times(_ hour: Int64) -> Range<UnixTime> { times(hour..<hour + 1) }
 }

@@ -13,7 +13,7 @@ package struct Point: Sendable {
     /// `false` if the hourly statistics have it already.
     var isNew = true
 
-    package init(time: Milliseconds, value: Value, isBad: Bool, storer: NodeID) {
+    package init(time: UnixTime, value: Value, isBad: Bool, storer: NodeID) {
         self.time = time.rawValue
         self.value = value
         self.isBad = isBad

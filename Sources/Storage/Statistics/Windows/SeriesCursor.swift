@@ -90,7 +90,7 @@ struct SeriesCursor: Sendable {
     // MARK: Windows
 
     /// - Parameter part: The part of the window that is within the query's range.
-    mutating func open(_ window: Range<Milliseconds>, part: Range<Int64>) {
+    mutating func open(_ window: Range<UnixTime>, part: Range<Int64>) {
         position = part.lowerBound
         row = WindowRow(
             window: window, identity: description.identity, meaning: description.meaning,

@@ -19,7 +19,7 @@ package struct SeriesLens: Sendable {
     /// The gateways whose readings are wanted; `nil` for all.
     package var nodes: Set<NodeID>?
     /// The time of the oldest reading in the ring.
-    package var oldestReading: Milliseconds?
+    package var oldestReading: UnixTime?
     /// `true` if series of one name are one series, on whichever board they are.
     package var mergesBoards = false
     /// The unit of the newest reading, by series without a unit.

@@ -76,7 +76,7 @@ package struct TimeWindows: Sendable {
     }
 
     /// Steps of `length` milliseconds from `origin` on.
-    package init(length: Int64, origin: Milliseconds) {
+    package init(length: Int64, origin: UnixTime) {
         self.length = length
         self.origin = origin.rawValue
         months = 0
@@ -86,15 +86,15 @@ package struct TimeWindows: Sendable {
     package var areLocalDays: Bool { zone != nil }
 
     /// The window that contains `time`.
-    package func window(of time: Milliseconds) -> Range<Milliseconds> {
+    package func window(of time: UnixTime) -> Range<UnixTime> {
         guard let zone else {
             let start = Self.floor(time.rawValue &- origin, length) &* length &+ origin
-            return Milliseconds(start)..<Milliseconds(max(start, start &+ length))
+            return UnixTime(start)..<UnixTime(max(start, start &+ length))
         }
         let local = time.rawValue &+ Int64(zone.offset(at: Self.floor(time.rawValue, 1000))) &* 1000
         let number = number(containing: Self.floor(local, Self.day))
-        func start(_ number: Int64) -> Milliseconds {
-            Milliseconds(zone.unixTime(local: firstDay(of: number) &* 86_400) &* 1000)
+        func start(_ number: Int64) -> UnixTime {
+            UnixTime(zone.unixTime(local: firstDay(of: number) &* 86_400) &* 1000)
         }
         // Where clocks are set back across midnight, the repeated time belongs to the new day.
         let next = start(number &+ 1)
@@ -107,7 +107,7 @@ package struct TimeWindows: Sendable {
     /// Windows and days are counted from the epoch, and months from the year 0.
     private func number(containing day: Int64) -> Int64 {
         guard months > 0 else { return Self.floor(day &+ shift, days) }
-        let date = CivilTime(Milliseconds(day &* Self.day))
+        let date = CivilTime(UnixTime(day &* Self.day))
         return Self.floor(Int64(date.year * 12 + date.month - 1), months)
     }
 

@@ -19,7 +19,7 @@ package struct WindowEngine: Sendable {
     /// The start of the first window that is not closed.
     private var position: Int64
     /// The window that has begun, and needs the next page.
-    private var open: Range<Milliseconds>?
+    private var open: Range<UnixTime>?
     private var waiting: ArraySlice<(row: WindowRow, cursor: Int)> = []
     private var hasCounters = false
 
@@ -43,7 +43,7 @@ package struct WindowEngine: Sendable {
     }
 
     /// Says that all input before `time` was added; all of it if that is `nil`.
-    package mutating func endPage(at time: Milliseconds?) {
+    package mutating func endPage(at time: UnixTime?) {
         horizon = time?.rawValue ?? .max
         guard order.count < cursors.count else { return }
         order = cursors.indices.sorted { cursors[$0].description.identity < cursors[$1].description.identity }
@@ -88,10 +88,10 @@ package struct WindowEngine: Sendable {
     }
 
     /// The next one in which a series has a reading or a value; `nil` if this page has none.
-    private func nextWindow() -> Range<Milliseconds>? {
+    private func nextWindow() -> Range<UnixTime>? {
         let holds = query.choice.fillsWindows && cursors.contains { $0.holdsUntil > position }
         let time = holds ? position : cursors.reduce(.max) { min($0, $1.nextTime) }
-        return time < min(horizon, query.range.upperBound) ? query.windows.window(of: Milliseconds(time)) : nil
+        return time < min(horizon, query.range.upperBound) ? query.windows.window(of: UnixTime(time)) : nil
     }
 
     private mutating func consumeAll(until time: Int64) {

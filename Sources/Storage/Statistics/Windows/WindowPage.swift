@@ -31,16 +31,16 @@ struct WindowPage: Sendable {
     private let lens: SeriesLens
     private let summarized: [LogID: OffsetRanges]
     /// No summary is kept of earlier times.
-    private let firstKept: Milliseconds
+    private let firstKept: UnixTime
     private var inputs: [SeriesIdentity: Input] = [:]
     /// The last one that was looked up.
-    private var window = Milliseconds(0)..<Milliseconds(0)
+    private var window = UnixTime(0)..<UnixTime(0)
 
     init(_ query: WindowQuery, _ lens: SeriesLens, _ hours: HourStore?) {
         self.query = query
         self.lens = lens
         summarized = hours?.summarized ?? [:]
-        firstKept = hours.map { Hour.times(HourChunk.hours(of: $0.firstPeriod)).lowerBound } ?? Milliseconds(.min)
+        firstKept = hours.map { Hour.times(HourChunk.hours(of: $0.firstPeriod)).lowerBound } ?? UnixTime(.min)
     }
 
     private var sortedInputs: [(key: SeriesIdentity, value: Input)] { inputs.sorted { $0.key < $1.key } }
@@ -82,7 +82,7 @@ struct WindowPage: Sendable {
     private mutating func isSplit(_ row: Summary) -> Bool {
         guard row.end >= query.range.lowerBound, row.start < query.range.upperBound else { return false }
         guard row.start >= query.range.lowerBound, row.end < query.range.upperBound else { return true }
-        if !window.contains(Milliseconds(row.start)) { window = query.windows.window(of: Milliseconds(row.start)) }
+        if !window.contains(UnixTime(row.start)) { window = query.windows.window(of: UnixTime(row.start)) }
         return row.end >= window.upperBound.rawValue
     }
 
@@ -111,10 +111,10 @@ struct WindowPage: Sendable {
 
     /// The readings that must be read from the ring.
     var demand: PointTable.Demand {
-        let forgotten = Milliseconds(.min)..<firstKept
-        var times: [Series: [Range<Milliseconds>]] = [:]
+        let forgotten = UnixTime(.min)..<firstKept
+        var times: [Series: [Range<UnixTime>]] = [:]
         for (_, input) in sortedInputs {
-            let wanted = input.lacksSummaries ? [Milliseconds(.min)..<Milliseconds(.max)] : input.hours.map(Hour.times)
+            let wanted = input.lacksSummaries ? [UnixTime(.min)..<UnixTime(.max)] : input.hours.map(Hour.times)
             for series in input.sources.sorted() where !wanted.isEmpty { times[series, default: []] += wanted }
         }
         let all = TimeRanges(times.values.joined() + [forgotten])
@@ -147,7 +147,7 @@ struct WindowPage: Sendable {
 
     /// Asks for the readings of further hours: those with late readings, and one that the page has only a part of. Returns
     /// `false` if there are none.
-    mutating func widenDemand(for points: [SeriesIdentity: [Point]], times: Range<Milliseconds>) -> Bool {
+    mutating func widenDemand(for points: [SeriesIdentity: [Point]], times: Range<UnixTime>) -> Bool {
         let partial = Self.partialHours(of: times)
         var hasGrown = false
         for (identity, input) in sortedInputs where !partial.isEmpty || points[identity] != nil {
@@ -164,12 +164,12 @@ struct WindowPage: Sendable {
         return hasGrown
     }
 
-    private static func partialHours(of times: Range<Milliseconds>) -> Set<Int64> {
+    private static func partialHours(of times: Range<UnixTime>) -> Set<Int64> {
         Set([times.lowerBound, times.upperBound].map(\.rawValue).filter { $0 % Hour.length != 0 }.map(Hour.of))
     }
 
     /// Gives the engine what counts of these times.
-    func feed(_ engine: inout WindowEngine, points: [SeriesIdentity: [Point]], times: Range<Milliseconds>) {
+    func feed(_ engine: inout WindowEngine, points: [SeriesIdentity: [Point]], times: Range<UnixTime>) {
         let partial = Self.partialHours(of: times)
         for (identity, input) in sortedInputs {
             var rows = input.summaries

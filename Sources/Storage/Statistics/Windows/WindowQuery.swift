@@ -116,8 +116,8 @@ package struct WindowQuery: Sendable {
     static let farthest: Int64 = 1 << 56
 
     package init(
-        _ windows: TimeWindows, _ choice: AggregateChoice, limits: ValueLimits = ValueLimits(), since: Milliseconds?,
-        until: Milliseconds?, now: Milliseconds
+        _ windows: TimeWindows, _ choice: AggregateChoice, limits: ValueLimits = ValueLimits(), since: UnixTime?,
+        until: UnixTime?, now: UnixTime
     ) {
         func clamped(_ time: Int64) -> Int64 { Swift.min(Swift.max(time, -Self.farthest), Self.farthest) }
         self.windows = windows
@@ -129,11 +129,11 @@ package struct WindowQuery: Sendable {
     }
 
     /// The times whose readings matter, if those before and after the range matter for this long.
-    package func times(withContext context: Duration) -> Range<Milliseconds> {
+    package func times(withContext context: Duration) -> Range<UnixTime> {
         let margin = context.nanoseconds / 1_000_000
         let before = choice.followsValues ? margin : 0
         let after = choice.mayCount ? Swift.min(margin, Self.lookAhead) : 0
-        return Milliseconds(range.lowerBound - before)..<Milliseconds(range.upperBound + after)
+        return UnixTime(range.lowerBound - before)..<UnixTime(range.upperBound + after)
     }
 
     /// A value is judged within one horizon, and may then take back what was counted in the horizon before it.

@@ -45,10 +45,10 @@ package struct WindowReader {
     private var engine: WindowEngine
     private var stage = Stage.between
     /// The times that no page has had. Both ends begin as whole hours.
-    private var rest: Range<Milliseconds>
+    private var rest: Range<UnixTime>
     private var isFirstPage = true
     /// Where the next page will probably be full. Work behind its real end is wasted.
-    private var expectedEnd: Milliseconds?
+    private var expectedEnd: UnixTime?
     /// In the order of time.
     private var ofPeers: [PeerReading] = []
     private var hasAllOfPeers = false
@@ -110,8 +110,8 @@ package struct WindowReader {
     }
 
     /// All readings of peers before this time have arrived.
-    private var endOfPeers: Milliseconds {
-        guard !hasAllOfPeers else { return Milliseconds(.max) }
+    private var endOfPeers: UnixTime {
+        guard !hasAllOfPeers else { return UnixTime(.max) }
         guard let last = ofPeers.last?.point.time else { return rest.lowerBound }
         let hour = Hour.times(Hour.of(last.rawValue)).lowerBound
         return hour > rest.lowerBound ? hour : last
@@ -129,7 +129,7 @@ package struct WindowReader {
     }
 
     /// Loads again if a save has changed the store meanwhile. Without statistics, the page has no summaries.
-    private mutating func loadPage() async throws -> (page: WindowPage, end: Milliseconds) {
+    private mutating func loadPage() async throws -> (page: WindowPage, end: UnixTime) {
         while let (hours, saves) = source.snapshot {
             let loaded = try await loadSummaries(from: hours)
             if source.snapshot?.saves == saves { return loaded }
@@ -138,7 +138,7 @@ package struct WindowReader {
     }
 
     /// Returns the page, and the time until which it has the summaries.
-    private mutating func loadSummaries(from store: HourStore) async throws -> (WindowPage, Milliseconds) {
+    private mutating func loadSummaries(from store: HourStore) async throws -> (WindowPage, UnixTime) {
         let selected = store.series.filter {
             lens.isWanted($0.series) && $0.node.map { lens.nodes?.contains($0) } != false
         }
@@ -178,7 +178,7 @@ package struct WindowReader {
         return counts ? Int(2 * CounterFilter.horizon) : 3
     }
 
-    private mutating func scan(_ times: Range<Milliseconds>, for page: WindowPage) async {
+    private mutating func scan(_ times: Range<UnixTime>, for page: WindowPage) async {
         let table = PointTable(of: lens.storedSelection, times: times, demand: page.demand, limit: readingsPerPage)
         stage = .scanning(page, PointScan(table, plan: await archive.plan(times, offsets: nil), index: archive.index))
     }

@@ -22,7 +22,7 @@ package struct SeriesIdentity: Hashable, Comparable, Sendable {
 
 /// One series in one window.
 package struct WindowRow: Sendable {
-    package let window: Range<Milliseconds>
+    package let window: Range<UnixTime>
     package let identity: SeriesIdentity
     package let meaning: SeriesMeaning
     /// The gateway that has stored the last reading.

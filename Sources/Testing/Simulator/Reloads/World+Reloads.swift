@@ -18,7 +18,7 @@ extension World {
         guard hasReloads else { return sinks.map(\.setup) }
         if gateway.file == nil { gateway.file = ConfigurationFile(gateway: gateway, sinks: scenario.sinks) }
         if !(has(.staleConfiguration) && gateway.configuration != nil), let read = gateway.file?.configuration {
-            gateway.configuration = RunningConfiguration(read, since: Milliseconds(0))
+            gateway.configuration = RunningConfiguration(read, since: UnixTime(0))
         }
         gateway.limited = [:]
         guard let started = gateway.configuration?.started else {
@@ -45,7 +45,7 @@ extension World {
             return fail(.reloadsApply, gateway, "its configuration has errors")
         }
         countFault(.reload)
-        guard let steps = gateway.configuration?.reload(read, at: Milliseconds(time / 1_000_000)) else { return }
+        guard let steps = gateway.configuration?.reload(read, at: UnixTime(time / 1_000_000)) else { return }
         let waiting = gateway.configuration?.waiting ?? []
         traceLine("gateway \(gateway.index) reloads, waiting: \(waiting)")
         for device in gateway.limited.keys.sorted() {

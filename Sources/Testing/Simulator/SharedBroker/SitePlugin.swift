@@ -43,7 +43,7 @@ final class SitePlugin {
         counters[topic] = counter
         return BrokerStamp(
             run: run, birth: counter.birth, number: counter.number,
-            time: Milliseconds((BoardClock.worldWall + time / 1000) / 1000),
+            time: UnixTime((BoardClock.worldWall + time / 1000) / 1000),
             uptime: time / SimulatedTime.millisecond, boot: 1)
     }
 

@@ -43,7 +43,7 @@ struct SharedSink {
 
     let plan: Scenario.SinkPlan
     /// The time of the newest stored reading, for ``ReceiverRules``.
-    var newest: [Place: Milliseconds] = [:]
+    var newest: [Place: UnixTime] = [:]
 
     var health = Health.good
     /// Chunks that arrived, and readings that arrived again.

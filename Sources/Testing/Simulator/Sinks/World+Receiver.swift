@@ -43,7 +43,7 @@ extension World {
     }
 
     private func read(_ response: Response, _ batch: NativeBatch, _ rules: ReceiverRules) -> ReceiverAnswer {
-        let now = Milliseconds(wallMilliseconds - (rules.retention ?? 0) / SimulatedTime.millisecond + 3_600_000)
+        let now = UnixTime(wallMilliseconds - (rules.retention ?? 0) / SimulatedTime.millisecond + 3_600_000)
         let format: any HTTPFormat = rules.server == .influx ? InfluxFormat(.influxdb) : RemoteWriteFormat { now }
         switch response.status {
         case 204: return .outcome(.accepted)

@@ -106,7 +106,7 @@ extension World {
         let age = isAhead ? -100_000 : streams.faults[kind].draw(0, 40)
         let limit = (BoardClock.worldWall + time / 1000) / 1000 - age * 1000
         let before = gateway.process?.core.ring.statistics.expired ?? 0
-        step(gateway, .expire(before: Milliseconds(limit)))
+        step(gateway, .expire(before: UnixTime(limit)))
         if gateway.process?.core.ring.statistics.expired ?? 0 > before { countFault(.expiry) }
     }
 }

@@ -83,7 +83,7 @@ extension ReceiverContract.Batch {
         readings.map {
             ReceivedReading(
                 gateway: gateway, node: node, log: log, offset: $0.offset, device: $0.device, metric: $0.metric,
-                unit: $0.unit, time: Milliseconds($0.t), value: $0.value.value, quality: $0.quality)
+                unit: $0.unit, time: UnixTime($0.t), value: $0.value.value, quality: $0.quality)
         }
     }
 

@@ -12,7 +12,7 @@ package struct ReceivedReading: Hashable, Sendable {
     package let device: String
     package let metric: String
     package let unit: String?
-    package let time: Milliseconds
+    package let time: UnixTime
     package let value: Value
     package let quality: String
 

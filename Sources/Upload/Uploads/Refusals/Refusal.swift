@@ -24,7 +24,7 @@ package struct Refusal: Hashable, Sendable {
     /// `true` if no reading besides the ``culprits`` can be found to be refused.
     package var isComplete = false
     /// For ``Cause/age``, the time at which the receiver's limit probably is.
-    package var horizon: Milliseconds?
+    package var horizon: UnixTime?
 
     package init(_ cause: Cause, _ reason: String, isRestStored: Bool = false) {
         self.cause = cause

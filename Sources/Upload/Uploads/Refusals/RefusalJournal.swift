@@ -12,13 +12,13 @@ package struct RefusalJournal: Hashable, Sendable {
         /// That of the last reading.
         package fileprivate(set) var reason: String
         package fileprivate(set) var count: UInt64
-        package fileprivate(set) var times: ClosedRange<Milliseconds>
+        package fileprivate(set) var times: ClosedRange<UnixTime>
 
         fileprivate func isSame(as other: Group) -> Bool {
             isLate == other.isLate && (isLate ? reason == other.reason : series == other.series)
         }
 
-        package func includes(_ series: Series, at time: Milliseconds) -> Bool {
+        package func includes(_ series: Series, at time: UnixTime) -> Bool {
             self.series ?? series == series && times.contains(time)
         }
     }
@@ -107,7 +107,7 @@ package struct RefusalJournal: Hashable, Sendable {
             groups.append(
                 Group(
                     series: series, isLate: isLate, reason: try reader.text(limit: UploadMachine.reasonBytes, "reason"),
-                    count: count, times: Milliseconds(from)...Milliseconds(until)))
+                    count: count, times: UnixTime(from)...UnixTime(until)))
         }
     }
 }

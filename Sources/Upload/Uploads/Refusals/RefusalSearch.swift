@@ -187,7 +187,7 @@ package struct RefusalSearch: Sendable {
                 refuse(group, refusal)
                 return refuseLater(than: group, refusal)
             }
-            let middle = min(byTime[group.count / 2].time, Milliseconds(last.rawValue - 1))
+            let middle = min(byTime[group.count / 2].time, UnixTime(last.rawValue - 1))
             steps += [.group(byTime.filter { $0.time > middle }), .group(byTime.filter { $0.time <= middle })]
         case .series where series.count == 1:
             // The fault may be that of one type.

@@ -88,7 +88,7 @@ extension GossipState {
 
     /// Makes a change through the functions for clients.
     mutating func make(
-        _ change: StateChange, _ name: StateName, _ element: [UInt8], wall: Milliseconds?, _ now: MonotonicInstant
+        _ change: StateChange, _ name: StateName, _ element: [UInt8], wall: UnixTime?, _ now: MonotonicInstant
     )
         throws(GossipError) -> [GossipDirective]
     {

@@ -96,7 +96,7 @@ struct ModelContract: CustomStringConvertible, Sendable {
             let index = Int.random(in: 0..<members.count, using: &random)
             let before = members[index].sharedVersion
             let (element, change) = draw(&random)
-            let wall = Milliseconds(1_700_000_000_000 + .random(in: -9...9, using: &random))
+            let wall = UnixTime(1_700_000_000_000 + .random(in: -9...9, using: &random))
             _ = try members[index].make(change, name, element, wall: wall, at(1))
             history.changes.append((name, element, change))
             messages.append((index, members[index].delta(shared: before)))

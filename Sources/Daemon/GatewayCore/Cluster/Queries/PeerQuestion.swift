@@ -16,12 +16,12 @@ package struct QueryWish: Hashable, Sendable {
     /// Readings are included if one of these matches their series, or if there are none. At most ``QueryLimits/globs``.
     package let globs: [Glob]
     /// Inclusive.
-    package let from: Milliseconds?
+    package let from: UnixTime?
     /// Exclusive.
-    package let to: Milliseconds?
+    package let to: UnixTime?
     package let newestFirst: Bool
 
-    package init(globs: [Glob], from: Milliseconds?, to: Milliseconds?, newestFirst: Bool) {
+    package init(globs: [Glob], from: UnixTime?, to: UnixTime?, newestFirst: Bool) {
         self.globs = globs
         self.from = from
         self.to = to
@@ -156,8 +156,8 @@ extension PeerQuestion {
 
     fileprivate init(from reader: inout ByteReader) throws(FormatError) {
         let flags = try reader.byte()
-        let from = flags & 2 == 0 ? nil : Milliseconds(try reader.signed())
-        let to = flags & 4 == 0 ? nil : Milliseconds(try reader.signed())
+        let from = flags & 2 == 0 ? nil : UnixTime(try reader.signed())
+        let to = flags & 4 == 0 ? nil : UnixTime(try reader.signed())
         let after = flags & 8 == 0 ? nil : try reader.place()
         let limit = try reader.count(limit: QueryLimits.pageReadings, "limit")
         guard limit > 0 else { throw .invalid("limit") }
@@ -193,7 +193,7 @@ extension [UInt8] {
 
 extension ByteReader {
     fileprivate mutating func place() throws(FormatError) -> QueryPlace {
-        let time = Milliseconds(try signed())
+        let time = UnixTime(try signed())
         let log = LogID(try fixed(UInt64.self))
         return QueryPlace(time: time, log: log, offset: Offset(try varint()))
     }

@@ -43,7 +43,7 @@ struct RingExportCommand: ParsableCommand {
     func validate() throws { try ring.check(daemon) }
 
     func run() throws {
-        let now = Milliseconds.now
+        let now = UnixTime.now
         let query = ReadingQuery(request: try range.request(now: now), isForPerson: true)
         let file = ring.file
         let source = try file.map { try StoppedRing($0, withCopies: true) as any ReadingSource } ?? daemon.client

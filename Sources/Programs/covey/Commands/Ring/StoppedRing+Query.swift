@@ -15,9 +15,9 @@ extension StoppedRing: ReadingSource {
 
     func isAlone() -> Bool { true }
 
-    func oldest() -> Milliseconds? { ring.statistics.oldest }
+    func oldest() -> UnixTime? { ring.statistics.oldest }
 
-    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: Milliseconds) -> String {
+    func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: UnixTime) -> String {
         disk.progress
     }
 }

@@ -4,7 +4,7 @@ import Posix
 
 /// The timer of a state machine on the real clock. It is never postponed: a tick that comes too
 /// early costs less than a new task for every step.
-package struct Alarm: Sendable {
+package struct TickTimer: Sendable {
     private static let clock = SystemClock(trust: .always)
 
     /// The kernel's monotonic time.
@@ -15,7 +15,7 @@ package struct Alarm: Sendable {
 
     package init() {}
 
-    /// Calls `action` at this time, unless it will be called before. It must ``clear()`` the alarm.
+    /// Calls `action` at this time, unless it will be called before. It must ``clear()`` the timer.
     package mutating func set(_ time: Duration?, _ action: @escaping @Sendable () -> Void) {
         guard let time, pending.map({ time < $0.time }) ?? true else { return }
         clear()
