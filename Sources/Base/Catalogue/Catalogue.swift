@@ -72,7 +72,8 @@ package struct Catalogue: Sendable {
 
     /// `Tomatoes, air temperature`; `nil` if nobody has named the device or the metric.
     package func title(of series: Series, on board: String?) -> String? {
-        let (device, metric) = (name(of: series.device), traits(of: series, on: board).name)
+        let device = name(of: series.device)
+        let metric = traits(of: series, on: board).name
         guard device != nil || metric != nil else { return nil }
         return "\(device ?? series.device.rawValue), \(metric ?? series.metric)"
     }

@@ -8,7 +8,8 @@ extension String {
 
     /// The text with `***` in place of the login and these parts of each URL.
     package func maskingURLs(_ secrets: URLSecrets) -> String {
-        var (shown, rest) = ("", self[...])
+        var shown = ""
+        var rest = self[...]
         while let scheme = rest.firstRange(of: "://") {
             var url = rest[scheme.upperBound...].prefix { !$0.isWhitespace && !"\"'`\\".contains($0) }
             while let last = url.last, ":,;.)".contains(last) { url.removeLast() }

@@ -176,7 +176,8 @@ extension OffsetRanges {
         var left = 0
         var right = 0
         while left < ranges.count, right < other.ranges.count {
-            let (one, two) = (ranges[left], other.ranges[right])
+            let one = ranges[left]
+            let two = other.ranges[right]
             let low = max(one.lowerBound, two.lowerBound)
             let high = min(one.upperBound, two.upperBound)
             if low < high { result.append(low..<high) }
@@ -190,7 +191,8 @@ extension OffsetRanges {
     package func bounded(to limit: Int) -> OffsetRanges {
         guard ranges.count > limit else { return self }
         let middle = ranges.indices.dropFirst().dropLast().sorted { left, right in
-            let (one, two) = (ranges[left].length, ranges[right].length)
+            let one = ranges[left].length
+            let two = ranges[right].length
             return one == two ? left < right : one > two
         }
         let kept = ([0, ranges.count - 1] + middle.prefix(limit - 2)).sorted()

@@ -109,7 +109,8 @@ package final class FileDisk: Disk {
     }
 
     private func isSame(_ one: Int32, _ other: Int32) -> Bool {
-        var (first, second) = (stat(), stat())
+        var first = stat()
+        var second = stat()
         return fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_dev == second.st_dev
             && first.st_ino == second.st_ino
     }

@@ -29,7 +29,8 @@ package struct FoundInterface {
         }
         return entries.prefix(count).compactMap { entry in
             // The kernel finds the mask by name and address, so each address of an interface gets its own.
-            var (mask, flags) = (entry, entry)
+            var mask = entry
+            var flags = entry
             guard ioctl(descriptor, UInt(SIOCGIFNETMASK), &mask) == 0,
                 ioctl(descriptor, UInt(SIOCGIFFLAGS), &flags) == 0
             else { return nil }

@@ -41,7 +41,8 @@ package struct ProcessHistory: Hashable, Sendable {
 
     /// Returns how the last run has ended.
     package mutating func start(boot present: String) -> Ending {
-        let (last, wasRetrying) = (exchange(&boot, with: present), exchange(&isRetrying, with: false))
+        let last = exchange(&boot, with: present)
+        let wasRetrying = exchange(&isRetrying, with: false)
         guard let last else { return .stop }
         guard last == present else {
             powerCuts += 1

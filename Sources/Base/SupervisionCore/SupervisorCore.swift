@@ -218,7 +218,8 @@ package struct SupervisorCore: Sendable {
         slots[index].attempts += 1
         let instance = InstanceID(instances)
         slots[index].phase = .running(Slot.Run(instance: instance, startedAt: now, lastBeat: now))
-        let (child, attempt) = (slots[index].policy.id, slots[index].attempts)
+        let child = slots[index].policy.id
+        let attempt = slots[index].attempts
         directives.append(.start(instance, child: child, attempt: attempt))
         report(.started(attempt: attempt), of: child, now: now)
     }

@@ -32,7 +32,10 @@ final class TLSConnection {
         }
         // They belong to `ssl` from now on.
         SSL_set_bio(ssl, input, output)
-        (self.ssl, self.input, self.output, self.context) = (ssl, input, output, context)
+        self.ssl = ssl
+        self.input = input
+        self.output = output
+        self.context = context
         SSL_set_ex_data(ssl, 0, Unmanaged.passUnretained(self).toOpaque())
         if context.side == .client { SSL_set_connect_state(ssl) } else { SSL_set_accept_state(ssl) }
         if let serverName { covey_ssl_set_server_name(ssl, serverName) }

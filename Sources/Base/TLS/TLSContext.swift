@@ -43,8 +43,10 @@ package final class TLSContext: @unchecked Sendable {
         guard let context = SSL_CTX_new(side == .client ? TLS_client_method() : TLS_server_method()) else {
             throw .last("no TLS")
         }
-        (self.context, self.side) = (context, side)
-        (self.revocations, self.identitiesByServerName) = (revocations, identitiesByServerName)
+        self.context = context
+        self.side = side
+        self.revocations = revocations
+        self.identitiesByServerName = identitiesByServerName
         try setProtocols(protocols)
         if let identity { try setIdentity(identity) }
         if let authorities { try setAuthorities(authorities) }

@@ -41,7 +41,8 @@ package struct KeySelector: Sendable {
     package mutating func install(_ keys: [UInt32]) {
         precondition(!keys.isEmpty, "a link without a key")
         self.keys = keys
-        (lostStreams, tried) = ([:], [:])
+        lostStreams = [:]
+        tried = [:]
     }
 
     /// These peers have the first key on their disks.

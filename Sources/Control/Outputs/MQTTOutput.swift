@@ -85,7 +85,8 @@ package struct MQTTOutput: Hashable, Sendable {
             var levels = base.split(separator: "/", omittingEmptySubsequences: false)
             guard let prefix = levels.firstIndex(of: "cmnd") else { return [] }
             levels[prefix] = "stat"
-            let (stat, relay) = (levels.joined(separator: "/"), topic.dropFirst(base.count + 1).uppercased())
+            let stat = levels.joined(separator: "/")
+            let relay = topic.dropFirst(base.count + 1).uppercased()
             // The first relay is POWER on devices that have one, and POWER1 on others.
             let first = ["POWER", "POWER1"]
             // With SetOption4 the JSON comes at the relay's own topic. STATE repeats the states every few minutes.

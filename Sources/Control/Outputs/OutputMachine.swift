@@ -71,7 +71,8 @@ package struct OutputMachine: Sendable {
         guard let output = outputs[name], output.supervisedUntil != nil else {
             throw CommandRefusal("the gateway's heartbeat has stopped")
         }
-        let (level, elapsed) = (action != .off, output.since.duration(to: now))
+        let level = action != .off
+        let elapsed = output.since.duration(to: now)
         let minimum = output.level ? output.rules.minimumOn : output.rules.minimumOff
         if level != output.level, elapsed < minimum {
             let state = output.level ? "on" : "off"

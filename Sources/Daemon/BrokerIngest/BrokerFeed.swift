@@ -271,7 +271,8 @@ actor BrokerFeed {
     private func add(_ claim: Claim, at place: Int, _ work: inout BatchWork) {
         if let mark = claim.mark { work.stamps[place].append(mark) }
         guard let device = claim.device else { return }
-        let (inbound, route) = (claim.inbound, claim.route)
+        let inbound = claim.inbound
+        let route = claim.route
         guard inbound.oversize == 0 else {
             let detail =
                 "\(inbound.message.topic): \(inbound.oversize) bytes, at most \(Limits.payloadBytes) are taken"

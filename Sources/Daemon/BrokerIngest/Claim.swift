@@ -25,7 +25,8 @@ package struct Claim: Sendable {
 
     /// - Parameter isCompared: `false` saves the hashes, which only other gateways need.
     func shared(isCompared: Bool, usesStamps: Bool) -> SharedMessage<Claim> {
-        let (message, stamp) = (inbound.message, inbound.stamp?.stamp)
+        let message = inbound.message
+        let stamp = inbound.stamp?.stamp
         return SharedMessage(
             route: route.shared, topic: isCompared ? message.topic.stableHash : 0,
             hash: isCompared ? message.deliveryHash : 0,

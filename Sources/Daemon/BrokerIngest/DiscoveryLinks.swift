@@ -180,7 +180,8 @@ package final class DiscoveryLinks: Sendable {
         let isSetAside = crashGuard?.isSetAside(message) ?? false
         var fault: Rejection?
         for source in plan.sources {
-            let (key, saved) = (Key(broker: plan.broker.feed, source: source), catalog(source, at: plan.broker.feed))
+            let key = Key(broker: plan.broker.feed, source: source)
+            let saved = catalog(source, at: plan.broker.feed)
             let rejections = state.withLock { state in
                 let rejections =
                     isSetAside ? [.setAside(message)] : state.received[key, default: saved].receive(message)

@@ -248,7 +248,10 @@ private struct Assembly {
     ) async -> (GatewayActor, [GatewayDirective]) {
         let settings = configuration.coreSettings
         let setups = configuration.uploads.map(\.setup)
-        let (ring, disk, boot, now) = (storage.ring, storage.disk, clock.boot, clock.now)
+        let ring = storage.ring
+        let disk = storage.disk
+        let boot = clock.boot
+        let now = clock.now
         let resumed = await Task(executorPreference: threads.reader) { [settings] in
             GatewayCore.resume(
                 ring: ring, disk: disk, sinks: setups, settings: settings, random: SeededRandom(seed: seed), boot: boot,

@@ -199,7 +199,8 @@ extension Gateway {
             }
         }
         await replace([], with: steps.patternDrivers.started.compactMap(localChild), under: "devices", &report)
-        let (old, new) = (Set(steps.old.discoveryPlans), Set(steps.new.discoveryPlans))
+        let old = Set(steps.old.discoveryPlans)
+        let new = Set(steps.new.discoveryPlans)
         await replace(
             old.subtracting(new).map(discoveryChild), with: new.subtracting(old).map(discoveryChild), under: "brokers",
             &report)

@@ -59,7 +59,8 @@ extension Gateway {
     /// New uploads come first, so that the ring releases no readings in between. One with changed settings keeps its progress.
     func exchangeUploads(_ steps: ReloadSteps, _ report: inout ReloadReport) async {
         let (removed, added, remade) = steps.uploads
-        let (site, node) = (parts.site, parts.node)
+        let site = parts.site
+        let node = parts.node
         let formerIDs = removed.map { steps.old.sinkID(of: $0, node: node) }
         let isSuccessor = { (upload: UploadConfiguration) in
             removed.contains { $0.name == upload.name } || formerIDs.contains(steps.new.sinkID(of: upload, node: node))

@@ -25,7 +25,9 @@ extension Gateway {
         var published: (moves: Int, peers: [String])?
         var lastMove = (moves: 0, at: Duration.zero)
         for await _ in parts.site.duties.updates() {
-            let (duties, links, now) = (parts.site.duties.machine, topics.links, parts.clock.uptime)
+            let duties = parts.site.duties.machine
+            let links = topics.links
+            let now = parts.clock.uptime
             let moves = addressMoves.load(ordering: .relaxed)
             if moves != lastMove.moves { lastMove = (moves, now) }
             let isSettled = schedule.step(

@@ -307,7 +307,8 @@ extension Gateway {
     // MARK: Control API
 
     private func apiChildren() -> [ChildSpec] {
-        let (source, updates) = (GatewayBackend(parts: parts, supervisor: supervisor, logger: logger), LiveUpdates())
+        let source = GatewayBackend(parts: parts, supervisor: supervisor, logger: logger)
+        let updates = LiveUpdates()
         let web = WebListener(address: configuration.api.webListen, credentials: parts.control.webCredentials)
         let backend = GatewayBackend(
             parts: parts, supervisor: supervisor, logger: logger, feed: EventFeed { await updates.next(source) },

@@ -69,7 +69,8 @@ extension GatewayBackend {
                 ChildSpec("leave", restart: .transient) { _ in try await farewell.run() }, under: ["covey"])
         }
         let core = await parts.gateway.read { $0 }
-        let (state, readings) = (departure.state, core.heldHereAlone)
+        let state = departure.state
+        let readings = core.heldHereAlone
         var json = JSONWriter()
         json.object { json in
             json.member("state", state.rawValue)

@@ -17,7 +17,8 @@ import TOMLConfiguration
 extension GatewayBackend {
     /// The devices that another gateway polls for the site, with its name.
     var otherPollers: [String: String] {
-        let (configuration, duties) = (parts.live.current, parts.site.duties.machine)
+        let configuration = parts.live.current
+        let duties = parts.site.duties.machine
         guard configuration.site != nil else { return [:] }
         var pollers: [String: String] = [:]
         for device in configuration.devices {

@@ -124,7 +124,8 @@ package struct GatewayBackend: ControlBackend {
 
     private func latest(_ globs: [Glob], history: Int, retained: [Reading], _ core: GatewayCore) -> [UInt8] {
         let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: history) }
-        let (clock, site) = (core.ring.clock, parts.context.names.name)
+        let clock = core.ring.clock
+        let site = parts.context.names.name
         let shown = Set(entries.map(\.stored.reading.series))
         let retained = retained.filter { !shown.contains($0.series) }
         let own = LogOwners.Owner(node: parts.node, name: parts.name)
@@ -232,7 +233,8 @@ package struct GatewayBackend: ControlBackend {
         }
         devices.unreadable += parts.directory.failures
         devices.announcements = parts.discoveryLinks.faults
-        let (configuration, uptime) = (parts.live.snapshot, parts.startedAt.duration(to: parts.clock.now))
+        let configuration = parts.live.snapshot
+        let uptime = parts.startedAt.duration(to: parts.clock.now)
         func elements() -> [DeviceID: String] {
             Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.entry.pattern) })
         }

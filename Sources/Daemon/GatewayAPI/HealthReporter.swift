@@ -34,7 +34,8 @@ struct HealthReporter {
         if exchange(&needsFlush, with: false) { await parts.gateway.handle(.flush) }
         let configuration = parts.live.current
         guard let interval = configuration.healthInterval, let site = configuration.site?.name else { return }
-        let (stamp, now) = (parts.clock.stamp, parts.clock.now)
+        let stamp = parts.clock.stamp
+        let now = parts.clock.now
         let patience = interval * 2 + (configuration.uploads.map(\.linger).max() ?? .zero)
         let report = HealthRecord(document, due: UnixTime(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
         if let last {

@@ -21,7 +21,8 @@ package actor LiveUpdates {
 
     package func next(_ backend: GatewayBackend) async -> EventFeed.Update {
         let document = await backend.document()
-        var (status, values) = (JSONWriter(), JSONWriter())
+        var status = JSONWriter()
+        var values = JSONWriter()
         document.write(to: &status, isBrief: true)
         let core = document.core
         let all = backend.parts.context.newestValues(of: core, node: document.node)

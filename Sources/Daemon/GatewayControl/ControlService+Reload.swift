@@ -28,7 +28,8 @@ extension ControlService {
 
     /// Call it again only after the change has been made.
     package func reconfigure(_ configuration: GatewayConfiguration, publishers: [String: PublishLink]) -> Change {
-        let (old, running) = (parts.withLock(\.self), workers.map(\.name))
+        let old = parts.withLock(\.self)
+        let running = workers.map(\.name)
         var new = Parts()
         var change = Change()
         new.buckets = configuration.buckets.map { settings in

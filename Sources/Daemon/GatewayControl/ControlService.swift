@@ -155,7 +155,8 @@ package final class ControlService: Sendable {
         if channel == PeerCalls.channel {
             calls.receive(message, from: peer)
         } else if let slash = channel.firstIndex(of: "/") {
-            let (name, model) = (channel[..<slash], channel[slash...].dropFirst())
+            let name = channel[..<slash]
+            let model = channel[slash...].dropFirst()
             buckets.first { $0.name == name }?.receive(message, model: model, from: peer)
             builtIn.first { $0.hosted.name == name }?.receive(message, model: model, from: peer)
         } else if channel == CommandService.channel {

@@ -168,7 +168,8 @@ extension GatewayCore {
     private mutating func forgetLogs(now: MonotonicInstant) {
         let known = Set(ring.logs.map(\.log))
         for index in sinks.indices {
-            let (state, sink) = (ring, sinks[index])
+            let state = ring
+            let sink = sinks[index]
             sinks[index].absorbed.removeAll { state.state(sink.progressKey($0)) == nil }
         }
         let copies = Set(ring.copies.map(\.log))

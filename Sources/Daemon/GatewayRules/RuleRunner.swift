@@ -215,7 +215,8 @@ actor RuleRunner {
 
     /// Gives the engine the present rules, if they have changed.
     private func define() async {
-        let (names, directory) = (context.names, context.directory)
+        let names = context.names
+        let directory = context.directory
         var revision: Int { names.revision + context.sharedCatalogue.revision + context.live.adjustmentRevision }
         guard defined?.edition != context.live.edition || defined?.names != revision else { return }
         names.update(context.configuration)

@@ -50,7 +50,8 @@ extension RuleService {
             return subscriptions
         default: _ = try take()
         }
-        let (engine, takesPart) = (await runner.engine, site.surroundings.context.configuration.needsRules)
+        let engine = await runner.engine
+        let takesPart = site.surroundings.context.configuration.needsRules
         return .json { json in
             json.object { json in
                 json.member("takes_part", takesPart)

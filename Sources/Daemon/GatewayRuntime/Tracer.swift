@@ -45,7 +45,9 @@ package struct Tracer: Sendable {
     }
 
     private func encoded(_ batch: [Span]) -> [UInt8] {
-        var (resource, spans, random) = (JSONWriter(), JSONWriter(), SystemRandomNumberGenerator())
+        var resource = JSONWriter()
+        var spans = JSONWriter()
+        var random = SystemRandomNumberGenerator()
         resource.object { Self.write(["service.name": "covey", "service.instance.id": gateway], to: &$0) }
         spans.array { json in
             for span in batch {

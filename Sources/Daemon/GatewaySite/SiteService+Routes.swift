@@ -99,7 +99,9 @@ extension SiteService {
     // MARK: Status
 
     private func writeStatus(to json: inout JSONWriter, needsSetup: Bool) {
-        let (site, versions, machine) = (surroundings.context.configuration.site, files.machine, duties.machine)
+        let site = surroundings.context.configuration.site
+        let versions = files.machine
+        let machine = duties.machine
         json.member("is_site", site != nil)
         json.member("name", site?.name)
         json.member("address", site?.address?.host)

@@ -86,7 +86,8 @@ package struct CatalogueTask: Sendable {
                 ($0.latest.count, $0.owners(node: parts.node, name: parts.name))
             }
             await noteSharedBrokers()
-            let (edition, now) = (parts.live.edition, parts.clock.uptime)
+            let edition = parts.live.edition
+            let now = parts.clock.uptime
             if reviewed.map({ $0.series != count || $0.edition != edition || now - $0.at >= Self.reviewInterval })
                 ?? true
             {

@@ -36,7 +36,8 @@ package struct IndexTask: Sendable {
         var damagedFiles = 0
         while true {
             index.forgetMissingFiles()
-            let (status, began) = (index.status, parts.clock.now)
+            let status = index.status
+            let began = parts.clock.now
             if let damage = status.lastDamage, exchange(&damagedFiles, with: status.damagedFiles) < status.damagedFiles
             {
                 warn("a file of the index is damaged and will be rebuilt: \(damage)")

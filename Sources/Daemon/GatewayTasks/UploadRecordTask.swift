@@ -30,7 +30,8 @@ package struct UploadRecordTask: Sendable {
 
     private mutating func count(_ name: String, budget: ByteCount) async throws {
         let key = "upload-month/" + name
-        let (activities, stamp) = (parts.context.uploads, parts.clock.stamp)
+        let activities = parts.context.uploads
+        let stamp = parts.clock.stamp
         let meter = activities.meter(of: name, now: parts.clock.now)
         if uses[name] == nil {
             let stored = MonthlyUse(saved: try await parts.store.text(for: key, in: .identity))

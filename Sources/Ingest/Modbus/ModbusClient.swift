@@ -270,7 +270,8 @@ package struct ModbusClient: Sendable {
             }
             let end = 6 + Int(buffer[5])
             guard buffer.count >= end else { break }
-            let (number, answer) = (UInt16(buffer[0]) << 8 | UInt16(buffer[1]), buffer[7..<end])
+            let number = UInt16(buffer[0]) << 8 | UInt16(buffer[1])
+            let answer = buffer[7..<end]
             let sender = buffer[6]
             buffer.removeFirst(end)
             // Some servers answer with any unit id. That of another device is a converter's mistake.

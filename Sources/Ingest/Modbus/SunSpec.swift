@@ -28,7 +28,8 @@ package struct SunSpec: Sendable {
             if error.isRefusal { return nil }
             throw error
         }
-        var (address, serial) = (base + 2, [UInt16]())
+        var address = base + 2
+        var serial = [UInt16]()
         do {
             while models.count < Self.modelLimit, address < 65_534 {
                 let header = try device.exchange(.read(.holding, address..<address + 2)).map(Int.init)
@@ -184,7 +185,8 @@ package struct SunSpec: Sendable {
     }
 
     private static func input(_ index: Int) -> String {
-        let (number, start) = (index + 1, 8 + 20 * index)
+        let number = index + 1
+        let start = 8 + 20 * index
         return """
             u16 0 A dc_current_\(number) \(start + 9); u16 1 V dc_voltage_\(number) \(start + 10);
             u16 2 W dc_power_\(number) \(start + 11)

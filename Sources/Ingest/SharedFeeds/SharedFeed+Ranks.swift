@@ -53,7 +53,8 @@ extension SharedFeed {
     /// Number of gateways that rank before this one; 0 for the owner. A peer without the route may have removed it too,
     /// and still remember the message.
     func rank(_ message: SharedMessage<Payload>) -> Int {
-        let (route, topic) = (message.route, message.topic)
+        let route = message.route
+        let topic = message.topic
         let own = ownRank(route, topic)
         return peers.count {
             isPresent($0.node) && rank(of: $0.node, role(of: $0, route) ?? .former, route, topic) > own

@@ -109,7 +109,8 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
 extension [RouteID] {
     /// The array must be ascending.
     func holds(_ route: RouteID) -> Bool {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if self[middle] < route { low = middle + 1 } else { high = middle }

@@ -49,7 +49,8 @@ struct Demo {
         let directory = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
         // The gateway is in the same folder as this program.
         let program = Site.program
-        (self.directory, self.program) = (directory, program)
+        self.directory = directory
+        self.program = program
         let tally = Tally(names: Self.names)
         self.tally = tally
         receiver = HTTPReceiver(witness: { tally.count($0, headers: $1) })

@@ -70,6 +70,7 @@ struct SeedRange: ExpressibleByArgument {
         guard let first = ends.first, let last = ends.last, ends.count <= 2, first <= last, last < .max else {
             return nil
         }
-        (self.first, self.last) = (first, last)
+        self.first = first
+        self.last = last
     }
 }

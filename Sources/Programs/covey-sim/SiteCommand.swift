@@ -15,7 +15,8 @@ struct SiteCommand: ParsableCommand {
     var bug: SiteSimulation.PlantedBug?
 
     func run() throws {
-        var (takeovers, failed) = (0, 0)
+        var takeovers = 0
+        var failed = 0
         for seed in seeds.first...seeds.last {
             let outcome = SiteSimulation.run(seed: seed, bug: bug, trace: trace ? { print($0) } : nil)
             takeovers += outcome.takeovers

@@ -42,7 +42,8 @@ struct StateCommand: ParsableCommand {
     }
 
     private func check(_ row: Row) -> Bool {
-        var (operations, failed) = (0, 0)
+        var operations = 0
+        var failed = 0
         let time = ContinuousClock().measure {
             for seed in seeds.first...seeds.last {
                 let (count, violation) = row.run(seed)

@@ -166,6 +166,7 @@ public struct Replica: Sendable {
         guard commit == nil, !context.writes.isEmpty else { return }
         directives.append(.commit(context.sortedWrites))
         commit = (context.now, context.afterCommit)
-        (context.writes, context.afterCommit) = ([:], [])
+        context.writes = [:]
+        context.afterCommit = []
     }
 }

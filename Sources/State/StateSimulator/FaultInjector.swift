@@ -50,7 +50,8 @@ package final class FaultInjector {
     }
 
     package func run(for duration: Duration) {
-        let (end, pace) = (scheduler.now + duration, Duration.milliseconds(scheduler.pick([200, 1000, 3000])))
+        let end = scheduler.now + duration
+        let pace = Duration.milliseconds(scheduler.pick([200, 1000, 3000]))
         while scheduler.now < end {
             scheduler.run(for: scheduler.time(upTo: pace))
             if !faults.isEmpty { inject(scheduler.pick(faults), at: scheduler.pick(cluster.nodes), pace: pace) }

@@ -30,7 +30,8 @@ final class SimulatedClients {
         _ request: StateRequest, session: Int, at node: SimulatedCluster.Node,
         then next: @escaping (StateResult) -> Void
     ) {
-        let (began, label) = (scheduler.now, node.label)
+        let began = scheduler.now
+        let label = node.label
         cluster.submit(request, to: node) { [self] result in
             let operation = StateHistory.Operation(
                 session: session, replica: label, request: request, time: began...scheduler.now, result: result)
@@ -48,7 +49,8 @@ final class SimulatedClients {
             var workload = workload
             // Sessions have no guarantee for the writes that an old store has undone.
             if rollbacks != faults.rollbacks { workload.beginSession() }
-            let (request, rollbacks) = (workload.next(), faults.rollbacks)
+            let request = workload.next()
+            let rollbacks = faults.rollbacks
             record(request, session: workload.session, at: node) { [self] result in
                 workload.receive(result, of: request)
                 run(

@@ -91,7 +91,11 @@ package final class SimulatedCluster {
         log("\(node.label) loses its power")
         if scheduler.chance(percent: 50) { node.sync() }
         let callers = node.callers.sortedByKey
-        (node.run, node.replica, node.unsynced, node.callers, node.pausedUntil) = (node.run + 1, nil, [], [:], .zero)
+        node.run = node.run + 1
+        node.replica = nil
+        node.unsynced = []
+        node.callers = [:]
+        node.pausedUntil = .zero
         for (_, caller) in callers { caller(.failure(StateError(.unknown, "the connection was lost"))) }
     }
 

@@ -37,7 +37,8 @@ public struct Workload: Sendable {
     /// The next request. No text is written twice.
     public mutating func next() -> StateRequest {
         count += 1
-        let (text, key) = ("\(session)-\(count)", Self.keys[[0, 0, 0, 1, 1, 2][Int(random.next() % 6)]])
+        let text = "\(session)-\(count)"
+        let key = Self.keys[[0, 0, 0, 1, 1, 2][Int(random.next() % 6)]]
         var request = StateRequest(.get, key, session: token)
         switch random.next() % 16 {
         case 0 where features.contains(.compareAndSet):

@@ -53,7 +53,8 @@ package struct NumberSummary: Sendable {
         least = Swift.min(least, other.least)
         greatest = Swift.max(greatest, other.greatest)
         areFlags = areFlags && other.areFlags
-        let (one, next) = (other.roughSum, roughSum + other.roughSum)
+        let one = other.roughSum
+        let next = roughSum + other.roughSum
         error += other.error + (roughSum.magnitude >= one.magnitude ? (roughSum - next) + one : (one - next) + roughSum)
         roughSum = next
         scaledSum += other.scaledSum

@@ -220,7 +220,8 @@ package struct BlockFrame: Sendable {
     ) throws(FormatError) {
         let isNamed = isNamed(by: table, cold.series)
         var contextSteps = DeltaReader(context)
-        var (next, clock) = (0, 0)
+        var next = 0
+        var clock = 0
         try cold.forEach(at: places, isWanted: { $0 >= wanted.count || wanted[$0] }) {
             (place, series, uptime, value, quality, deviceTime) throws(FormatError) in
             while next <= place {

@@ -38,7 +38,8 @@ package struct DecodedBlock: Sendable {
         var rows: [BlockRow?] = []
         rows.reserveCapacity(frame.header.readings)
         var places = [Int32](repeating: -1, count: table.definitions.count)
-        var (textBytes, isComplete) = (0, true)
+        var textBytes = 0
+        var isComplete = true
         try frame.forEachRow(table, at: 0..<frame.header.readings) { _, row in
             guard var row else {
                 isComplete = false
@@ -54,7 +55,9 @@ package struct DecodedBlock: Sendable {
             rows.append(row)
         }
         (runs, contexts) = (frame.runs, frame.contexts)
-        (self.series, self.rows, self.isComplete) = (series, rows, isComplete)
+        self.series = series
+        self.rows = rows
+        self.isComplete = isComplete
         bytes = Self.minBytes(readings: rows.count) + series.count * MemoryLayout<Series>.stride + textBytes
     }
 

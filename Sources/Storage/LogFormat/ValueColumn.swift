@@ -108,7 +108,8 @@ enum ValueReader {
             return try number(state)
         case ValueToken.raw:
             let shape = try reader.byte()
-            let (leading, trailing) = (Int(shape >> 4), Int(shape & 0xF))
+            let leading = Int(shape >> 4)
+            let trailing = Int(shape & 0xF)
             guard leading + trailing <= 8 else { throw .invalid("shape of a number") }
             var change: UInt64 = 0
             for index in 0..<8 - leading - trailing {

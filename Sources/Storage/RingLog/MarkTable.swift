@@ -110,7 +110,8 @@ struct MarkTable: Sendable {
 
     /// The maximum number per session with which all together have at most `count` (max-min fairness).
     private static func share(of count: Int, among demands: [Int]) -> Int {
-        var (rest, others) = (count, demands.count)
+        var rest = count
+        var others = demands.count
         for demand in demands.sorted() {
             guard demand <= rest / others else { return rest / others }
             rest -= demand

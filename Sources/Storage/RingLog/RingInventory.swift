@@ -66,7 +66,8 @@ extension RingLog {
         guard let index = indexes[log] else { return nil }
         var times: ClosedRange<UnixTime>?
         for entry in index.entries {
-            let (earliest, latest) = (UnixTime(entry.earliest), UnixTime(entry.latest))
+            let earliest = UnixTime(entry.earliest)
+            let latest = UnixTime(entry.latest)
             times = min(times?.lowerBound ?? earliest, earliest)...max(times?.upperBound ?? latest, latest)
         }
         return RingInventory.Log(

@@ -74,7 +74,8 @@ package final class CommandSimulation {
     }
 
     private func check(_ submission: Submission, _ ticket: UInt64) {
-        let (id, state) = (submission.id, submission.outcome?.state)
+        let id = submission.id
+        let state = submission.outcome?.state
         switch state {
         case nil: expect(submission.node.run != submission.run, "\(id) has no outcome")
         case .done: expect(executed.contains(id), "\(id) is done, and did not run")
@@ -103,7 +104,8 @@ package final class CommandSimulation {
     }
 
     private func submit(_ id: String) {
-        let (node, ticket) = (scheduler.pick(cluster.nodes), scheduler.random())
+        let node = scheduler.pick(cluster.nodes)
+        let ticket = scheduler.random()
         let expiry = Duration.milliseconds(hasFaults ? scheduler.pick([300, 3000, 20_000]) : 20_000)
         cluster.on(node) { [self] in
             submissions[ticket] = Submission(id: id, node: node, run: node.run, deadline: scheduler.now + expiry)

@@ -76,7 +76,8 @@ extension SiteSimulation {
         hasFaults = true
         for _ in 0..<20 {
             scheduler.run(for: scheduler.time(upTo: .seconds(8)))
-            let (board, other) = (scheduler.pick(boards), scheduler.pick(boards))
+            let board = scheduler.pick(boards)
+            let other = scheduler.pick(boards)
             switch scheduler.random() % 10 {
             case 0, 1: cutPower(board)
             case 2, 3: start(board)

@@ -29,7 +29,8 @@ private func entries(_ keys: [KeyDeclaration], prefix: String = "") -> [String] 
 
 /// Escapes a line, and sets its code spans in bold.
 private func roff(_ markdown: String) -> String {
-    var (text, isCode) = (#"\&"#, false)
+    var text = #"\&"#
+    var isCode = false
     for scalar in markdown.unicodeScalars {
         switch scalar {
         case "`":

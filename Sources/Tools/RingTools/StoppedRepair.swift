@@ -109,7 +109,8 @@ package struct StoppedRepair {
             usleep(Self.pause)
         }
         for loss in repair.recheckUnreadable(now: now) {
-            let (first, end) = (loss.range.lowerBound, loss.range.upperBound)
+            let first = loss.range.lowerBound
+            let end = loss.range.upperBound
             try output.line(
                 "\(first.distance(to: end)) readings of log \(loss.log) could not be read, from offset \(first) on")
         }

@@ -75,7 +75,9 @@ package struct MailAccount: Hashable, Sendable {
 
     /// Subject and text are in Base64, so that names of devices can neither add headers nor end the message.
     private func message(_ subject: String, _ text: String, id: String) -> [UInt8] {
-        var (now, parts, date) = (time(nil), tm(), [UInt8](repeating: 0, count: 64))
+        var now = time(nil)
+        var parts = tm()
+        var date = [UInt8](repeating: 0, count: 64)
         gmtime_r(&now, &parts)
         let length = strftime(&date, 64, "%a, %d %b %Y %H:%M:%S +0000", &parts)
         let scalars = Array(subject.unicodeScalars)

@@ -144,7 +144,8 @@ package struct CounterFilter: Sendable {
 
     /// A young meter doubles its total in ordinary use. So a leap must also be large for its unit, if that is known.
     private func isOtherMeter(from last: Double, to value: Double, hours: Double, usual: Double?) -> Bool {
-        let (perHour, doubles) = ((value - last) / hours, value > 2 * last)
+        let perHour = (value - last) / hours
+        let doubles = value > 2 * last
         guard let plausibleHour else { return doubles && perHour > 1000 * (usual ?? .infinity) }
         return perHour > (doubles ? 1 : 10) * plausibleHour && perHour > 20 * (usual ?? 0)
     }

@@ -32,7 +32,9 @@ struct PeerCertificates {
             context: try TLSContext(
                 .client, identity: identity, authorities: own.authorities, revocations: own.revocations),
             serverName: nil)
-        (clients, keys, self.own) = ([:], [:], own)
+        clients = [:]
+        keys = [:]
+        self.own = own
     }
 
     init(_ ring: KeyRing) throws(TLSError) {
@@ -57,7 +59,10 @@ struct PeerCertificates {
             .server, identity: identities[0].identity, authorities: authorities,
             identitiesByServerName: Dictionary(
                 identities.map { ($0.key.serverName, $0.identity) }, uniquingKeysWith: { first, _ in first }))
-        (self.first, self.clients, self.keys, self.own) = (first, clients, keys, nil)
+        self.first = first
+        self.clients = clients
+        self.keys = keys
+        self.own = nil
     }
 
     /// For a stream to a peer that has that key.

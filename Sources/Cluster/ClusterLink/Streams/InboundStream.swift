@@ -41,7 +41,8 @@ final class InboundStream: ChannelInboundHandler {
     func handlerRemoved(context: ChannelHandlerContext) { timeout?.cancel() }
 
     private func watch(_ context: ChannelHandlerContext, _ limit: TimeAmount) {
-        let (channel, bound) = (context.channel, NIOLoopBound(self, eventLoop: context.eventLoop))
+        let channel = context.channel
+        let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         timeout = context.eventLoop.scheduleTask(in: limit) {
             let stream = bound.value
             if stream.peer == nil { stream.counters.refuse("streams without a hello in time") }
@@ -98,7 +99,8 @@ final class InboundStream: ChannelInboundHandler {
         isDelivering = true
         let bytes = waiting.removeFirst()
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        let (loop, deliver) = (context.eventLoop, receiver.frame)
+        let loop = context.eventLoop
+        let deliver = receiver.frame
         Task {
             await deliver(bytes, peer)
             loop.execute {

@@ -76,7 +76,8 @@ extension StateStore {
             let bytes = GossipWire.width(version - last)
             if bytes > left {
                 listings.append(part(through: last))
-                (from, versions) = (last, [])
+                from = last
+                versions = []
                 left = room - GossipWire.sectionHeaderBytes
             }
             versions.append(version)

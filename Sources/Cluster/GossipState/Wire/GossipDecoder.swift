@@ -41,7 +41,8 @@ extension GossipWire {
             return .liveEntries(life, listings)
         case .ack:
             let (life, of) = (try life(&reader), try life(&reader))
-            let (own, shared) = (try version(&reader), try version(&reader))
+            let own = try version(&reader)
+            let shared = try version(&reader)
             return .ack(life, of: of, own: own, shared: shared)
         }
     }

@@ -50,7 +50,8 @@ extension UploadCoordinator {
             touch([peer])
             // Most gateways have the same sinks. Nothing changes if the peer still requires all sinks that it required
             // before, and no sink that is new to the cluster.
-            let (before, after) = (previous.filter(\.isRequired).map(\.sink), sinks.filter(\.isRequired).map(\.sink))
+            let before = previous.filter(\.isRequired).map(\.sink)
+            let after = sinks.filter(\.isRequired).map(\.sink)
             let isSame = before.allSatisfy { after.contains($0) } && after.allSatisfy { required.contains($0) }
             if !isSame { updateRequired(before: interest) }
             return
@@ -98,7 +99,8 @@ extension UploadCoordinator {
 
     /// The index of the peer in ``statuses``, or the index at which it would be inserted.
     private func statusIndex(_ peer: NodeID) -> Int {
-        var (low, high) = (0, statuses.count)
+        var low = 0
+        var high = statuses.count
         while low < high {
             let middle = (low + high) / 2
             if statuses[middle].node < peer { low = middle + 1 } else { high = middle }

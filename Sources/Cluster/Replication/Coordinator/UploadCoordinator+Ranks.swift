@@ -197,7 +197,8 @@ extension UploadCoordinator {
 
     /// Live peers that hold readings of the log, or have published a claim about it.
     private func rankedPeers(_ slot: Int, now: MonotonicInstant) -> [RankedPeer] {
-        let (key, claims) = (assignments[slot].key, assignments[slot].peers)
+        let key = assignments[slot].key
+        let claims = assignments[slot].peers
         let pending = pending(slot)
         let holders = logs[key.log]?.peers ?? []
         var peers: [RankedPeer] = []
@@ -232,7 +233,8 @@ extension UploadCoordinator {
 
     func ranksHigher(_ one: NodeID, than other: NodeID, _ key: UploadKey) -> Bool {
         if one == key.log.node || other == key.log.node { return one == key.log.node }
-        let (left, right) = (weight(one, key), weight(other, key))
+        let left = weight(one, key)
+        let right = weight(other, key)
         return left == right ? one < other : left > right
     }
 

@@ -201,7 +201,8 @@ extension UploadCoordinator {
                     if receipt.isRefused { isRefused = true } else { isProved = true }
                 } else {
                     assignments[slot].peers[index].wrongReceipts.append(receipt)
-                    let (low, high) = (range.lowerBound, range.upperBound)
+                    let low = range.lowerBound
+                    let high = range.upperBound
                     out.append(
                         .alarm(
                             """

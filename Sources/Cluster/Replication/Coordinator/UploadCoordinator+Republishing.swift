@@ -39,7 +39,8 @@ extension UploadCoordinator {
 
     /// `true` if a live peer holds proved or refused readings that its claim does not include.
     private func isLagging(_ slot: Int) -> Bool {
-        let (proved, refused) = (assignments[slot].proved, assignments[slot].refused)
+        let proved = assignments[slot].proved
+        let refused = assignments[slot].refused
         guard !proved.isEmpty || !refused.isEmpty, let peers = logs[assignments[slot].key.log]?.peers else {
             return false
         }

@@ -167,7 +167,8 @@ package struct UploadCoordinator: Sendable {
 
     /// Sets the time of the next review. With `nil`, only an event causes one.
     mutating func schedule(_ slot: Int, at moment: MonotonicInstant?) {
-        let (key, old) = (assignments[slot].key, assignments[slot].reviewDue)
+        let key = assignments[slot].key
+        let old = assignments[slot].reviewDue
         guard old != moment else { return }
         if let old { timers.removeSorted(old, key) }
         if let moment { timers.insertSorted(moment, key) }
@@ -189,7 +190,8 @@ extension [UploadKey] {
 
     /// The index of the first key that is not less than `key`.
     func insertionIndex(of key: UploadKey) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if self[middle] < key { low = middle + 1 } else { high = middle }
@@ -209,7 +211,8 @@ extension [(at: MonotonicInstant, key: UploadKey)] {
     }
 
     private func insertionIndex(_ moment: MonotonicInstant, _ key: UploadKey) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if self[middle] < (moment, key) { low = middle + 1 } else { high = middle }

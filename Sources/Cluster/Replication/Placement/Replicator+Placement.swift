@@ -8,7 +8,8 @@ extension Replicator {
         var known = known.ascending(with: node)
         for node in alive.missing(in: known) { known.insertSorted(node) }
         guard alive != self.alive || known != self.known else { return }
-        let (left, joined) = (self.alive.missing(in: alive), alive.missing(in: self.alive))
+        let left = self.alive.missing(in: alive)
+        let joined = alive.missing(in: self.alive)
         let copiesBefore = self.alive.count == copies ? nil : copies
         self.alive = alive
         self.known = known

@@ -60,7 +60,8 @@ struct OwnReceipts: Hashable, Sendable {
     /// Creates the receipts for `range` when its digest is computed. `nil`: the range cannot be read. Returns `true` if
     /// there is a new receipt.
     mutating func setDigest(of range: Range<Offset>, _ digest: UInt64?) -> Bool {
-        let (isNew, isNewRefusal) = (withoutDigest.contains(range), refusalsWithoutDigest.contains(range))
+        let isNew = withoutDigest.contains(range)
+        let isNewRefusal = refusalsWithoutDigest.contains(range)
         let isUploaded = isNew || toRepublish.contains(range)
         let isRefused = isNewRefusal || refusalsToRepublish.contains(range)
         guard isRefused || isUploaded else { return false }
@@ -100,7 +101,8 @@ struct OwnReceipts: Hashable, Sendable {
                 one.range.length + entries[next].receipt.range.length <= UInt64(UploadClaim.receiptReadings)
             else { continue }
             let other = entries[next]
-            let (claims, versions) = ([entries[index].claim, other.claim], [entries[index].version, other.version])
+            let claims = [entries[index].claim, other.claim]
+            let versions = [entries[index].version, other.version]
             let low = min(one.range.lowerBound, other.receipt.range.lowerBound)
             let high = max(one.range.upperBound, other.receipt.range.upperBound)
             // A peer has the merged receipt only if it has both parts.

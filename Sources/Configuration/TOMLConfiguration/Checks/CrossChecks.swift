@@ -98,7 +98,8 @@ struct CrossChecks {
     /// Reports a device that would receive the messages of an upload and store them again, in an endless loop.
     private func reportLoop(_ upload: Located<UploadConfiguration>) {
         guard let use = upload.value.target.brokerUse else { return }
-        let (broker, topic) = (use.broker, use.topic.replacing("{gateway}", with: gateway))
+        let broker = use.broker
+        let topic = use.topic.replacing("{gateway}", with: gateway)
         for device in devices {
             guard let source = device.value.mqtt, source.broker == broker,
                 source.topics.contains(where: { Self.filter($0)?.match(topic) != nil })

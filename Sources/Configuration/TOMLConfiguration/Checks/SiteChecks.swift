@@ -8,7 +8,8 @@ struct SiteChecks {
 
     func run(_ elements: Elements) {
         guard let located = elements.site else { return }
-        let (site, position) = (located.value, located.position)
+        let site = located.value
+        let position = located.position
         if site.name == configuration.gateway.name {
             findings.fault(
                 at: position, "the site has the name of the gateway \(quoted(configuration.gateway.name))",

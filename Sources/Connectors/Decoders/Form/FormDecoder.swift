@@ -50,7 +50,8 @@ package struct FormFields {
 
     /// Sketches also separate their fields by lines, spaces, commas and semicolons. Those count only before a name.
     private static func fields(in bytes: [UInt8]) -> [ArraySlice<UInt8>] {
-        var (fields, start) = ([ArraySlice<UInt8>](), 0)
+        var fields = [ArraySlice<UInt8>]()
+        var start = 0
         for index in bytes.indices where fields.count <= Limits.valuesPerMessage {
             guard
                 "&?".utf8.contains(bytes[index]) || " ,;\n".utf8.contains(bytes[index]) && isForm(bytes[(index + 1)...])
@@ -87,7 +88,9 @@ struct FormDecoder: Decoder {
             }
             let fields = FormFields(text).all
             let isStation = fields.contains { ["dateutc", "stationtype", "PASSKEY", "softwaretype"].contains($0.name) }
-            var (members, absent, seen) = ([JSONValue.Member](), [String](), Set<String>())
+            var members = [JSONValue.Member]()
+            var absent = [String]()
+            var seen = Set<String>()
             var rejections: [Rejection] = []
             var secrets = 0
             for (name, value) in fields where name != "PASSKEY" && name != "PASSWORD" {

@@ -18,7 +18,8 @@ extension ByteReader {
     fileprivate mutating func cborItem(depth: Int) throws(FormatError) -> JSONValue {
         guard depth < Limits.jsonDepth else { throw .invalid("depth") }
         let head = try byte()
-        let (major, size) = (head >> 5, head & 31)
+        let major = head >> 5
+        let size = head & 31
         var argument = UInt64(size)
         switch size {
         case ..<24: break
@@ -36,7 +37,8 @@ extension ByteReader {
             return .text(bytes[data.position..<data.end].map { String(Int($0) + 256, radix: 16).dropFirst() }.joined())
         case 3: return .text(try part(Int(clamping: argument)).remainingText)
         case 4, 5:
-            var (elements, members) = ([JSONValue](), [JSONValue.Member]())
+            var elements = [JSONValue]()
+            var members = [JSONValue.Member]()
             for _ in 0..<argument {
                 if size == 31, !isAtEnd, bytes[position] == 0xFF {
                     _ = try byte()

@@ -77,7 +77,8 @@ package struct SparkplugHost: Sendable {
             size -= node.births.values.reduce(0) { $0 + $1.count }
             (node.births, node.session) = ([:], isNew ? payload[SparkplugPayload.session] : nil)
         }
-        (node.sequence, node.mayHaveGap) = (payload.sequence, false)
+        node.sequence = payload.sequence
+        node.mayHaveGap = false
         if topic.kind == .birth {
             size -= node.births.removeValue(forKey: topic.name)?.count ?? 0
             let birth = SparkplugDecoder(birth: payload.metrics)

@@ -70,7 +70,8 @@ package struct SparkplugPayload: Sendable {
 
     /// Returns the body of a compressed payload, which is the whole real one.
     private mutating func read(_ bytes: [UInt8]) throws(Rejection) -> [UInt8]? {
-        var (isCompressed, body) = (false, [UInt8]())
+        var isCompressed = false
+        var body = [UInt8]()
         var reader = ByteReader(bytes, bytes.indices)
         do throws(FormatError) {
             while let field = try reader.protobufField() {
@@ -91,7 +92,9 @@ package struct SparkplugPayload: Sendable {
 
     private mutating func add(_ bytes: ByteReader, in parent: Metric?, depth: Int) throws(FormatError) {
         guard depth < Limits.jsonDepth, metrics.count < Limits.series else { throw .invalid("size") }
-        var (reader, metric, isNull) = (bytes, Metric(time: parent?.time), false)
+        var reader = bytes
+        var metric = Metric(time: parent?.time)
+        var isNull = false
         var template: ByteReader?
         metric.isHistorical = parent?.isHistorical ?? false
         metric.quality = parent?.quality ?? .good
@@ -128,7 +131,9 @@ package struct SparkplugPayload: Sendable {
     }
 
     private static func read(_ properties: ByteReader, into metric: inout Metric) throws(FormatError) {
-        var (reader, keys, values) = (properties, [String](), [ByteReader]())
+        var reader = properties
+        var keys = [String]()
+        var values = [ByteReader]()
         while let field = try reader.protobufField() {
             if case (1, .bytes(let key)) = field { keys.append(key.remainingText) }
             if case (2, .bytes(let value)) = field { values.append(value) }

@@ -178,7 +178,8 @@ struct TemplateFunctions {
         case ("+", .text) where argument(1)?.number != nil: return nil
         case ("~", _), ("+", .text): return .text(try Self.limited(text(0) + text(1)))
         case ("replace", _), ("split", _):
-            let (whole, mark) = (try text(0), try text(1))
+            let whole = try text(0)
+            let mark = try text(1)
             let parts =
                 mark.isEmpty
                 ? whole.split(whereSeparator: \.isWhitespace)

@@ -198,7 +198,8 @@ struct TemplateParser {
         guard TemplateFunctions.names.contains(function) else {
             throw .invalid("`\(function.prefix(40))` is not supported")
         }
-        var (arguments, named) = (first, [(name: String, value: TemplateNode)]())
+        var arguments = first
+        var named = [(name: String, value: TemplateNode)]()
         guard skip("(") else { return .call(function, arguments) }
         while !skip(")") {
             var ahead = self

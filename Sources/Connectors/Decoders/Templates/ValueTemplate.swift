@@ -71,7 +71,8 @@ struct ValueTemplate: Sendable {
         }
         if parts[0] == "value" { return [] }
         guard parts[0].hasPrefix("value_json") else { return nil }
-        var (rest, path) = (parts[0].dropFirst("value_json".count), [String]())
+        var rest = parts[0].dropFirst("value_json".count)
+        var path = [String]()
         while let mark = rest.popFirst() {
             let name = mark == "." ? rest.prefix(while: isWord) : rest.prefix { $0 != "]" }
             rest = rest[name.endIndex...]

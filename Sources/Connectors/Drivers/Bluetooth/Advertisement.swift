@@ -89,7 +89,8 @@ package struct Advertisement: Hashable, Sendable {
     /// The extreme of each field means that the tag has no such sensor.
     private var ruuviClimate: [Measurement] {
         let temperature = integer(1..<3, isSigned: true, isBigEndian: true)
-        let (humidity, pressure) = (integer(3..<5, isBigEndian: true), integer(5..<7, isBigEndian: true))
+        let humidity = integer(3..<5, isBigEndian: true)
+        let pressure = integer(5..<7, isBigEndian: true)
 
         var values: [Measurement] = []
         if temperature != -0x8000 { values.append(value("temperature", temperature, 0.005, "°C")) }
@@ -144,7 +145,8 @@ package struct Advertisement: Hashable, Sendable {
     /// The objects of BTHome that are more than one number.
     private func irregularObject(at position: Int) -> (name: String, value: Value, end: Int)? {
         guard position + 1 < bytes.count else { return nil }
-        let (id, first) = (bytes[position], Int(bytes[position + 1]))
+        let id = bytes[position]
+        let first = Int(bytes[position + 1])
         let end = position + 2 + (id == 0x3B ? 1 + first & 0x1F : id == 0x3C ? 1 : first)
         guard end <= bytes.count else { return nil }
         let rest = Array(bytes[position + 2..<end])

@@ -53,7 +53,8 @@ struct BluetoothDriver: LocalDriver {
             port.heartbeat()
             for (address, advertisement) in exchange(&inbox.received, with: []) {
                 guard settings.addresses.isEmpty || settings.addresses.contains(address) else { continue }
-                let (source, now) = (Source(address: address, origin: advertisement.origin), port.clock.now)
+                let source = Source(address: address, origin: advertisement.origin)
+                let now = port.clock.now
                 // Beacons repeat each measurement many times.
                 if let last = last[source], last.advertisement == advertisement,
                     last.at.duration(to: now) < (advertisement.isUnnumberedEvent ? Self.burst : settings.interval)

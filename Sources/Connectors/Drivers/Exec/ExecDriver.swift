@@ -41,7 +41,9 @@ struct ExecDriver: LocalDriver {
     private func runOnce(_ port: any LocalPort) async throws -> Int {
         let program = try start()
         var documents = DocumentJoiner(joins: settings.format.decoder.readsJSON)
-        var (waited, lastError, count) = (Duration.zero, "", 0)
+        var waited = Duration.zero
+        var lastError = ""
+        var count = 0
         func log(_ line: [UInt8]) {
             lastError = ": " + Credentials.hidden(in: line.map { max($0, 0x20) })
             port.log(settings.command[0] + lastError)
@@ -62,7 +64,8 @@ struct ExecDriver: LocalDriver {
             let began = port.clock.now
             // First, so that all its output is in the pipes.
             let code = program.exitCode
-            let (lines, errors) = (program.output.read(), program.errors.read())
+            let lines = program.output.read()
+            let errors = program.errors.read()
             for line in errors ?? [] where !line.isEmpty { log(line) }
             if lines == nil, errors == nil {
                 if let code {

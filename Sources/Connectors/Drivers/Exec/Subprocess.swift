@@ -80,7 +80,8 @@ final class Subprocess {
     }
 
     private static func spawn(_ words: [String], output: Int32, errors: Int32) throws(SystemError) -> pid_t {
-        var (actions, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
+        var actions = posix_spawn_file_actions_t()
+        var attributes = posix_spawnattr_t()
         posix_spawn_file_actions_init(&actions)
         posix_spawnattr_init(&attributes)
         // Python would keep lines until its buffer is full. Other variables of the service are not for its children.
@@ -89,7 +90,8 @@ final class Subprocess {
             + ["PATH", "HOME", "LANG", "TZ"].compactMap { (name: String) in
                 getenv(name).map { "\(name)=\(String(cString: $0))" }
             }
-        let (arguments, environment) = (words.map { strdup($0) } + [nil], variables.map { strdup($0) } + [nil])
+        let arguments = words.map { strdup($0) } + [nil]
+        let environment = variables.map { strdup($0) } + [nil]
         defer {
             posix_spawn_file_actions_destroy(&actions)
             posix_spawnattr_destroy(&attributes)
@@ -99,7 +101,8 @@ final class Subprocess {
         posix_spawn_file_actions_adddup2(&actions, output, 1)
         posix_spawn_file_actions_adddup2(&actions, errors, 2)
         _ = covey_spawn_close_from(&actions, 3)
-        var (none, all) = (sigset_t(), sigset_t())
+        var none = sigset_t()
+        var all = sigset_t()
         sigfillset(&all)
         posix_spawnattr_setsigmask(&attributes, &none)
         posix_spawnattr_setsigdefault(&attributes, &all)

@@ -85,7 +85,8 @@ struct FileDriver: LocalDriver {
     /// The kernel numbers `hwmon0` and `iio:device0` anew at each boot. Chip and bus address stay: `sht3x-1-0044`.
     private static func deviceName(of path: String, at level: Int) -> String {
         let parts = path.split(separator: "/").prefix(level + 1)
-        let (name, folder) = (String(parts[level]), "/" + parts.joined(separator: "/"))
+        let name = String(parts[level])
+        let folder = "/" + parts.joined(separator: "/")
         guard name.hasPrefix("hwmon") || name.hasPrefix("iio:device"), let chip = words(in: folder + "/name").first,
             let real = realpath(folder, nil)
         else { return name }

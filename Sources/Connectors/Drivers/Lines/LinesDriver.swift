@@ -36,7 +36,9 @@ struct LinesDriver: LocalDriver {
             hasTelegrams ? .telegrams : .lines, limit: hasTelegrams ? Self.telegramBytes : Limits.payloadBytes)
         var documents = DocumentJoiner(joins: settings.format.decoder.readsJSON)
         var (bytes, mayBeCut) = try start(of: stream)
-        var (heardAt, delivered, skipped) = (port.clock.now, 0, 0)
+        var heardAt = port.clock.now
+        var delivered = 0
+        var skipped = 0
         while true {
             port.heartbeat()
             for message in splitter.append(bytes) {

@@ -171,7 +171,8 @@ extension ModbusRegister {
             )
         }
         guard isWritable else { return }
-        let (lowest, highest) = (limits?.0 ?? -.greatestFiniteMagnitude, limits?.1 ?? .greatestFiniteMagnitude)
+        let lowest = limits?.0 ?? -.greatestFiniteMagnitude
+        let highest = limits?.1 ?? .greatestFiniteMagnitude
         guard lowest <= highest else { return table.fault("min", "must not be above `max`") }
         if layout == .string || bit != nil || bits != nil || !names.isEmpty || scaleAddress != nil || scale == 0 {
             table.fault(

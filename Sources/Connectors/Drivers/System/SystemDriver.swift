@@ -15,7 +15,8 @@ struct SystemDriver: LocalDriver {
         let alarm = Self.supplyAlarm(root: root)
         // The firmware's flag is cleared every 2 s, so a short dip is kept until the next reading.
         let looks = alarm == nil ? 1 : Int((interval / Self.lookInterval).rounded(.up))
-        var (turn, hasDipped) = (0, false)
+        var turn = 0
+        var hasDipped = false
         try await port.every(interval / looks) {
             if alarm.flatMap({ words(in: $0).first }) == "1" { hasDipped = true }
             defer { turn += 1 }

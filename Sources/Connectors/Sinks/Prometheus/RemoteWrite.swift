@@ -41,7 +41,8 @@ package enum RemoteWrite {
         var output: [UInt8] = []
         output.append(varint: UInt64(input.count))
         var seen = [Int](repeating: 0, count: 1 << 12)
-        var (written, position) = (0, 0)
+        var written = 0
+        var position = 0
         func writeLiterals(upTo end: Int) {
             for start in stride(from: written, to: end, by: 60) {
                 let literal = input[start..<min(start + 60, end)]

@@ -63,7 +63,8 @@ enum AlarmHandling {
 
     private static func tend(_ alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, _ step: inout Step) {
         let key = alarm.key
-        let (reminded, withheld) = (step.index.mark(.reminded, of: key), step.index.mark(.withheld, of: key))
+        let reminded = step.index.mark(.reminded, of: key)
+        let withheld = step.index.mark(.withheld, of: key)
         var recipients: [DutyID] = []
         let wasEscalated = step.index.mark(.escalated, of: key) != nil
         if withheld != nil || rule.repeatInterval.map({ step.age(of: reminded ?? entry) >= $0 }) ?? false {

@@ -76,7 +76,8 @@ package struct RuleLedger: Hashable, Sendable {
     mutating func remove(where isGone: (Entry) -> Bool) { entries.removeAll(where: isGone) }
 
     mutating func merge(_ other: RuleLedger) {
-        let (ours, theirs) = (Set(entries.map(\.id)), Set(other.entries.map(\.id)))
+        let ours = Set(entries.map(\.id))
+        let theirs = Set(other.entries.map(\.id))
         entries.removeAll { !theirs.contains($0.id) && other.hasSeen($0.id) }
         entries += other.entries.filter { !ours.contains($0.id) && !hasSeen($0.id) }
         entries.sort { $0.id < $1.id }

@@ -92,7 +92,8 @@ struct FaultMachine: Sendable {
     mutating func tick(_ step: inout Step) {
         holders = Dictionary(
             step.rules.relays.filter(\.isShared).map { relay in
-                let (holder, known) = (step.duties.holders(of: relay.duty).first, holders[relay.device])
+                let holder = step.duties.holders(of: relay.duty).first
+                let known = holders[relay.device]
                 return (relay.device, (holder, holder == known?.gateway ? known?.changedAt ?? step.now : step.now))
             }
         ) { first, _ in first }

@@ -116,7 +116,8 @@ enum RuleMessage {
     init(_ bytes: [UInt8], offset: (UInt64, Duration) -> Duration) throws {
         var reader = ByteReader(bytes)
         guard let kind = Kind(rawValue: try reader.byte()) else { throw FormatError.invalid("kind") }
-        let (run, sentAt) = (try reader.fixed(UInt64.self), try reader.duration())
+        let run = try reader.fixed(UInt64.self)
+        let sentAt = try reader.duration()
         let offset = offset(run, sentAt)
         guard kind != .state else {
             let wantsAnswer = try reader.flag()

@@ -25,7 +25,8 @@ actor QueryPages {
         var bytes: [UInt8] = []
         let site = parts.context.names.name
         for entry in page.readings {
-            let (stored, owner) = (entry.reading.stored, owners[entry])
+            let stored = entry.reading.stored
+            let owner = owners[entry]
             let isOfSite =
                 site != nil && parts.context.names.isCommon(stored.reading.series.device, storedBy: owner.name)
             bytes += stored.line(owner: owner, site: isOfSite ? site : nil, clock: entry.clock?.table ?? clock)

@@ -37,7 +37,8 @@ extension GatewayBackend {
     func report(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         guard request.method == "GET" else { return .methodNotAllowed("GET, HEAD") }
         var parameters = request.parameters
-        let (name, zoneName) = (parameters.text("month"), parameters.text("time_zone"))
+        let name = parameters.text("month")
+        let zoneName = parameters.text("time_zone")
         let globs = parts.context.catalogue.resolvingNames(in: try parameters.globs())
         try parameters.finish()
         guard let zone = zoneName == nil ? ZoneFiles.local : zoneName.flatMap(ZoneFiles.named) else {
@@ -74,7 +75,8 @@ extension GatewayBackend {
 
     /// Without patterns: the main values, the counters, the relays, and all that alarms watch, which come first.
     private func subjects(matching globs: [Glob], since: UnixTime) async -> [Subject] {
-        let (catalogue, alarms) = (parts.context.catalogue, parts.live.adjustedRules.alarms)
+        let catalogue = parts.context.catalogue
+        let alarms = parts.live.adjustedRules.alarms
         let hasPeers = await parts.gateway.read { $0.cluster != nil }
         var seen: Set<String> = []
         let subjects = await candidates(matching: globs, since: since).compactMap { series, board, isFlag -> Subject? in
@@ -100,7 +102,8 @@ extension GatewayBackend {
     private func candidates(matching globs: [Glob], since: UnixTime) async -> [(
         series: Series, board: String?, isFlag: Bool
     )] {
-        let (context, core) = (parts.context, await parts.gateway.read { $0 })
+        let context = parts.context
+        let core = await parts.gateway.read { $0 }
         let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
         var all = context.newestValues(of: core, among: entries, node: parts.node).filter {
             $0.reading.value.asNumber != nil

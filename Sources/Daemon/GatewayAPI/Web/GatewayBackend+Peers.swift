@@ -102,7 +102,8 @@ extension GatewayBackend {
     }
 
     private func summary() async -> [UInt8] {
-        let (core, configuration) = (await parts.gateway.read { $0 }, parts.live.current)
+        let core = await parts.gateway.read { $0 }
+        let configuration = parts.live.current
         let days = RingDays(
             core.ring.inventory, uptime: parts.startedAt.duration(to: parts.clock.now), now: parts.clock.stamp.wall,
             keep: configuration.storage.keep, pendingPercent: core.maintenance.pendingPercent)

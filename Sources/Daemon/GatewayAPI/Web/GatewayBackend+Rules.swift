@@ -24,7 +24,8 @@ extension GatewayBackend {
     }
 
     var rulesDocument: [UInt8] {
-        let (configuration, rules) = (parts.live.current, parts.live.adjustedRules)
+        let configuration = parts.live.current
+        let rules = parts.live.adjustedRules
         var json = JSONWriter()
         json.object { json in
             json.key("alarms")

@@ -45,8 +45,10 @@ extension GatewayBackend {
 
     private func open(_ web: WebListener, _ given: Parameters) async throws(ControlError) -> ResourceResponse {
         var parameters = given
-        let (offered, renewal) = (parameters.text("host"), parameters.text("renew"))
-        let (name, mayControl) = (parameters.text("phone"), parameters.text("read_only") == nil)
+        let offered = parameters.text("host")
+        let renewal = parameters.text("renew")
+        let name = parameters.text("phone")
+        let mayControl = parameters.text("read_only") == nil
         try parameters.finish()
         let host = try pageHost(offered: offered, web)
         let phone = name.flatMap { PhoneToken(name: $0, mayControl: mayControl) }

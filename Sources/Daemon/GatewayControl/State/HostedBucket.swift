@@ -29,7 +29,8 @@ final class HostedBucket: Sendable {
         log: @escaping ControlService.Log
     ) {
         self.configuration = configuration
-        let (name, own) = (configuration.name, gateway.gateway.name)
+        let name = configuration.name
+        let own = gateway.gateway.name
         let model: any ConsistencyModel =
             switch configuration.model {
             case .eventual: .eventual

@@ -97,7 +97,8 @@ extension GatewayCore {
     func completedOffsets(_ index: Int, _ log: LogID) -> [Range<UInt64>] {
         var ranges: [Range<UInt64>] = []
         for (range, _) in sinks[index].machine.completedRanges(log) {
-            let (lower, upper) = (range.lowerBound.rawValue, range.upperBound.rawValue)
+            let lower = range.lowerBound.rawValue
+            let upper = range.upperBound.rawValue
             if let last = ranges.last, last.upperBound == lower {
                 ranges[ranges.count - 1] = last.lowerBound..<upper
             } else {

@@ -162,7 +162,8 @@ extension GatewayCore {
             unnamed += all - min(UInt64(refused.count), all)
             let completed = sinks[index].machine.completedRanges(log)
             ring.read(log, in: ranges, disk: disk) { stored in
-                let (device, offset) = (stored.reading.series.device, stored.offset)
+                let device = stored.reading.series.device
+                let offset = stored.offset
                 let counted = draft.base(of: device).settled(of: log, among: age)
                 if counted.contains(where: { $0.contains(offset.rawValue) }) { return }
                 let named = refused.contains(offset) ? UploadResult.refused : nil

@@ -11,9 +11,11 @@ struct AnnouncedMembers: Sendable {
 
     /// Returns `false` if nothing has changed.
     mutating func update(from membership: Membership) -> Bool {
-        let (alive, known) = (membership.presentNodes, membership.remainingNodes)
+        let alive = membership.presentNodes
+        let known = membership.remainingNodes
         guard alive != self.alive || known != self.known else { return false }
-        (self.alive, self.known) = (alive, known)
+        self.alive = alive
+        self.known = known
         return true
     }
 

@@ -84,7 +84,8 @@ extension GatewayCore {
             update.wear = wear
         }
         for progress in commits.drainChangedProgress() {
-            let (sink, log) = (sinks[progress.sink], progress.log)
+            let sink = sinks[progress.sink]
+            let log = progress.log
             let key = sink.progressKey(log, isCopy: ring.isCopy(log))
             version = newest(putState(key, sink.machine.encodedProgress(log)))
             guard !update.releases.contains(where: { $0.log == log }), let end = releasable(log) else { continue }

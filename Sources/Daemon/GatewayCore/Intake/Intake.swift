@@ -54,7 +54,8 @@ struct Intake: Sendable {
         for (index, entry) in submission.entries.enumerated() {
             do throws(RingError) {
                 let frozen = ring.withFrozenTimes(entry)
-                let (readings, first) = (frozen.readings, try ring.append(frozen).lowerBound)
+                let readings = frozen.readings
+                let first = try ring.append(frozen).lowerBound
                 pending.append(readings, from: first)
                 if let place = readings.firstIndex(where: { !ring.time(of: $0.stamp).isTrusted }) {
                     appended.undated.append(first.advanced(by: place))
@@ -69,7 +70,8 @@ struct Intake: Sendable {
                     var rest = submission
                     rest.entries.removeFirst(index)
                     rest.counts = []
-                    (appended.window, appended.isFull) = (.zero, true)
+                    appended.window = .zero
+                    appended.isFull = true
                     return (appended, rest)
                 }
             }

@@ -74,7 +74,8 @@ extension LogOwners {
 extension LatestTable.Entry {
     /// The clock of a board without the time may be months behind. Then the order of arrival is the better guess.
     fileprivate func isOlder(than other: Self, _ clock: ClockTable) -> Bool {
-        let (ours, theirs) = (clock.time(of: stored.reading.stamp), clock.time(of: other.stored.reading.stamp))
+        let ours = clock.time(of: stored.reading.stamp)
+        let theirs = clock.time(of: other.stored.reading.stamp)
         guard !ours.isTrusted || !theirs.isTrusted, arrival != other.arrival else { return ours.time < theirs.time }
         guard let arrival, let later = other.arrival else { return arrival == nil }
         return arrival < later

@@ -72,7 +72,8 @@ extension ValueEnd {
         let name = try reader.text(limit: GossipLimits.valueBytes, "device")
         let metric = try reader.text(limit: Limits.metricNameBytes, "metric")
         let boot = BootID(high: try reader.fixed(UInt64.self), low: try reader.fixed(UInt64.self))
-        let (uptime, wallOffset) = (try reader.signed(), try reader.signed())
+        let uptime = try reader.signed()
+        let wallOffset = try reader.signed()
         // Their sum must not overflow.
         guard let device = DeviceID(validating: name), max(uptime.magnitude, wallOffset.magnitude) < 1 << 60 else {
             throw FormatError.invalid("end of a value")

@@ -37,7 +37,9 @@ extension Wear {
             return nil
         }
         guard rest.isEmpty else { return nil }
-        (self.bytes, self.syncs, self.seconds) = (bytes, syncs, seconds)
+        self.bytes = bytes
+        self.syncs = syncs
+        self.seconds = seconds
     }
 
     var record: [UInt8] {

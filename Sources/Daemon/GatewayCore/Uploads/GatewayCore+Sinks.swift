@@ -81,7 +81,8 @@ extension GatewayCore {
         let stored = ledger.total.stored + earlyReadings.values.reduce(0, +)
         let counted = sinks[index].machine.counts.stored
         if counted < stored { sinks[index].machine.addMissed(stored - counted, reason: Self.missedReason) }
-        let (name, counts) = (sinks[index].name, sinks[index].machine.counts)
+        let name = sinks[index].name
+        let counts = sinks[index].machine.counts
         let former = removedSinks.first { $0.name == name }
         removedSinks.removeAll { $0.name == name }
         guard let former, isSame(former.machine.counts, counts) else { return beginAccountAnew(index, now: now) }

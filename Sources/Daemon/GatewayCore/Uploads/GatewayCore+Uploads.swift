@@ -40,7 +40,8 @@ extension GatewayCore {
 
     /// The source of the readings of `request`: the disk, and RAM for those that are not durable.
     private func source(of request: SendRequest) -> SendSource {
-        let (lower, upper) = (request.range.lowerBound, request.range.upperBound)
+        let lower = request.range.lowerBound
+        let upper = request.range.upperBound
         let limit = lower.distance(to: upper)
         let plan = ring.readPlan(log: request.log, range: request.range, limit: limit)
         let owner = owner(of: request.log)

@@ -83,7 +83,8 @@ package final class AddressWatcher: Sendable {
         var askedAt: Duration?
         defer { _ = clients.takeAnswer() }
         for await _ in site.duties.updates() {
-            let (configuration, now) = (site.context.configuration, site.clock.uptime)
+            let configuration = site.context.configuration
+            let now = site.clock.uptime
             setup.followLease()
             guard let address = configuration.site?.address?.host else {
                 if lease.take() != nil { unlink(BrokerSetup.leaseFile(of: configuration)) }

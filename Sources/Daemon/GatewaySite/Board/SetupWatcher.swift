@@ -141,7 +141,8 @@ final class SetupWatcher: Sendable {
         var lookedAt = Duration.zero
         var request: SetupRequest?
         for await _ in site.duties.updates() {
-            let (edition, now) = (site.context.live.edition, site.clock.uptime)
+            let edition = site.context.live.edition
+            let now = site.clock.uptime
             let before = state.withLock(\.self)
             // In this order, as the unit answers before it ends.
             let isUnitBusy = request?.isUnitBusy ?? false

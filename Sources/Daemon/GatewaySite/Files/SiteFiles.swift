@@ -182,7 +182,8 @@ package final class SiteFiles: Sendable {
 
     /// Returns the error; `nil` for success.
     private func write(_ version: SiteVersion, isHeld: Bool = false) async -> String? {
-        let (before, key) = (trial, version.header.key)
+        let before = trial
+        let key = version.header.key
         var trial = before
         if isHeld {
             trial.hold(key, inUse: applied)
@@ -221,7 +222,9 @@ package final class SiteFiles: Sendable {
             try await site.clock.sleep(for: trial.held.isEmpty ? .seconds(1) : .milliseconds(250))
             await turn.enter()
             defer { turn.leave() }
-            let (before, inUse, now) = (trial, applied, site.clock.uptime)
+            let before = trial
+            let inUse = applied
+            let now = site.clock.uptime
             let present = [machine.versions.first?.key, inUse]
             if exchange(&versions, with: present) != present { since = now }
             var trial = before

@@ -4,7 +4,8 @@ enum Base32 {
 
     static func text(of bytes: [UInt8]) -> String {
         var text = ""
-        var (value, bits) = (0, 0)
+        var value = 0
+        var bits = 0
         for byte in bytes {
             value = (value << 8 | Int(byte)) & 0xFFFF
             bits += 8
@@ -19,7 +20,8 @@ enum Base32 {
     /// `nil` for other characters.
     static func bytes(of text: String) -> [UInt8]? {
         var bytes: [UInt8] = []
-        var (value, bits) = (0, 0)
+        var value = 0
+        var bits = 0
         for character in text.uppercased() where character != "-" && !character.isWhitespace {
             let meant: Character = character == "O" ? "0" : "IL".contains(character) ? "1" : character
             guard let digit = digits.firstIndex(of: meant) else { return nil }

@@ -35,7 +35,8 @@ extension ConditionHistory {
                 "\(readings($0)) dropped: \(cause)"
             }
         }
-        var (overRate, rejected) = ([(DeviceID, UInt64)](), [(DeviceID, UInt64)]())
+        var overRate = [(DeviceID, UInt64)]()
+        var rejected = [(DeviceID, UInt64)]()
         for device in core.ledger.devices {
             let counts = core.ledger[device]
             if let count = recent("quota \(device)", counts.dropped[DropReason.quota.rawValue], now: now) {
@@ -71,7 +72,8 @@ extension ConditionHistory {
     }
 
     private mutating func losses(of sink: SinkState, now: MonotonicInstant) -> [Condition] {
-        let (name, counts) = (sink.name, sink.machine.counts)
+        let name = sink.name
+        let counts = sink.machine.counts
         // Readings from before the upload was configured were never meant for it.
         let evicted = counts.evicted.filter { $0.reason != GatewayCore.missedReason }.reduce(0) {
             $0 + UInt64($1.count)

@@ -13,7 +13,8 @@ enum NearestName {
         guard let slash = pattern.lastIndex(of: "/") else {
             return name(pattern, among: devices) ?? name(pattern, among: metrics(of: series)).map { "*/" + $0 }
         }
-        var (device, metric) = (String(pattern[..<slash]), String(pattern[slash...].dropFirst()))
+        var device = String(pattern[..<slash])
+        var metric = String(pattern[slash...].dropFirst())
         if !devices.contains(where: Glob(device).matches) {
             // A name with another number is another sensor.
             guard let other = name(device, among: devices),
@@ -36,7 +37,8 @@ enum NearestName {
     static func name(_ pattern: String, among all: [String]) -> String? {
         let names = Array(all.prefix(candidateLimit))
         func lastPart(_ name: String) -> String { String(name.split(separator: ".").last ?? "") }
-        let (glob, word) = (Glob(pattern.lowercased()), pattern.filter { $0 != "*" && $0 != "?" })
+        let glob = Glob(pattern.lowercased())
+        let word = pattern.filter { $0 != "*" && $0 != "?" }
         if let found = names.first(where: { glob.matches($0.lowercased()) }) { return found }
         if let found = names.first(where: { glob.matches(lastPart($0).lowercased()) }) { return found }
         if let found = Suggestion.nearest(to: word, among: names) { return found }

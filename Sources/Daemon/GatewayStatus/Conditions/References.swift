@@ -42,7 +42,8 @@ package struct References {
 
     /// The names that a series with `@IDENTITY` has had before.
     private static func undivided(_ series: Series) -> [String] {
-        let (device, metric) = (series.device.rawValue, series.metric)
+        let device = series.device.rawValue
+        let metric = series.metric
         let former = [
             device.lastIndex(of: "@").map { "\(device[..<$0])/\(metric)" },
             metric.lastIndex(of: "@").map { "\(device)/\(metric[..<$0])" },
@@ -66,7 +67,8 @@ package struct References {
     /// Retiring such a device is refused, but a rule may name it later.
     private var retiredInUse: [Condition] {
         guard !retired.isEmpty else { return [] }
-        let (rules, known) = (configuration.ruleSet, Dictionary(grouping: series, by: \.device))
+        let rules = configuration.ruleSet
+        let known = Dictionary(grouping: series, by: \.device)
         let used = retired.compactMap { device in
             rules.dependents(on: device, series: known[device] ?? []).first(where: \.switchesRelay).map { (device, $0) }
         }

@@ -151,7 +151,8 @@ package struct StatisticsTask {
 
     private var meanings: Summarizer.Meanings {
         get async {
-            let (context, catalogue) = (parts.context, parts.context.catalogue)
+            let context = parts.context
+            let catalogue = parts.context.catalogue
             let owners = await parts.gateway.read { [node = parts.node] in context.owners(of: $0, node: node) }
             return Summarizer.Meanings(storer: { owners[$0].node }) { series, node in
                 StoredSeries(series, node: context.board(of: series.device, storedBy: owners[node]) == nil ? nil : node)

@@ -28,7 +28,8 @@ package struct DocumentJoiner: Sendable {
 
     /// Returns `true` if the line ends within a text.
     private mutating func follow(_ line: [UInt8]) -> Bool {
-        var (isInText, isEscaped) = (false, false)
+        var isInText = false
+        var isEscaped = false
         for byte in line where open.count <= Limits.jsonDepth {
             if isInText {
                 isInText = isEscaped || byte != UInt8(ascii: "\"")

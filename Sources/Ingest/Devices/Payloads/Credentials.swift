@@ -93,7 +93,9 @@ package enum Credentials {
     }
 
     private static func endOfValue(_ bytes: ArraySlice<UInt8>, isForm: Bool) -> Int {
-        var (index, depth, isInText) = (bytes.startIndex, 0, false)
+        var index = bytes.startIndex
+        var depth = 0
+        var isInText = false
         let ends = isForm ? "&\r\n" : ",}]\r\n"
         while index < bytes.endIndex {
             let byte = bytes[index]
@@ -116,7 +118,8 @@ package enum Credentials {
 
 /// Resolves the `%XX` of a URL or a form. Other percent signs stay, and so do the escapes of `kept`.
 package func percentDecoded(_ text: ArraySlice<UInt8>, keeping kept: String = "") -> [UInt8] {
-    var (rest, bytes) = (text, [UInt8]())
+    var rest = text
+    var bytes = [UInt8]()
     while let byte = rest.popFirst() {
         guard byte == UInt8(ascii: "%"),
             let escaped = [UInt8](hexText: String(decoding: rest.prefix(2), as: UTF8.self))?.first,

@@ -103,7 +103,8 @@ package struct DeviceState: Sendable {
                 mixing = notice
                 outcome.notices.append(notice)
             }
-            let (start, before) = (outcome.readings.count, exchange(&outcome.counts, with: DeviceCounts()))
+            let start = outcome.readings.count
+            let before = exchange(&outcome.counts, with: DeviceCounts())
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
             let rules = input.rules.apply(to: &decoded)

@@ -103,9 +103,8 @@ package struct TopicFilter: Hashable, Sendable {
     /// `true` if some topic matches both filters.
     package func overlaps(_ other: TopicFilter) -> Bool {
         for index in 0..<max(levels.count, other.levels.count) {
-            let (one, two) = (
-                index < levels.count ? levels[index] : nil, index < other.levels.count ? other.levels[index] : nil
-            )
+            let one = index < levels.count ? levels[index] : nil
+            let two = index < other.levels.count ? other.levels[index] : nil
             // `a/#` also matches `a`.
             if one == .rest || two == .rest { return true }
             guard let one, let two else { return false }

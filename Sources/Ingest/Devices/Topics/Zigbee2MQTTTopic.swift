@@ -24,7 +24,8 @@ package enum Zigbee2MQTTTopic: Equatable {
             self = .state(device: name)
             return
         }
-        let (device, last) = (name[..<slash], name[name.index(after: slash)...])
+        let device = name[..<slash]
+        let last = name[name.index(after: slash)...]
         if name == "bridge/state" {
             self = .availability(device: device, metric: "state")
         } else if name.hasPrefix("bridge/") || Self.isCommand(name) {

@@ -200,7 +200,8 @@ final class PublishSession: ConnectionOwner {
         let tickets = link.shared.withLock { shared -> [PublishQueue.Ticket]? in
             // If this thread was abandoned during a stop, a newer run may already be connected.
             guard shared.wakeup === thread.wakeup else { return nil }
-            (shared.unavailableReason, shared.unsent) = (reason, [])
+            shared.unavailableReason = reason
+            shared.unsent = []
             change(&shared.status)
             return shared.queue.disconnected()
         }

@@ -14,7 +14,9 @@ struct PlotCommand: ParsableCommand {
     @OptionGroup var range: RangeOptions
     @OptionGroup var daemon: DaemonOptions
 
-    private static let (limit, rows, margin) = (8, 12, 12)
+    private static let limit = 8
+    private static let rows = 12
+    private static let margin = 12
 
     func run() throws {
         let request = try range.request(now: .now)
@@ -29,7 +31,8 @@ struct PlotCommand: ParsableCommand {
                 "\(all.count) series with numbers match; covey plot draws 1 to \(Self.limit), and covey latest lists them"
             )
         }
-        let (output, width) = (Output(), Terminal.current.width - Self.margin - 2)
+        let output = Output()
+        let width = Terminal.current.width - Self.margin - 2
         let step = max(1, (until.rawValue - since + Int64(width) - 1) / Int64(width))
         for series in all {
             let parameters =

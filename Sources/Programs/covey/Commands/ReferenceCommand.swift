@@ -19,7 +19,8 @@ struct ReferenceCommand: ParsableCommand {
     var page: Page
 
     func run() throws {
-        let (output, sections) = (Output(), GatewayConfiguration.declarations)
+        let output = Output()
+        let sections = GatewayConfiguration.declarations
         switch page {
         case .configuration: try output.write(configurationPage(sections))
         case .conditions: try output.write(conditionsPage())

@@ -23,7 +23,10 @@ struct TopCommand: ParsableCommand {
         _ = try daemon.client.get("/v1/version")
         FullScreen.enter()
         defer { FullScreen.leave() }
-        var (selected, top, isPaused, lines) = (0, 0, false, [String]())
+        var selected = 0
+        var top = 0
+        var isPaused = false
+        var lines = [String]()
         var loaded: (view: Int, at: ContinuousClock.Instant)?
         while true {
             let (terminal, rows) = FullScreen.size

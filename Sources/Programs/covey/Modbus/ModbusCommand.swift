@@ -74,7 +74,8 @@ struct ModbusTemplatesCommand: ParsableCommand {
     var name: String?
 
     func run() throws {
-        let (output, all) = (Output(), ShippedTemplates.all)
+        let output = Output()
+        let all = ShippedTemplates.all
         if let name {
             guard let text = all[name] else {
                 throw Failure(.usage, "there is no such template; have: " + all.keys.sorted().joined(separator: ", "))

@@ -27,7 +27,9 @@ struct ModbusScanCommand: ParsableCommand {
         let all = try rates.map { try bus.settings(["baud": $0?.description, "registers.first": "{ address = 0 }"]) }
         Progress.begin("asking")
         defer { Progress.end() }
-        var (found, advice, isDamaged) = (0, "", false)
+        var found = 0
+        var advice = ""
+        var isDamaged = false
         for (rate, settings) in zip(rates, all) {
             let connection = ModbusConnection(settings)
             for unit in first...last {

@@ -19,7 +19,9 @@ struct ChildProgram {
         for number in Self.passedSignals { signal(number) { receivedSignal.store($0, ordering: .relaxed) } }
         let arguments = words.map { strdup($0) } + [nil]
         defer { for argument in arguments { free(argument) } }
-        var (attributes, unblocked, restored) = (posix_spawnattr_t(), sigset_t(), sigset_t())
+        var attributes = posix_spawnattr_t()
+        var unblocked = sigset_t()
+        var restored = sigset_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
         sigaddset(&restored, SIGPIPE)

@@ -46,7 +46,8 @@ struct StateClient {
 
     /// Prints the answer as it is, or the lines that `text` makes of it. Throws if the request has failed.
     func print(_ request: StateRequest, asJSON: Bool, text: (JSONValue) -> [String]) throws {
-        let (answer, output) = (try send(request), Output())
+        let answer = try send(request)
+        let output = Output()
         if asJSON { try output.write(answer.bytes + [UInt8(ascii: "\n")]) }
         for line in asJSON || answer.failure != nil ? [] : text(answer.json) { try output.line(line) }
         try output.flush()

@@ -64,7 +64,8 @@ struct StateCommand: ParsableCommand {
 
         func run() throws {
             for number in [SIGINT, SIGTERM] { signal(number) { _ in _exit(0) } }
-            let (client, output) = (options.client, Output())
+            let client = options.client
+            let output = Output()
             try client.daemon.lines(
                 client.path + "?watch&prefix=" + percentEncoded(prefix ?? ""), begin: {},
                 line: { line in

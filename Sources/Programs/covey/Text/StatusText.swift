@@ -44,9 +44,8 @@ struct StatusText {
         let conditions = status.conditions
         let health = cut(printable(status["health"]?.string ?? "–"), to: 12)
         let gateway = cut(printable(plain(status["gateway"])), to: terminal.width / 2)
-        let (reasons, warnings) = (
-            conditions.filter { $0.severity > .warning }, conditions.filter { $0.severity == .warning }
-        )
+        let reasons = conditions.filter { $0.severity > .warning }
+        let warnings = conditions.filter { $0.severity == .warning }
         let count = cut(conditions.warningCount, to: max(1, terminal.width - columns(gateway) - columns(health) - 4))
         let begun = columns(gateway) + 2 + columns(health) + columns(count)
         let text =

@@ -100,7 +100,8 @@ public struct Convergent: ConsistencyModel {
     // MARK: Writes
 
     private mutating func write(_ request: StateRequest, in context: inout ReplicaContext) throws(StateError) {
-        let (key, cells) = (request.key, map.cells[request.key] ?? [])
+        let key = request.key
+        let cells = map.cells[request.key] ?? []
         // A refused write must not use up the first dot of this run, which has the gap.
         var next = writer
         let dot = next.nextDot(after: map.version, in: &context)

@@ -50,7 +50,9 @@ struct DottedMap: Sendable {
     /// The newest cell decides if the key is a text, a set or a counter.
     func entry(_ key: BucketKey) -> StateEntry? {
         guard let own = cells[key], let newest = own.last else { return nil }
-        var (texts, elements, sum) = (Set<String>(), Set<String>(), Int64(0))
+        var texts = Set<String>()
+        var elements = Set<String>()
+        var sum = Int64(0)
         for cell in own {
             switch cell.content {
             case .text(let text): texts.insert(text)
@@ -105,7 +107,8 @@ struct DottedMap: Sendable {
     }
 
     private mutating func set(_ key: BucketKey, to unsorted: [Cell], in context: inout ReplicaContext) {
-        let (old, new) = (cells[key] ?? [], unsorted.sorted { ($0.time, $0.dot) < ($1.time, $1.dot) })
+        let old = cells[key] ?? []
+        let new = unsorted.sorted { ($0.time, $0.dot) < ($1.time, $1.dot) }
         guard old != new else { return }
         bytes += Self.size(key, new) - Self.size(key, old)
         cells[key] = new.isEmpty ? nil : new

@@ -98,7 +98,8 @@ struct Acceptor: Sendable {
         for key in Set(slots.keys).union(snapshot.slots.keys).sorted() {
             set(key, to: snapshot.slots[key], in: &context)
         }
-        (epoch, seal) = (snapshot.epoch, nil)
+        epoch = snapshot.epoch
+        seal = nil
         context.write(nil, for: "seal")
         store(epoch, as: "epoch", in: &context)
     }

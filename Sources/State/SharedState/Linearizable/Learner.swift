@@ -50,7 +50,8 @@ struct Learner: Sendable {
     }
 
     private mutating func set(_ key: BucketKey, to new: Register?, in context: inout ReplicaContext) {
-        let (old, hash) = (registers[key], key.description.stableHash)
+        let old = registers[key]
+        let hash = key.description.stableHash
         registers[key] = new
         bytes += StateLimits.size(key, new?.value) - StateLimits.size(key, old?.value)
         if let old { revisionDigest &-= digest(hash, old.revision) }

@@ -24,7 +24,8 @@ extension Linearizable {
         if differs, isNew || before?.hello.digest == hello.digest || differences.isMultiple(of: 4) {
             context.send(.chosen(learner.registers), in: epoch, to: [peer])
         }
-        let (wasVoting, isBehind) = (isVoting, hello.epoch.supersedes(epoch, at: identity.id, sender: hello.voter))
+        let wasVoting = isVoting
+        let isBehind = hello.epoch.supersedes(epoch, at: identity.id, sender: hello.voter)
         if isBehind, fetches.allows(peer, now: context.now) { context.send(.fetch, in: epoch, to: [peer]) }
         if let verdict = hello.verdict, verdict.isStale || !isBehind {
             identity.receive(verdict, from: peer, in: &context)

@@ -62,7 +62,9 @@ struct Proposer: Sendable {
     }
 
     mutating func enter(_ epoch: Epoch, in context: inout ReplicaContext) {
-        (self.epoch, prepared, revisionFloor) = (epoch, [:], 0)
+        self.epoch = epoch
+        prepared = [:]
+        revisionFloor = 0
         for key in rounds.keys.sorted() { begin(key, in: &context) }
     }
 

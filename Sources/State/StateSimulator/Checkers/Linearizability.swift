@@ -76,7 +76,8 @@ private struct RegisterSearch {
 
     func firstImpossible() -> StateHistory.Operation? {
         var possible = Memo(states: [State(): [[:]]])
-        var (open, unknown) = ([Int](), Counts())
+        var open = [Int]()
+        var unknown = Counts()
         for (_, isEnd, index) in operations.events {
             switch (isEnd, operations[index].error == .unknown) {
             case (false, false): open.append(index)
@@ -92,7 +93,8 @@ private struct RegisterSearch {
     }
 
     private func states(after returned: Int, from start: Memo, open: [Int], unknown: Counts) -> Memo {
-        var (seen, result) = (start, Memo())
+        var seen = start
+        var result = Memo()
         var queue = start.states.flatMap { state, ways in ways.map { (state, $0) } }[...]
         func visit(_ state: State, _ used: Counts) { if seen.insert(state, used: used) { queue.append((state, used)) } }
         while let (state, used) = queue.popFirst() {

@@ -65,7 +65,8 @@ extension StateProperty {
     }
 
     private static func counterFault(_ operations: [Operation], _ final: StateEntry?) -> String? {
-        var (least, most) = (Int64(0), Int64(0))
+        var least = Int64(0)
+        var most = Int64(0)
         for operation in operations where operation.mayHaveEffect {
             guard case .add(let amount) = operation.request.operation else { continue }
             least += isKept(operation) ? amount : min(amount, 0)

@@ -61,7 +61,8 @@ struct IndexFile: Hashable, Sendable {
         }
         bytes.append(varint: UInt64(seriesCount))
         directory.write(to: &bytes)
-        let (length, checksum) = (bytes.count, CRC32C.checksum(bytes, 0..<bytes.count))
+        let length = bytes.count
+        let checksum = CRC32C.checksum(bytes, 0..<bytes.count)
         bytes.append(fixed: UInt32(length))
         bytes.append(fixed: checksum)
         return bytes

@@ -47,7 +47,8 @@ struct IndexNode: Sendable {
     /// - Parameter points: At least one, ascending by offset.
     init(_ points: ArraySlice<SeriesPoint>, content: Extent) {
         var summary = NumberSummary()
-        var (earliest, latest) = (UnixTime(.max), UnixTime(.min))
+        var earliest = UnixTime(.max)
+        var latest = UnixTime(.min)
         for point in points {
             earliest = min(earliest, point.time)
             latest = max(latest, point.time)

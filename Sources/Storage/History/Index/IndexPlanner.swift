@@ -44,7 +44,9 @@ package struct IndexPlanner: Sendable {
 
     /// Takes little time, so the ring's owner may call it.
     package mutating func nextJob(for index: HistoryIndex, of ring: RingLog) -> IndexJob? {
-        let (files, logs, clocks) = (index.files, ring.heldLogs, ring.clock)
+        let files = index.files
+        let logs = ring.heldLogs
+        let clocks = ring.clock
         let held = Dictionary(uniqueKeysWithValues: logs.map { ($0.log, $0.ranges) })
         skipped = skipped.filter { held[$0.key] != nil }
         if let limit = limitAtLastRemoval, byteLimit > limit + limit / 2 { (skipped, limitAtLastRemoval) = ([:], nil) }

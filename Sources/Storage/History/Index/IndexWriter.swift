@@ -14,7 +14,8 @@ struct IndexWriter {
     private(set) var size = 0
     private var directory: [UInt8] = []
     private var seriesCount = 0
-    private var (earliest, latest) = (UnixTime(.max), UnixTime(.min))
+    private var earliest = UnixTime(.max)
+    private var latest = UnixTime(.min)
     /// For each height, the nodes of the present series that have no parent yet.
     private var orphans: [[IndexNode]] = []
 

@@ -16,7 +16,8 @@ package struct TimeRanges: Sendable {
     }
 
     package func overlaps(_ times: ClosedRange<UnixTime>) -> Bool {
-        var (low, high) = (0, ranges.count)
+        var low = 0
+        var high = ranges.count
         while low < high {
             let middle = (low + high) / 2
             if ranges[middle].upperBound <= times.lowerBound { low = middle + 1 } else { high = middle }

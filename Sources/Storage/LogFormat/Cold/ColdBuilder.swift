@@ -137,7 +137,8 @@ package struct ColdBuilder: Sendable {
         }
         var best = (draft, count)
         var perReading = Double(draft.size) / Double(count)
-        var (size, taken) = (draft.size, count)
+        var size = draft.size
+        var taken = count
         for _ in 0..<2 {
             let change = Int((Double(size - whole) / perReading).rounded(.up)) + 4
             let fewer = min(taken - change, count - 1)
@@ -234,8 +235,15 @@ package struct ColdBuilder: Sendable {
         dictionary.repeats.removeFirst(repeatCount)
         repeatCount = dictionary.repeats.count
         let left = rows[count...]
-        let (oldLogs, oldContexts, oldTexts) = (logs, contexts, texts)
-        (logs, contexts, texts, textPlaces, textBytes, rows) = ([], [], [], [:], 0, [])
+        let oldLogs = logs
+        let oldContexts = contexts
+        let oldTexts = texts
+        logs = []
+        contexts = []
+        texts = []
+        textPlaces = [:]
+        textBytes = 0
+        rows = []
         rows.reserveCapacity(Self.maxRows)
         for var row in left {
             let clock = oldContexts[Int(row.context)]

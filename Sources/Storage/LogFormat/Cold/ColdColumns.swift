@@ -145,7 +145,8 @@ struct ColdColumns {
             heads[Int(message)] += 1
             for track in group.tracks {
                 if let place = tracks[track].marks, marks[place][head - group.messages.lowerBound] != 1 { continue }
-                let (place, cursor) = (next, cursors[track])
+                let place = next
+                let cursor = cursors[track]
                 next += 1
                 cursors[track] += 1
                 guard wanted[track], places.contains(place) else { continue }

@@ -48,7 +48,9 @@ struct ColdGroups {
             for track in group.tracks where track.messages.count < group.times.count { marks += group.times.count }
         }
         guard marks > Self.marksPerReading * rows.count else { return }
-        (nodes, groups, sequence) = ([], [], [])
+        nodes = []
+        groups = []
+        sequence = []
         sort(rows, connect(rows, devices.indices.map { Int32($0) }))
     }
 
@@ -93,7 +95,8 @@ struct ColdGroups {
             if let last, last.row.log == row.log, last.row.uptime == row.uptime,
                 devices[Int(last.row.series)] == devices[Int(row.series)]
             {
-                let (one, other) = (find(last.node), find(node))
+                let one = find(last.node)
+                let other = find(node)
                 nodes[max(one, other)].parent = min(one, other)
             }
             nodeOf.append(node)

@@ -67,7 +67,8 @@ extension RingLog {
             guard piece.count > 1, bytes < .max else { throw .entryTooLarge(bytes: bytes) }
         }
         let half = readings.count > WaitingCopies.pieceReadings ? WaitingCopies.pieceReadings : readings.count / 2
-        var (rest, place) = (readings, first)
+        var rest = readings
+        var place = first
         while !rest.isEmpty {
             try pieces(rest.prefix(half), of: log, at: place, into: &items)
             place = place.advanced(by: min(half, rest.count))

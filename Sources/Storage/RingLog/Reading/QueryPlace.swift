@@ -66,9 +66,8 @@ package enum LogScope: Sendable {
     private static func overlaps(_ ranges: [Range<Offset>], _ entry: IndexEntry) -> [Range<UInt64>] {
         var found: [Range<UInt64>] = []
         for range in ranges[first(ranges, endingBehind: entry.first)...] {
-            let (lower, upper) = (
-                max(range.lowerBound.rawValue, entry.first), min(range.upperBound.rawValue, entry.end)
-            )
+            let lower = max(range.lowerBound.rawValue, entry.first)
+            let upper = min(range.upperBound.rawValue, entry.end)
             guard lower < upper else { break }
             found.append(lower..<upper)
         }
@@ -88,7 +87,8 @@ package enum LogScope: Sendable {
 
     /// Index of the first range that ends behind `offset`.
     private static func first(_ ranges: [Range<Offset>], endingBehind offset: UInt64) -> Int {
-        var (low, high) = (0, ranges.count)
+        var low = 0
+        var high = ranges.count
         while low < high {
             let middle = (low + high) / 2
             if ranges[middle].upperBound.rawValue <= offset { low = middle + 1 } else { high = middle }

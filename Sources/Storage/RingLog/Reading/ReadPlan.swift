@@ -96,7 +96,8 @@ package struct ReadResult: Sendable {
 extension RingLog {
     /// A plan for the durable readings of `log` in `range`, at most `limit` of them.
     package func readPlan(log: LogID, range: Range<Offset>, limit: Int) -> ReadPlan {
-        let (lower, upper) = (range.lowerBound.rawValue, range.upperBound.rawValue)
+        let lower = range.lowerBound.rawValue
+        let upper = range.upperBound.rawValue
         var parts: [(place: BlockPlace, first: UInt64, end: UInt64)] = []
         var count = 0
         var end = range.upperBound

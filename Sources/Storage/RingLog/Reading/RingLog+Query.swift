@@ -29,7 +29,8 @@ extension RingLog {
             let part = scope(log)
             if case .nothing = part { continue }
             for entry in indexes[log]?.entries ?? [] {
-                let (earliest, latest) = (UnixTime(entry.earliest), UnixTime(entry.latest))
+                let earliest = UnixTime(entry.earliest)
+                let latest = UnixTime(entry.latest)
                 if entry.isTrusted {
                     if let from, latest < from { continue }
                     if let to, earliest >= to { continue }

@@ -221,7 +221,8 @@ struct SegmentReader {
     /// `true` if the headers of two other segments can be read from the medium.
     private func canReadOtherSegments(than position: Int) -> Bool {
         disk.dropCache()
-        let (segment, count) = (position / geometry.segmentBytes, disk.size / geometry.segmentBytes)
+        let segment = position / geometry.segmentBytes
+        let count = disk.size / geometry.segmentBytes
         return [1, count / 2].allSatisfy { step in
             let other = (segment + step) % count * geometry.segmentBytes
             return (try? disk.read(at: other, count: Geometry.headerBytes)) != nil

@@ -211,7 +211,8 @@ extension RingLog {
     private mutating func resolve(_ duplicates: [DuplicateBlock], isWhole: (BlockPlace) -> Bool) {
         var results: [BlockPlace: Bool] = [:]
         for duplicate in duplicates.prefix(Self.maxDuplicateChecks) {
-            let (log, entry) = (duplicate.log, duplicate.entry)
+            let log = duplicate.log
+            let entry = duplicate.entry
             for other in indexes[log]?.overlapping(entry.first, entry.end) ?? [] {
                 let place = place(of: other)
                 guard place != self.place(of: entry) else { continue }
@@ -230,7 +231,8 @@ extension RingLog {
     private mutating func recheckDamaged(_ gaps: [Gap], isWhole: (BlockPlace) -> Bool) {
         var results: [BlockPlace: Bool] = [:]
         for gap in gaps {
-            let (lower, upper) = (gap.range.lowerBound.rawValue, gap.range.upperBound.rawValue)
+            let lower = gap.range.lowerBound.rawValue
+            let upper = gap.range.upperBound.rawValue
             for entry in indexes[gap.log]?.overlapping(lower, upper) ?? [] {
                 let place = place(of: entry)
                 guard results[place] != nil || results.count < Self.maxDamageChecks else { continue }
@@ -250,7 +252,8 @@ extension RingLog {
     /// Evicted readings remain evicted even if they can still be read, because they have been counted. Damaged readings
     /// that can be read again are used.
     private mutating func recoverGap(_ gap: Gap) {
-        let (lower, upper) = (gap.range.lowerBound.rawValue, gap.range.upperBound.rawValue)
+        let lower = gap.range.lowerBound.rawValue
+        let upper = gap.range.upperBound.rawValue
         guard gap.reason == .damaged else {
             for part in indexes[gap.log]?.remove(lower, upper) ?? [] {
                 segments[Int(part.segment)].held -= Int(part.count)

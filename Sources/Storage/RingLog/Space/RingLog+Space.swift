@@ -101,7 +101,8 @@ extension RingLog {
         let candidates = evictable
         let census = updatedPendingCounts()
         func older(_ left: Int, _ right: Int) -> Bool {
-            let (one, other) = (segments[left], segments[right])
+            let one = segments[left]
+            let other = segments[right]
             if (one.kind == .cold) != (other.kind == .cold) { return one.kind == .cold }
             return one.generation < other.generation
         }

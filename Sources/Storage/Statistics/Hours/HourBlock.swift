@@ -121,7 +121,8 @@ enum HourBlock {
     private static func cells(of row: Summary, _ scale: Scale, storer: Int) -> [Int64] {
         let good = row.totals.good
         let origin = row.hour * Hour.length
-        let (count, known) = (Int64(good.count), Int64(row.time.known.rounded()))
+        let count = Int64(good.count)
+        let known = Int64(row.time.known.rounded())
         let integers = [
             row.hour, row.start - origin, row.end - origin, marks(of: row).rawValue, row.recipe.packed, Int64(storer),
             count,
@@ -129,7 +130,8 @@ enum HourBlock {
             Int64(storedLevels(of: row).count),
         ]
         guard row.hasNumbers else { return integers + [0, 0, 0, 0, 0, 0] }
-        let (least, greatest) = (scale.integer(good.least), scale.integer(good.greatest))
+        let least = scale.integer(good.least)
+        let greatest = scale.integer(good.greatest)
         let range = greatest &- least
         return integers + [
             least, range, scale.integer(row.opening) &- least, greatest &- scale.integer(row.closing),
@@ -219,7 +221,9 @@ enum HourBlock {
 
     @inline(__always)
     private static func row(_ cell: (Column) -> Int64, _ scale: Scale, _ storers: [NodeID]) throws -> Summary {
-        let (start, end, count) = (cell(.start), cell(.end), cell(.count))
+        let start = cell(.start)
+        let end = cell(.end)
+        let count = cell(.count)
         guard 0 <= start, start <= end, end < Hour.length, (0..<1 << 32).contains(count),
             (0...count).contains(cell(.starts)), (0...end - start).contains(cell(.unknown)),
             (0..<Int64(storers.count)).contains(cell(.storer))
@@ -234,9 +238,12 @@ enum HourBlock {
         row.isApproximate = marks.contains(.approximate)
         row.isForeign = marks.contains(.foreign)
         guard count > 0 else { return row }
-        let (least, range, known) = (cell(.least), cell(.range), end - start - cell(.unknown))
+        let least = cell(.least)
+        let range = cell(.range)
+        let known = end - start - cell(.unknown)
         let sum = cell(.sum) &+ scale.expected(count, least: least, range: range)
-        let (low, high) = (scale.number(least), scale.number(least &+ range))
+        let low = scale.number(least)
+        let high = scale.number(least &+ range)
         row.opening = scale.number(least &+ cell(.opening))
         row.closing = scale.number(least &+ range &- cell(.closing))
         guard low <= high, low.isFinite, high.isFinite, row.opening.isFinite, row.closing.isFinite else {

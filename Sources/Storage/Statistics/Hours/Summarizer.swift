@@ -67,7 +67,8 @@ package struct Summarizer: Sendable {
         var changed: Rows = [:]
         var mixed: [StoredSeries: [Int64: (row: Summary, points: ArraySlice<Point>)]] = [:]
         for (series, points) in batch {
-            let (recipe, parts) = (meanings.recipe(series), points.byHour)
+            let recipe = meanings.recipe(series)
+            let parts = points.byHour
             let known = try await rows(of: series, hours: parts.map(\.hour))
             for (hour, points) in parts {
                 let new = Summary(points, recipe)

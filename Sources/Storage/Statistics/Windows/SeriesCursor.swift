@@ -150,7 +150,8 @@ struct SeriesCursor: Sendable {
 
     private mutating func count(_ summary: Summary) {
         guard counter != nil else { return }
-        let (hour, window) = (summary.hour, row?.window.lowerBound.rawValue)
+        let hour = summary.hour
+        let window = row?.window.lowerBound.rawValue
         guard !recipe.keepsLevels || summary.levels.all.isEmpty else {
             for level in summary.levels.all { counter?.add(level, hour: hour, window: window) }
             return
@@ -192,7 +193,8 @@ struct SeriesCursor: Sendable {
         guard isOpen, time > position else { return }
         defer { position = time }
         guard let summary = current else { return }
-        let (start, end) = (summary.start, summary.end)
+        let start = summary.start
+        let end = summary.end
         if end > position {
             let share = Double(min(end, time) - max(start, position)) / Double(end - start)
             row?.time.add(summary.time, share: share)

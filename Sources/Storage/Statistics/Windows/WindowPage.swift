@@ -118,7 +118,8 @@ struct WindowPage: Sendable {
             for series in input.sources.sorted() where !wanted.isEmpty { times[series, default: []] += wanted }
         }
         let all = TimeRanges(times.values.joined() + [forgotten])
-        let (bySeries, usual) = (times.mapValues { TimeRanges($0 + [forgotten]) }, TimeRanges([forgotten]))
+        let bySeries = times.mapValues { TimeRanges($0 + [forgotten]) }
+        let usual = TimeRanges([forgotten])
         return PointTable.Demand(known: summarized, times: all) { bySeries[$0] ?? usual }
     }
 
@@ -127,7 +128,8 @@ struct WindowPage: Sendable {
     {
         var merges: [SeriesIdentity: PointMerge] = [:]
         for (series, log, points) in readings where !points.isEmpty && !series.isUploadWindow {
-            let (storer, known) = (lens.storer(log), summarized[log] ?? OffsetRanges())
+            let storer = lens.storer(log)
+            let known = summarized[log] ?? OffsetRanges()
             let isNumber = if case .number = points[0].value { true } else { false }
             for route in lens.routes(of: series, storedBy: storer, isNumber: isNumber) {
                 let identity = route.target.identity
@@ -209,7 +211,8 @@ extension Summary {
     /// Fills in what a query needs and the summary has not kept. Returns `false` if that is an estimate.
     fileprivate mutating func adapt(to wanted: Recipe, _ limits: ValueLimits) -> Bool {
         guard hasNumbers else { return true }
-        let (least, greatest) = (totals.good.least, totals.good.greatest)
+        let least = totals.good.least
+        let greatest = totals.good.greatest
         var isExact =
             recipe.longestHold == wanted.longestHold || end - start <= min(recipe.longestHold, wanted.longestHold)
         if wanted.keepsLevels, levels.all.isEmpty, least < greatest, totals.good.count > 2 { isExact = false }
@@ -230,7 +233,8 @@ extension Summary {
 
     /// It takes the values to be spread evenly on each side of their average.
     private func share(above limit: Double) -> Double {
-        let (least, greatest) = (totals.good.least, totals.good.greatest)
+        let least = totals.good.least
+        let greatest = totals.good.greatest
         guard limit >= least, limit < greatest, time.known > 0 else { return limit < least ? 1 : 0 }
         let average = min(max(time.area / time.known, least), greatest)
         let upper = (average - least) / (greatest - least)

@@ -31,7 +31,8 @@ extension Figures {
 
     private static func logarithm10(_ value: Double) -> Double {
         // The simulator imports no library with a logarithm.
-        var (low, high) = (0.0, 1.0)
+        var low = 0.0
+        var high = 1.0
         var rest = value
         var whole = 0.0
         while rest >= 10 { (rest, whole) = (rest / 10, whole + 1) }

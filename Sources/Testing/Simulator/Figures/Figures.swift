@@ -96,7 +96,10 @@ package struct FigurePlan: Sendable {
     package init(gateways: Int) {
         if gateways > 100 { (lossSeconds, kills, handOffs) = (300, 5, 2) }
         if gateways > 500 {
-            (idleSeconds, lossSeconds, kills, handOffs) = (120, 300, 5, 1)
+            idleSeconds = 120
+            lossSeconds = 300
+            kills = 5
+            handOffs = 1
             // With a log on every gateway, a thousand gossip states would take 8 GB.
             readings = 0
         }

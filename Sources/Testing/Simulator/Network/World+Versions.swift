@@ -61,7 +61,8 @@ extension World {
         switch version(of: gateway.index) {
         case .first:
             setup.version = ProtocolVersion(major: 1, minor: 0)
-            (setup.features, setup.identifyKey) = (0, nil)
+            setup.features = 0
+            setup.identifyKey = nil
         case .released: break
         case .next:
             setup.version = ProtocolVersion(major: 1, minor: 2)

@@ -51,11 +51,13 @@ extension World {
     }
 
     private func followFaults(of gateway: SimulatedGateway, _ site: PlantSite) {
-        let (plant, board) = (site.plant, gateway.index)
+        let plant = site.plant
+        let board = gateway.index
         var faults = Set(BoardFault.allCases.filter { plant.has($0, on: board) })
         if !plant.hasPower(board: board) { faults.insert(.powerCut) }
         let earlier = exchange(&site.boards[board].faults, with: faults)
-        let (begun, ended) = (faults.subtracting(earlier), earlier.subtracting(faults))
+        let begun = faults.subtracting(earlier)
+        let ended = earlier.subtracting(faults)
         for other in gateways.indices {
             network[board, other].isCut =
                 !plant.canSend(board: board) || !plant.canReceive(board: other)
@@ -85,7 +87,8 @@ extension World {
     // MARK: MQTT
 
     private func connectDevices(_ site: PlantSite) {
-        let (reachable, plant) = (site.broker(), site.plant)
+        let reachable = site.broker()
+        let plant = site.plant
         let hasPower = !plant.faults.contains(.blackout)
         _ = site.sensors.advance(reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
         _ = site.display.advance(reachable: reachable, hasPower: true, now: time, random: &streams.workload)

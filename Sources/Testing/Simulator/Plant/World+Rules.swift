@@ -258,7 +258,8 @@ extension World {
         guard let process = gateway.process?.rules, frame.first == Self.siteFrame, let index = places[sender] else {
             return false
         }
-        let (peer, bytes) = ("g\(index)", Array(frame.dropFirst(2)))
+        let peer = "g\(index)"
+        let bytes = Array(frame.dropFirst(2))
         guard process.alive.contains(peer) else { return true }
         if frame[1] == Self.dutyChannel {
             step(gateway, duties: .message(bytes, from: peer))

@@ -171,7 +171,8 @@ extension World {
     /// Gossip can take a while to settle, so one minute of five must be quiet. Minutes in which copies arrive do not
     /// count, for up to half an hour: a full ring fetches piece by piece what it had no room for.
     private func checkTraffic() {
-        var (loud, text) = (0, "")
+        var loud = 0
+        var text = ""
         for _ in 0..<30 where loud < 5 {
             let before = fetchedReadings
             guard let found = trafficAtRest() else { return }

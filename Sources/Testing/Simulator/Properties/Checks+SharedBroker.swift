@@ -108,7 +108,8 @@ extension World {
 
     /// `true` if the broker kept the message for all gateways, or if one of them received it and went on reading.
     private func mustBeStored(_ number: Int, _ site: SharedSite) -> Bool {
-        let (message, record) = (site.messages[number], site.record)
+        let message = site.messages[number]
+        let record = site.record
         if record.isKept[number], gateways.allSatisfy({ !$0.hasLeft }), !isLostInSecondFailure(number, record) {
             return true
         }

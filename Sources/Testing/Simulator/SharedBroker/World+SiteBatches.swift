@@ -28,7 +28,8 @@ extension World {
         let stored = findStored(link, of: gateway, site)
         var claims: [SharedMessage<SiteLink.Claim>] = []
         for (place, inbound) in link.batch.enumerated() {
-            let (number, packetID) = (inbound.delivery.message, inbound.delivery.packetID)
+            let number = inbound.delivery.message
+            let packetID = inbound.delivery.packetID
             if packetID > 0 { link.classifier.handedOver(messageID: packetID) }
             let message = site.messages[number]
             guard !stored.contains(place) else { continue }
@@ -100,7 +101,8 @@ extension World {
             return endBatch(of: gateway, link, site)
         }
         let marks = own.map { claim -> DeliveryMark? in
-            let (packetID, hash) = (link.batch[claim.place].delivery.packetID, site.messages[claim.message].hash)
+            let packetID = link.batch[claim.place].delivery.packetID
+            let hash = site.messages[claim.message].hash
             guard packetID > 0, !link.usesStamps || claim.mark == nil else { return nil }
             return gateway.withCore { $0.mark(broker: SharedSite.name, message: packetID, hash: hash) }
         }

@@ -116,7 +116,8 @@ extension World {
         var entries: [Entry] = []
         var counts: [(device: DeviceID, counts: StreamCounts)] = []
         for (place, inbound) in batch.enumerated() {
-            let (delivery, message) = (inbound.delivery, inbound.delivery.message)
+            let delivery = inbound.delivery
+            let message = inbound.delivery.message
             gateway.sources[index].session.classifier.handedOver(messageID: delivery.packetID)
             var readings: [Reading] = []
             if inbound.kind.isFurtherCopy, !has(.countedCopies) {

@@ -85,7 +85,10 @@ extension World {
         }
         // Parts of a window may be left after it was evicted.
         guard numbers.count == 4 else { return }
-        let (least, greatest, mean, count) = (numbers[0], numbers[1], numbers[2], numbers[3])
+        let least = numbers[0]
+        let greatest = numbers[1]
+        let mean = numbers[2]
+        let count = numbers[3]
         let isTold = least >= 0 && greatest < Double(reference.createdAt.count) && least <= greatest
         // Whether a reading may be stored twice is checked where it happens (seed 1680).
         let repeated = reference.storedAgain.count { least <= Double($0) && Double($0) <= greatest }

@@ -114,7 +114,8 @@ extension World {
         // Peers rely on the copies that this disk got since the last periodic check.
         noteHoldings(gateway)
         gateway.process = nil
-        (gateway.leaving, gateway.isAnnounced) = (nil, false)
+        gateway.leaving = nil
+        gateway.isAnnounced = false
         gateway.unsynced = []
         gateway.run += 1
         gateway.parked = nil

@@ -141,7 +141,8 @@ package final class Fleet: Sendable {
                 seen[reading.device, default: [:]][Int(number), default: 0] += 1
             }
         }
-        var (missing, doubled) = (0, 0)
+        var missing = 0
+        var doubled = 0
         for member in members {
             let got = seen[member.device] ?? [:]
             missing += member.publisher.acknowledgedNumbers.filter { got[$0] == nil }.count

@@ -14,7 +14,9 @@ package final class Member: Sendable {
         var address: String { "\(host):\(port)" }
 
         init(host: String, port: Int) {
-            (self.host, self.port, wrapper) = (host, port, [])
+            self.host = host
+            self.port = port
+            wrapper = []
         }
 
         init(in network: LabNetwork, at place: LabNetwork.Place) {

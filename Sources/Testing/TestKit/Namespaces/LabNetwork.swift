@@ -105,7 +105,8 @@ package final class LabNetwork: Sendable {
     }
 
     private static func make(_ names: LabNames, _ places: [Place]) throws(ChildFailure) {
-        let (hub, outside) = (names.hub, LabNames.port(.outside))
+        let hub = names.hub
+        let outside = LabNames.port(.outside)
         var all = ["netns add \(hub)", "link add \(names.outsideLink) type veth peer name \(outside) netns \(hub)"]
         // The bridge and its ports have no addresses, so that they send nothing themselves. No rule would drop that.
         var hubs = [
@@ -113,7 +114,8 @@ package final class LabNetwork: Sendable {
         ]
         hubs.append("link set \(outside) master hub gso_max_segs 1 up")
         for place in places {
-            let (port, space) = (LabNames.port(place), names.namespace(place.number))
+            let port = LabNames.port(place)
+            let space = names.namespace(place.number)
             all += [
                 "netns add \(space)", "link add \(port) netns \(hub) type veth peer name eth0 netns \(space)",
             ]

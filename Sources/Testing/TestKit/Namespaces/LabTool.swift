@@ -14,7 +14,8 @@ enum LabTool {
         var ends: [Int32] = [-1, -1]
         let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else { throw ChildFailure("socketpair", errno) }
-        let (output, input) = (ends[0], ends[1])
+        let output = ends[0]
+        let input = ends[1]
         defer { _ = close(output) }
         let process: pid_t
         do {

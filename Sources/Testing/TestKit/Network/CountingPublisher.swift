@@ -40,7 +40,9 @@ package final class CountingPublisher: Sendable {
         socket: String, clientID: String, inFlight: Int = 200, acknowledged: (@Sendable (Int) -> Void)? = nil
     ) {
         acknowledgedNumber = acknowledged
-        (host, port, credentials) = (socket, 0, nil)
+        host = socket
+        port = 0
+        credentials = nil
         self.clientID = clientID
         self.inFlight = inFlight
     }

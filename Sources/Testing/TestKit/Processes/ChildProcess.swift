@@ -22,8 +22,10 @@ package final class ChildProcess: Sendable {
         // Other children must not inherit these, or they would keep this log open.
         let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else { throw ChildFailure("socketpair", errno) }
-        let (output, input) = (ends[0], ends[1])
-        let (record, isStarted) = (ChildRecord(onLine: onLine), Semaphore())
+        let output = ends[0]
+        let input = ends[1]
+        let record = ChildRecord(onLine: onLine)
+        let isStarted = Semaphore()
         // A child may ask the kernel to kill it when the thread that started it ends, so this one lasts as long.
         startThread {
             let process = Result { try spawn(program, arguments, output: input, errors: input) }

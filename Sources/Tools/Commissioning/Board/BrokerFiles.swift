@@ -60,7 +60,8 @@ struct BrokerFiles {
 
     /// Each hashing has another salt. The result is kept, so that equal passwords give an equal file.
     private static func hashedPasswords(_ setup: BrokerSetup, on system: BoardSystem) throws -> String {
-        let (plain, kept) = (passwords(setup), BoardServices.stateFolder + "/passwords")
+        let plain = passwords(setup)
+        let kept = BoardServices.stateFolder + "/passwords"
         func record(of hashed: String) -> String { sha256(Array((plain + hashed).utf8)).hexText + "\n" + hashed }
         if let text = system.read(kept), case let hashed = String(text.drop { $0 != "\n" }.dropFirst()),
             record(of: hashed) == text

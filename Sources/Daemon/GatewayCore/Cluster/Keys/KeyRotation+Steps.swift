@@ -54,7 +54,8 @@ extension KeyRotation {
         // A gateway that has only the new key has nothing left to do.
         if wanted.keys.count == 1, wanted.contains(target) {
             rotation.stage = .done
-            (rotation.awaited, rotation.skipped) = ([], [])
+            rotation.awaited = []
+            rotation.skipped = []
         }
         wanted.rotation = rotation
         removesAt = nil
@@ -113,7 +114,8 @@ extension KeyRotation {
             rotation.stage == wanted.rotation?.stage
         else {
             // The state is being stored. The answer of the disk is the next step.
-            (asksAt, removesAt) = (nil, nil)
+            asksAt = nil
+            removesAt = nil
             return
         }
         switch rotation.stage {

@@ -164,8 +164,11 @@ package struct KeyRotation: Sendable {
 
     /// The gateway has joined the cluster, perhaps again under another node id. It has no members yet, and must publish its progress again.
     mutating func join(as node: NodeID, _ start: StartID) -> [KeyDirective] {
-        (self.node, self.start) = (node, start)
-        (reports, alive, known) = ([], [], [])
+        self.node = node
+        self.start = start
+        reports = []
+        alive = []
+        known = []
         var directives: [KeyDirective] = []
         published = nil
         publish(&directives)

@@ -194,7 +194,10 @@ private struct OwnSource: Sendable {
     }
 
     mutating func load(_ readings: [TimedReading], isLast: Bool) {
-        (page, next, self.isLast, isAsked) = (readings, 0, isLast, false)
+        page = readings
+        next = 0
+        self.isLast = isLast
+        isAsked = false
     }
 
     mutating func pop() -> TimedReading {

@@ -54,7 +54,8 @@ struct QuerySource: Sendable {
 
     /// - Parameter end: The end of the page; `nil` for the last one.
     mutating func fill(_ readings: [QueryReading], end: QueryPlace?) {
-        (page, next) = (readings, 0)
+        page = readings
+        next = 0
         isLast = end == nil
         after = end ?? after
         since = nil
@@ -68,7 +69,8 @@ struct QuerySource: Sendable {
 
     /// All readings of the page have been returned.
     mutating func drain() {
-        (page, next) = ([], 0)
+        page = []
+        next = 0
         since = nil
         state = .idle
     }
@@ -112,7 +114,8 @@ struct Assignment {
 
     private func holders(of log: LogName) -> [RemoteRanges.Holder] {
         // A binary search, as there may be thousands of logs, and each is looked up.
-        var (low, high) = (0, elsewhere.count)
+        var low = 0
+        var high = elsewhere.count
         while low < high {
             let middle = (low + high) / 2
             if elsewhere[middle].log < log { low = middle + 1 } else { high = middle }

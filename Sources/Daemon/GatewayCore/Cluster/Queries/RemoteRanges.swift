@@ -56,7 +56,8 @@ extension Cluster {
             // Of those that can answer, the owner of the log comes first: it has the newest readings.
             let ranked = holders.sorted { left, right in
                 if left.standing != right.standing { return left.standing < right.standing }
-                let (one, other) = (left.node == lacking.log.node, right.node == lacking.log.node)
+                let one = left.node == lacking.log.node
+                let other = right.node == lacking.log.node
                 return one == other ? left.node < right.node : one
             }
             return RemoteRanges(log: lacking.log, holders: ranked)
