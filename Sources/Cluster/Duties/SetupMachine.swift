@@ -1,3 +1,5 @@
+import Model
+
 /// Decides when a gateway asks the privileged unit to update or repair the files of mosquitto and keepalived. Pure.
 ///
 /// It asks at its start, whenever the settings change, and when a service has not worked for some seconds. Repairs are
@@ -54,7 +56,7 @@ package struct SetupMachine: Sendable {
             return now - askedAt >= Self.checkInterval && ask(if: wanted != nil, now: now)
         }
         guard now - faultySince >= Self.faultPatience, now >= nextRepair else { return false }
-        pause = min(pause * 2, Self.longestPause)
+        pause = pause.doubled(upTo: Self.longestPause)
         return ask(if: true, now: now)
     }
 

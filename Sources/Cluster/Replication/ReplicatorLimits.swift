@@ -30,11 +30,10 @@ package enum ReplicatorLimits {
     static let maxTimeoutFactor = 4
     /// Pause of requests to a busy peer, in milliseconds.
     static let busyMilliseconds = 300
-    /// Pause of all requests after the ring had no space for a chunk, in milliseconds.
-    static let noRoomMilliseconds = 1000
-    /// Number of times that this pause is doubled, up to about a minute: a ring that stays full must not keep the
-    /// network busy.
-    static let noRoomDoublings = 6
+    /// Pause of all requests after the ring had no space for a chunk.
+    static let noRoomPause = Duration.seconds(1)
+    /// The pause doubles up to this, as a ring that stays full must not keep the network busy.
+    static let longestNoRoomPause = Duration.seconds(64)
     /// Interval between searches for surplus copies, in seconds. Only disk space depends on them.
     static let surplusSeconds = 10
     /// Logs per search for which holds are requested, and requests of peers that may wait for the disk.

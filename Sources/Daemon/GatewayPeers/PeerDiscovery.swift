@@ -72,7 +72,7 @@ package struct PeerDiscovery: Sendable {
                 }
             }
             try await clock.sleep(until: clock.now.advanced(by: pause))
-            pause = min(pause * 2, Self.longestPause)
+            pause = pause.doubled(upTo: Self.longestPause)
         }
     }
 

@@ -155,7 +155,8 @@ package final class Notifier: Sendable {
             var pause = interval
             if case .unavailable(_, let wait) = await send(content(), for: heartbeatDuty) {
                 pause = max(
-                    min(interval, .seconds(5 << min(failures, 16))), min(wait ?? .zero, RetrySchedule.longestWait))
+                    Duration.seconds(5).doubled(failures, upTo: interval), min(wait ?? .zero, RetrySchedule.longestWait)
+                )
                 failures += 1
             } else {
                 failures = 0

@@ -65,7 +65,7 @@ package struct IndexTask: Sendable {
             if outcome.isUnreadable { planner.skip(job) }
             if let failure = outcome.failure {
                 warn("the index cannot be written, so queries may be slow: \(failure)")
-                failurePause = min(failurePause * 2, Self.longestPause)
+                failurePause = failurePause.doubled(upTo: Self.longestPause)
                 try await parts.clock.sleep(for: failurePause)
             } else {
                 // A card that spoils what is written must not be worn by endless attempts, so success shortens the pause slowly.

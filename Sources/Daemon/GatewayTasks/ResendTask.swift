@@ -209,7 +209,8 @@ package struct ResendTask: Sendable {
             var waiting = progress
             waiting.obstacle = reason
             parts.context.uploads.report(waiting, to: runner.upload.name)
-            try await pause(max(.seconds(1 << min(attempt - 1, 6)), min(retryAfter ?? .zero, .seconds(3600))))
+            let usual = Duration.seconds(1).doubled(attempt - 1, upTo: .seconds(64))
+            try await pause(max(usual, min(retryAfter ?? .zero, .seconds(3600))))
             attempt += 1
         }
     }

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Model
 public import SharedState
 
 /// A decoded value with its revision, which a compare-and-set needs.
@@ -80,8 +81,8 @@ extension Bucket {
                 guard error.code == .conflict else { throw error }
             }
             // Each attempt slows the other replicas down, so the pause follows its length. A cancellation ends the next request.
-            let longest = min(
-                (TickTimer.now - began + .milliseconds(1)) * (4 << min(attempt, 3)), Self.longestUpdatePause)
+            let length = TickTimer.now - began + .milliseconds(1)
+            let longest = (length * 4).doubled(attempt, upTo: min(length * 32, Self.longestUpdatePause))
             try? await Task.sleep(for: longest * Double.random(in: 0...1))
         }
         throw StateError(.conflict, "other clients changed \(key) in each of \(Self.updateAttempts) attempts")

@@ -83,11 +83,7 @@ struct Health: Sendable {
     /// A disk that works again is found within this time.
     static let longestPause = Duration.seconds(60)
 
-    var pause: Duration {
-        let doublings = min(max(failuresInRow - 1, 0), 6)
-        let pause = Self.firstPause * (1 << doublings)
-        return pause < Self.longestPause ? pause : Self.longestPause
-    }
+    var pause: Duration { Self.firstPause.doubled(failuresInRow - 1, upTo: Self.longestPause) }
 }
 
 /// Counts since this process started.

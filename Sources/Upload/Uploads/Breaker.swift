@@ -103,8 +103,7 @@ package struct Breaker: Hashable, Sendable {
         epoch += 1
         failures = min(failures + 1, 1_000_000)
         lastError = reason
-        let doubled = settings.backOffBase * (1 << min(failures - 1, 20))
-        let ceiling = max(min(doubled, settings.backOffCap).nanoseconds, 1)
+        let ceiling = max(settings.backOffBase.doubled(failures - 1, upTo: settings.backOffCap).nanoseconds, 1)
         let jittered = now.advanced(by: .nanoseconds(Int64.random(in: 0..<ceiling, using: &rng)))
         retryAt = max(jittered, asked ?? jittered)
         requestedUntil = asked

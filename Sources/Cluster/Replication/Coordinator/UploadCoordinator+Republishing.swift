@@ -18,7 +18,8 @@ extension UploadCoordinator {
         assignments[slot].republishDue = nil
         guard settings.isClustered, isLagging(slot) else { return }
         // A peer whose claim does not change may have no room to show what it has proved. Therefore the pause doubles.
-        let pause = settings.republishPause * (1 << min(assignments[slot].republishCount, Self.maxDoublings))
+        let pause = settings.republishPause.doubled(
+            assignments[slot].republishCount, upTo: settings.republishPause * Self.longestPauseFactor)
         let again = now.advanced(by: isDue ? pause : settings.republishAfter)
         if isDue {
             let uploaded = missed(assignments[slot].proved, slot)
@@ -35,7 +36,7 @@ extension UploadCoordinator {
     }
 
     /// The longest pause is 64 times the first: a minute and a half.
-    private static let maxDoublings = 6
+    private static let longestPauseFactor = 64
 
     /// `true` if a live peer holds proved or refused readings that its claim does not include.
     private func isLagging(_ slot: Int) -> Bool {

@@ -73,8 +73,9 @@ extension Replicator {
         switch refusal {
         case .noRoom:
             counts.noRoom += 1
-            noRoomUntil = now.advanced(by: .milliseconds(ReplicatorLimits.noRoomMilliseconds << refusals))
-            refusals = min(refusals + 1, ReplicatorLimits.noRoomDoublings)
+            noRoomUntil = now.advanced(
+                by: ReplicatorLimits.noRoomPause.doubled(refusals, upTo: ReplicatorLimits.longestNoRoomPause))
+            refusals += 1
         case .damaged:
             counts.malformed += 1
             backOff(chunk.peer, now, &generator)

@@ -133,8 +133,9 @@ extension Replicator {
     ) {
         var backoff = peers[peer] ?? PeerBackoff()
         backoff.failures = min(backoff.failures + 1, 16)
-        let most = Int64(ReplicatorLimits.maxPauseSeconds) * 1000
-        let milliseconds = min(250 << Int64(backoff.failures), most)
+        let longest = Duration.seconds(ReplicatorLimits.maxPauseSeconds)
+        let milliseconds =
+            Duration.milliseconds(250).doubled(Int(backoff.failures), upTo: longest).nanoseconds / 1_000_000
         let jittered = Int64.random(in: milliseconds * 3 / 4...milliseconds * 5 / 4, using: &generator)
         peers[peer] = backoff
         pause(peer, until: now.advanced(by: .milliseconds(jittered)))

@@ -42,7 +42,7 @@ package struct Replicator: Sendable {
     var isPaused = false
     /// End of the pause after the ring had no space for a chunk.
     var noRoomUntil: MonotonicInstant?
-    /// Chunks refused for lack of space since one was stored, up to ``ReplicatorLimits/noRoomDoublings``.
+    /// Chunks refused for lack of space since one was stored.
     var refusals = 0
 
     // Serving.

@@ -1,3 +1,5 @@
+import Model
+
 /// When a notifier makes its next attempt. Pure.
 ///
 /// | after | the next attempt |
@@ -70,5 +72,7 @@ package struct RetrySchedule: Sendable {
         return replaced
     }
 
-    private static func pause(after failures: Int) -> Duration { min(.seconds(1 << min(failures, 8)), longestPause) }
+    private static func pause(after failures: Int) -> Duration {
+        Duration.seconds(1).doubled(failures, upTo: longestPause)
+    }
 }

@@ -198,7 +198,7 @@ struct RelayDrive: Sendable {
         if !exchange(&current.isLastAttemptVoid, with: false), goal.isOn { position.mayBeOn(now: now) }
         sendings += 1
         current.nextAttempt =
-            now + max(relay.timeout, min(relay.timeout * (1 << min(current.attempts, 8)), Self.longestPause))
+            now + max(relay.timeout, relay.timeout.doubled(current.attempts, upTo: Self.longestPause))
         current.attempts += 1
         pursuit = current
         isFresh = false
@@ -217,10 +217,11 @@ struct RelayDrive: Sendable {
             restorations += 1
             restoredAt = now
             let yields = restorations > Self.restorationLimit && goal.isOn != relay.safeLevel
-            pause =
-                yields
-                ? Self.calmTime
-                : restorations == 1 ? .zero : min(.seconds(5) * (1 << min(restorations - 2, 8)), Self.calmTime)
+            if yields {
+                pause = Self.calmTime
+            } else if restorations > 1 {
+                pause = Duration.seconds(5).doubled(restorations - 2, upTo: Self.calmTime)
+            }
         } else {
             restorations = 0
         }

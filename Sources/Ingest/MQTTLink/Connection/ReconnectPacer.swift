@@ -21,9 +21,8 @@ package struct ReconnectPacer: Sendable {
         connectedFor: Duration?, using generator: inout some RandomNumberGenerator
     ) -> Duration {
         if let connectedFor, connectedFor >= settings.stableAfter { failures = 0 }
-        let doublings = min(failures, 20)
+        let limit = settings.base.doubled(failures, upTo: settings.cap).nanoseconds
         failures += 1
-        let limit = min(settings.cap.nanoseconds, settings.base.nanoseconds << Int64(doublings))
         let shortest = min(Self.shortest.nanoseconds, limit)
         return .nanoseconds(Int64.random(in: shortest...max(shortest, limit), using: &generator))
     }

@@ -1,4 +1,5 @@
 // Pure.
+import Model
 
 /// The state of a replica that proposes the next epoch.
 struct Reconfiguration: Sendable {
@@ -108,7 +109,8 @@ extension Linearizable {
         if case .refused(_, let ballot, let promised) = vote, ballot == reconfiguration.change?.ballot {
             reconfiguration.counter = max(reconfiguration.counter, promised.counter)
             reconfiguration.change = nil
-            reconfiguration.due = context.now + context.jitter(.seconds(1 << min(reconfiguration.refusals, 3)))
+            let longest = Duration.seconds(1).doubled(reconfiguration.refusals, upTo: .seconds(8))
+            reconfiguration.due = context.now + context.jitter(longest)
             reconfiguration.refusals += 1
         } else if let next = reconfiguration.change?.receive(vote, from: peer, in: &context) {
             context.send(.install(voter: identity.id, next), in: next.epoch, to: context.peers, immediately: true)

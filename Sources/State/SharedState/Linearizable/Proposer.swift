@@ -237,7 +237,8 @@ struct Proposer: Sendable {
     private mutating func backOff(_ key: BucketKey, in context: inout ReplicaContext) {
         guard let round = rounds[key] else { return }
         let roundTrip = max(context.now - round.began, .milliseconds(1))
-        let due = context.now + context.jitter(min(roundTrip * (2 << min(round.refusals, 4)), Self.repeatInterval))
+        let longest = (roundTrip * 2).doubled(round.refusals, upTo: min(roundTrip * 32, Self.repeatInterval))
+        let due = context.now + context.jitter(longest)
         rounds[key] = Round(queue: round.queue, refusals: round.refusals + 1, began: context.now, due: due)
         context.wake(at: due)
     }

@@ -84,7 +84,7 @@ package struct HourSchedule: Sendable {
     package mutating func nextComparison(lacksCopies: Bool, now: Duration) -> (peer: String, mustSave: Bool)? {
         guard let (name, peer) = peers.filter({ $0.value.due <= now }).min(by: { $0.key < $1.key }) else { return nil }
         let longest = lacksCopies ? Duration.seconds(3600) : Self.saveInterval
-        peers[name] = Peer(due: now + min(peer.pause, longest), pause: min(peer.pause * 2, longest))
+        peers[name] = Peer(due: now + min(peer.pause, longest), pause: peer.pause.doubled(upTo: longest))
         return (name, !lacksCopies || peer.pause < longest)
     }
 }
