@@ -28,8 +28,6 @@ package struct VersionMachine: Sendable {
 
     package static let keptVersions = 10
     static let listLimit = 64
-    /// Also the pause between two transfers of one version to a peer that cannot store it.
-    private static let interval = Duration.seconds(5)
 
     /// The newest first.
     package private(set) var versions: [SiteVersion.Header]
@@ -39,7 +37,8 @@ package struct VersionMachine: Sendable {
     private var held: [SiteVersion.Key] = []
     private var alive: [String] = []
     private var statuses: [String: VersionStatus] = [:]
-    private var nextAnnouncement = Duration.zero
+    /// Its interval is also the pause between two transfers of one version to a peer that cannot store it.
+    private var schedule = ResendSchedule<String>(interval: .seconds(5))
 
     package init(stored: [SiteVersion.Header]) { versions = stored.sorted { $0.key > $1.key } }
 
@@ -99,7 +98,7 @@ package struct VersionMachine: Sendable {
         case .held(let keys): held = keys
         case .withdrawn(let key): versions.removeAll { $0.key == key }
         case .peers(let alive):
-            if alive != self.alive { nextAnnouncement = now }
+            schedule.setPeers(alive)
             self.alive = alive
         case .message(let bytes, let peer): receive(bytes, from: peer, &directives)
         case .tick: break
@@ -109,11 +108,10 @@ package struct VersionMachine: Sendable {
             versions.removeAll { $0 == header }
             directives.append(.remove(header.key))
         }
-        if !versions.isEmpty, announcement != before || nextAnnouncement <= now {
-            nextAnnouncement = now + Self.interval
-            directives += alive.map { .send(announcement.encoded, to: $0) }
-        }
-        return directives
+        guard !versions.isEmpty else { return directives }
+        if announcement != before { schedule.markChanged() }
+        schedule.beginRoundIfDue(now: now)
+        return directives + schedule.takeDue().map { .send(announcement.encoded, to: $0) }
     }
 
     private mutating func receive(_ bytes: [UInt8], from peer: String, _ directives: inout [Directive]) {

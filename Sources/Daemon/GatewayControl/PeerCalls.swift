@@ -24,31 +24,23 @@ package final class PeerCalls: Sendable {
     package typealias Answer = Result<[UInt8], ControlError>
     package typealias Handler = @Sendable (Question) async -> Answer
 
-    private struct State {
-        var handler: Handler?
-        var waiting: [UInt64: (peer: String, caller: AsyncStream<Answer>.Continuation)] = [:]
-        var answering = 0
-    }
-
     /// Earlier versions take it for an unknown bucket, and ignore it.
     static let channel = "(calls)/1"
     private static let timeout = Duration.seconds(2)
-    /// Own calls that wait, enough for several pages in the largest cluster.
-    private static let waitingLimit = 512
-    /// Calls of peers that are being answered.
-    private static let answeringLimit = 16
     /// Below what a stream holds for one peer, which the copies of readings need too.
     private static let documentBytes = 1536 << 10
 
     private let link: ControlLink
-    private let state = Mutex(State())
+    private let handler = Mutex<Handler?>(nil)
+    /// The waiting calls are enough for several pages in the largest cluster.
+    private let calls = CallTable<Answer>(waitingLimit: 512, servingLimit: 16)
 
     init(link: ControlLink) { self.link = link }
 
     /// Answers the questions of peers until the task is cancelled.
     package func serve(_ handler: @escaping Handler) async throws {
-        state.withLock { $0.handler = handler }
-        defer { state.withLock { $0.handler = nil } }
+        self.handler.withLock { $0 = handler }
+        defer { self.handler.withLock { $0 = nil } }
         while true { try await Task.sleep(for: .seconds(86_400)) }
     }
 
@@ -57,24 +49,20 @@ package final class PeerCalls: Sendable {
             let code: ControlError.Code = link.names.known.contains(peer) ? .unavailable : .notFound
             return .failure(ControlError(code, "no live gateway is called that", hint: "see covey peers"))
         }
-        let number = UInt64.random(in: .min ... .max)
-        let (answers, caller) = AsyncStream.makeStream(of: Answer.self, bufferingPolicy: .bufferingOldest(1))
-        let waiting = state.withLock { state in
-            state.waiting[number] = (peer, caller)
-            return state.waiting.count
+        do {
+            return try await calls.call(peer) { number in
+                link.send(Self.head(isAnswer: false, number) + question.bytes, on: Self.channel, to: peer)
+            } deadline: {
+                try? await Task.sleep(for: Self.timeout)
+            }
+        } catch .tooManyCalls {
+            return .failure(Self.busy)
+        } catch {
+            return .failure(
+                ControlError(
+                    .unavailable, "gateway \(peer) gave no answer within \(Self.timeout.text)",
+                    hint: "it may be busy, or have an earlier version"))
         }
-        defer { state.withLock { $0.waiting[number] = nil } }
-        guard waiting <= Self.waitingLimit else { return .failure(Self.busy) }
-        let timer = Task {
-            try? await Task.sleep(for: Self.timeout)
-            caller.finish()
-        }
-        defer { timer.cancel() }
-        link.send(Self.head(isAnswer: false, number) + question.bytes, on: Self.channel, to: peer)
-        let silence = ControlError(
-            .unavailable, "gateway \(peer) gave no answer within \(Self.timeout.text)",
-            hint: "it may be busy, or have an earlier version")
-        return await answers.first { _ in true } ?? .failure(silence)
     }
 
     /// Does not block. A message that cannot be read gets no answer.
@@ -82,29 +70,21 @@ package final class PeerCalls: Sendable {
         var reader = ByteReader(message, message.indices)
         guard let isAnswer = try? reader.flag(), let number = try? reader.varint() else { return }
         if isAnswer {
-            guard let status = try? reader.count(limit: 599, "status"),
-                let call = state.withLock({ $0.waiting[number] }), call.peer == peer
-            else { return }
+            guard let status = try? reader.count(limit: 599, "status") else { return }
             let rest = Array(message[reader.position...])
             let code = ControlError.Code(rawValue: status) ?? .failed
-            call.caller.yield(
-                status == 200 ? .success(rest) : .failure(ControlError(code, String(decoding: rest, as: UTF8.self))))
+            calls.deliver(
+                status == 200 ? .success(rest) : .failure(ControlError(code, String(decoding: rest, as: UTF8.self))),
+                ticket: number, from: peer)
         } else if let question = try? Question(&reader) {
             answer(question, number: number, of: peer)
         }
     }
 
     private func answer(_ question: Question, number: UInt64, of peer: String) {
-        let handler = state.withLock { state -> Handler? in
-            guard state.answering < Self.answeringLimit, let handler = state.handler else { return nil }
-            state.answering += 1
-            return handler
-        }
-        guard let handler else { return send(.failure(Self.busy), number: number, to: peer) }
-        Task {
-            send(await handler(question), number: number, to: peer)
-            state.withLock { $0.answering -= 1 }
-        }
+        guard let handler = handler.withLock(\.self),
+            calls.serve({ self.send(await handler(question), number: number, to: peer) })
+        else { return send(.failure(Self.busy), number: number, to: peer) }
     }
 
     private func send(_ answer: Answer, number: UInt64, to peer: String) {

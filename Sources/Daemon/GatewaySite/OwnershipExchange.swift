@@ -8,8 +8,6 @@ import Synchronization
 final class OwnershipExchange: Sendable {
     private static let file = "devices"
     private static let gatewayLimit = 256
-    /// Repairs what a broken stream has lost.
-    private static let interval = Duration.seconds(60)
 
     private let site: SiteSurroundings
     private var names: SiteNames { site.context.names }
@@ -32,8 +30,8 @@ final class OwnershipExchange: Sendable {
     /// - Parameter members: Returns the other gateways of the site, and `nil` while they are not known.
     func run(members: @escaping @Sendable () -> [SiteMember]?) async throws {
         var savedRevision = names.revision
-        var sent: (ownership: DeviceOwnership, at: Duration)?
-        var told: Set<SiteMember> = []
+        var sent: DeviceOwnership?
+        var schedule = ResendSchedule<SiteMember>(interval: .seconds(60))
         var checkedAt = Duration.zero
         for await _ in site.duties.updates() {
             let now = site.clock.uptime
@@ -42,15 +40,10 @@ final class OwnershipExchange: Sendable {
             names.update(site.context.configuration)
             let all = names.ownerships
             guard let own = all[site.gateway], let members = members() else { continue }
-            if sent.map({ $0.ownership != own || now - $0.at >= Self.interval }) ?? true {
-                sent = (own, now)
-                told = []
-            }
-            let alive = members.filter(\.isAlive)
-            for member in alive where !told.contains(member) {
-                site.link.send(own.encoded, on: .ownership, to: member.name)
-            }
-            told = Set(alive)
+            if exchange(&sent, with: own) != own { schedule.markChanged() }
+            schedule.setPeers(members.filter(\.isAlive))
+            schedule.beginRoundIfDue(now: now)
+            for member in schedule.takeDue() { site.link.send(own.encoded, on: .ownership, to: member.name) }
             for (gateway, ownership) in all
             where gateway != site.gateway && !members.contains(where: { $0.name == gateway }) {
                 names.set(ownership.afterLeaving, of: gateway)

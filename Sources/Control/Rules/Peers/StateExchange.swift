@@ -1,3 +1,5 @@
+import Model
+
 /// Decides when a gateway sends the state of its rules, and whether it must wait for that of a peer.
 struct StateExchange: Sendable {
     struct Recipient {
@@ -11,7 +13,6 @@ struct StateExchange: Sendable {
         let name: String
         /// Set from the moment at which it became present until its state has arrived.
         var awaitedUntil: Duration?
-        var isDue = true
         /// `true` if it gets the current values with the next state.
         var needsValues = true
     }
@@ -23,8 +24,6 @@ struct StateExchange: Sendable {
         let measuredAt: Duration
     }
 
-    /// Repairs what a broken stream has lost.
-    private static let interval = Duration.seconds(10)
     /// A peer without rules sends no state.
     private static let patience = Duration.seconds(2)
     /// A large state is sent less often.
@@ -33,7 +32,7 @@ struct StateExchange: Sendable {
     private var peers: [Peer] = []
     private var clocks: [String: PeerClock] = [:]
     private var lastStep = Duration.zero
-    private var nextRound = Duration.zero
+    private var schedule = ResendSchedule<String>(interval: .seconds(10))
     /// The time until which the bytes that were sent use up the rate.
     private var busyUntil = Duration.zero
 
@@ -45,7 +44,11 @@ struct StateExchange: Sendable {
 
     mutating func setPeers(_ present: [String], now: Duration) {
         // After a pause of this process, peers may have taken its duties.
-        if now - exchange(&lastStep, with: now) > Self.patience { peers = [] }
+        if now - exchange(&lastStep, with: now) > Self.patience {
+            peers = []
+            schedule.markChanged()
+        }
+        schedule.setPeers(present)
         if present != peers.map(\.name) {
             peers = present.map { name in
                 peers.first { $0.name == name } ?? Peer(name: name, awaitedUntil: now + Self.patience)
@@ -56,31 +59,28 @@ struct StateExchange: Sendable {
         }
     }
 
-    mutating func markChanged() {
-        for index in peers.indices { peers[index].isDue = true }
-    }
+    mutating func markChanged() { schedule.markChanged() }
 
     /// - Parameter sentAt: On this gateway's clock. A state that has waited in the socket of a paused process is no news.
     mutating func receivedState(from name: String, wantsAnswer: Bool, sentAt: Duration) {
         guard let index = peers.firstIndex(where: { $0.name == name }) else { return }
         if let end = peers[index].awaitedUntil, end - sentAt <= Self.patience * 2 { peers[index].awaitedUntil = nil }
         guard wantsAnswer else { return }
-        peers[index].isDue = true
+        schedule.markDue(name)
         peers[index].needsValues = true
     }
 
     /// The peers that get the state now.
     mutating func takeDue(now: Duration) -> [Recipient] {
-        if nextRound <= now {
-            nextRound = now + Self.interval
-            markChanged()
+        if schedule.beginRoundIfDue(now: now) {
             for index in peers.indices { peers[index].needsValues = true }
         }
+        guard busyUntil - now < .milliseconds(250) else { return [] }
+        let names = schedule.takeDue()
         var due: [Recipient] = []
-        for index in peers.indices where peers[index].isDue && busyUntil - now < .milliseconds(250) {
+        for index in peers.indices where names.contains(peers[index].name) {
             let peer = peers[index]
             due.append(Recipient(name: peer.name, wantsAnswer: peer.awaitedUntil != nil, needsValues: peer.needsValues))
-            peers[index].isDue = false
             peers[index].needsValues = false
         }
         return due

@@ -1,7 +1,6 @@
 import Duties
 import GatewayControl
 import Model
-import Supervision
 import Synchronization
 import Uploads
 
@@ -15,30 +14,28 @@ final class BatchRelay: Sendable {
     /// Returns `nil` if this gateway does not hold the duty.
     typealias Handler = @Sendable ([NativeBatch.Item]) async -> SendOutcome?
 
-    private struct State {
-        var handlers: [DutyID: Handler] = [:]
-        var answers: [UInt64: Mailbox<SendOutcome?>] = [:]
-        var serving = 0
-    }
-
-    /// Batches of peers that are being sent. Each peer has a few under way for each upload.
-    private static let servingLimit = 64
-
     private let site: SiteSurroundings
-    private let state = Mutex(State())
+    private let handlers = Mutex<[DutyID: Handler]>([:])
+    /// Each gateway has a few batches under way for each upload.
+    private let calls = CallTable<SendOutcome?>(waitingLimit: 1024, servingLimit: 64)
 
     init(_ site: SiteSurroundings) { self.site = site }
 
-    func setHandler(_ handler: Handler?, of duty: DutyID) { state.withLock { $0.handlers[duty] = handler } }
+    func setHandler(_ handler: Handler?, of duty: DutyID) { handlers.withLock { $0[duty] = handler } }
 
     /// Returns `nil` if `holder` does not hold the duty any more, or has not answered by `deadline`.
     func send(_ items: [NativeBatch.Item], of duty: DutyID, to holder: String, until deadline: Duration) async
         -> SendOutcome?
     {
-        let ticket = UInt64.random(in: .min ... .max)
-        let answer = Mailbox<SendOutcome?>(capacity: 1, overflow: .dropNewest)
-        state.withLock { $0.answers[ticket] = answer }
-        defer { state.withLock { $0.answers[ticket] = nil } }
+        try? await calls.call(holder) { ticket in
+            site.link.send(Self.message(items, of: duty, ticket: ticket), on: .batches, to: holder)
+        } deadline: { [site] in
+            for await _ in site.duties.updates()
+            where site.clock.uptime > deadline || !site.duties.machine.holders(of: duty).contains(holder) { break }
+        }
+    }
+
+    private static func message(_ items: [NativeBatch.Item], of duty: DutyID, ticket: UInt64) -> [UInt8] {
         var bytes: [UInt8] = [0]
         bytes.append(fixed: ticket)
         bytes.append(fixed: duty.rawValue)
@@ -49,17 +46,7 @@ final class BatchRelay: Sendable {
             bytes.append(value: item.value)
             bytes.append(item.quality.rawValue)
         }
-        site.link.send(bytes, on: .batches, to: holder)
-        return await withTaskGroup(of: SendOutcome?.self) { [site] group in
-            group.addTask { try? await answer.next(upTo: 1)?.first ?? nil }
-            group.addTask {
-                for await _ in site.duties.updates()
-                where site.clock.uptime > deadline || !site.duties.machine.holders(of: duty).contains(holder) { break }
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
+        return bytes
     }
 
     /// Does not block. Throws if the message cannot be read.
@@ -73,9 +60,8 @@ final class BatchRelay: Sendable {
                 .accepted, .omitted, .refused(reason: reason),
                 .unavailable(reason: "at \(peer): \(reason)", retryAfter: nil),
             ]
-            state.withLock { $0.answers[ticket] }?.offer(
-                outcomes.indices.contains(Int(code)) ? outcomes[Int(code)] : nil)
-            return
+            let outcome = outcomes.indices.contains(Int(code)) ? outcomes[Int(code)] : nil
+            return calls.deliver(outcome, ticket: ticket, from: peer)
         }
         let duty = DutyID(try reader.fixed(UInt64.self))
         let items = try reader.list(limit: 1 << 16, "readings") {
@@ -83,16 +69,9 @@ final class BatchRelay: Sendable {
                 offset: Offset(try $0.varint()), series: try $0.series(), time: UnixTime(try $0.signed()),
                 value: try $0.value(), quality: Quality(rawValue: try $0.byte()) ?? .bad)
         }
-        let handler = state.withLock { state -> Handler? in
-            guard state.serving < Self.servingLimit, let handler = state.handlers[duty] else { return nil }
-            state.serving += 1
-            return handler
-        }
-        guard let handler else { return answer(nil, ticket, to: peer) }
-        Task {
-            answer(await handler(items), ticket, to: peer)
-            state.withLock { $0.serving -= 1 }
-        }
+        guard let handler = handlers.withLock({ $0[duty] }),
+            calls.serve({ self.answer(await handler(items), ticket, to: peer) })
+        else { return answer(nil, ticket, to: peer) }
     }
 
     private func answer(_ outcome: SendOutcome?, _ ticket: UInt64, to peer: String) {
