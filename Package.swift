@@ -48,7 +48,8 @@ let nio: [Target.Dependency] = [
 ]
 let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
-let metrics: Target.Dependency = .product(name: "CoreMetrics", package: "swift-metrics")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
 let package = Package(
@@ -63,7 +64,7 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-metrics.git", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
     ],
     cxxLanguageStandard: .cxx17
@@ -105,7 +106,7 @@ addFolder(
         module("Environment", ["Model"], fast),
         module("Catalogue", ["Model"], fast),
         module("Gzip", ["CZlib"], small),
-        module("Threads"),
+        module("Threads", [deque]),
         module("Posix", ["CCovey", "Environment", "Model"], small),
         module("TLS", ["COpenSSL", nioTLS] + nio, small),
         module("Settings", ["CTOML", "Model"], small),
@@ -223,9 +224,9 @@ addFolder(
                 "morning.js", "limits.js", "notifiers.js", "report.js", "site.js", "system.js", "main.js",
             ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
         module("ControlAPI", ["Gzip", "Model", "Posix", "TLS", "WebPage"] + nio, small),
-        module("PrometheusMetrics", [metrics], small),
+        module("PrometheusMetrics", [], small),
         tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
-        tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit", metrics]),
+        tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit"]),
     ])
 
 addFolder(
@@ -343,7 +344,7 @@ addFolder(
                 "History", "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix",
                 "PrometheusMetrics",
                 "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
-                "SupervisionCore", "TOMLConfiguration", "Threads", "Uploads", logging, metrics,
+                "SupervisionCore", "TOMLConfiguration", "Threads", "Uploads", logging,
             ], small),
         module(
             "GatewayControl",
@@ -496,7 +497,7 @@ addFolder(
                 "HTTPClient",
                 "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model", "Plant", "Replication", "RingLog",
                 "Rules",
-                "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads",
+                "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads", heap,
             ], fast),
         module("Plant", ["Environment", "Model"], fast),
         module("SiteSimulator", ["Duties", "Model", "SiteVersions", "StateSimulator"], fast),

@@ -54,13 +54,10 @@ enum Escape {
 struct LabelText: Hashable, Comparable, Sendable {
     let text: String
 
-    /// - Parameter reserved: A name that belongs to the format itself (`le`). A label with this name becomes
-    ///   `exported_le`.
-    init(_ labels: PrometheusText.Labels, reserved: String? = nil) {
+    init(_ labels: PrometheusText.Labels) {
         var known: [(name: String, value: String)] = []
         for (name, value) in labels.prefix(PrometheusLimits.labels) {
-            var name = Names.label(name)
-            if name == reserved { name = "exported_" + name }
+            let name = Names.label(name)
             if !known.contains(where: { $0.name == name }) { known.append((name, value)) }
         }
         known.sort { $0.name < $1.name }

@@ -1,6 +1,6 @@
 /// Limits for a page of metrics, each with its reason.
 package enum PrometheusLimits {
-    /// Sample lines of one exporter: about 400 KB of text per scrape, which a small board renders in milliseconds. A
+    /// Sample lines of all histograms: about 400 KB of text per scrape, which a small board renders in milliseconds. A
     /// histogram needs a line for each bucket and two more.
     package static let lines = 4096
     /// Bytes of a name, which is a few words.

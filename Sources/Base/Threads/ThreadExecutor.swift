@@ -1,3 +1,4 @@
+import DequeModule
 import Synchronization
 
 /// A thread that runs the tasks that prefer it, one job at a time. A job that blocks affects only tasks of this
@@ -8,7 +9,7 @@ import Synchronization
 /// So an actor that uses this executor must retire it in its `deinit`, when no more calls can come.
 package final class ThreadExecutor: TaskExecutor, SerialExecutor {
     private struct Queue {
-        var jobs = RingBuffer<UnownedJob>()
+        var jobs = Deque<UnownedJob>()
         var isRetired = false
         var hasEnded = false
     }

@@ -1,4 +1,3 @@
-import CoreMetrics
 import Model
 import PrometheusMetrics
 package import Uploads
@@ -9,86 +8,70 @@ package final class Instruments: Sendable {
     /// Devices with lines of their own on the page: some 150 KB. The other devices are summed up.
     private static let deviceLimit = 256
 
-    /// Other parts may register their instruments here.
-    let exporter = PrometheusExporter(descriptions: descriptions)
-    private let commitDuration: Timer
-    private let commitReadings: Recorder
-    /// By broker. A reload may add some.
-    private let batches: Mutex<[String: BatchInstruments]>
-    /// By upload. A reload may add some.
-    private let requests: Mutex<[String: SinkInstruments]>
+    private static let commitDuration = HistogramFamily(
+        "covey_commit_duration_seconds", "How long writing and syncing a block took.",
+        // From a sync of good flash to a card that hangs.
+        bounds: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10])
+    private static let sizes: [Double] = [1, 4, 16, 64, 256, 1024, 4096, 16_384]
+    private static let commitReadings = HistogramFamily(
+        "covey_commit_readings", "Readings that one block made durable.", bounds: sizes)
+    private static let batchMessages = HistogramFamily(
+        "covey_broker_batch_messages", "Messages of a broker that one commit made durable.", bounds: sizes)
+    private static let commitWindow = HistogramFamily(
+        "covey_broker_commit_window_seconds",
+        "The achieved commit window: from a batch's first message to its acknowledgement.",
+        bounds: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.5, 2.5, 5, 10, 30, 60])
+    private static let requestDuration = HistogramFamily(
+        "covey_sink_request_duration_seconds", "How long a sink took to answer a batch.",
+        bounds: [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30])
+
+    private enum Outcome: String, CaseIterable {
+        case accepted, refused, unavailable
+    }
+
+    let histograms = Histograms()
     private let shownDevices = Mutex<Set<DeviceID>>([])
     private let growths = Mutex<[String: (last: Int, sum: UInt64)]>([:])
 
-    private struct BatchInstruments: Sendable {
-        let messages: Recorder
-        let window: Timer
-
-        init(_ broker: String, _ exporter: PrometheusExporter) {
-            let dimensions = [("broker", broker)]
-            messages = Recorder(label: "covey_broker_batch_messages", dimensions: dimensions, factory: exporter)
-            window = Timer(label: "covey_broker_commit_window", dimensions: dimensions, factory: exporter)
-        }
-    }
-
-    private struct SinkInstruments: Sendable {
-        let accepted: Timer
-        let refused: Timer
-        let unavailable: Timer
-
-        init(_ sink: String, _ exporter: PrometheusExporter) {
-            func timer(_ outcome: String) -> Timer {
-                Timer(
-                    label: "covey_sink_request_duration", dimensions: [("sink", sink), ("outcome", outcome)],
-                    factory: exporter)
-            }
-            accepted = timer("accepted")
-            refused = timer("refused")
-            unavailable = timer("unavailable")
-        }
-    }
-
+    /// The histograms of these brokers and sinks are on the page from the start. A reload may add others.
     package init(brokers: [String], sinks: [String]) {
-        let exporter = exporter
-        commitDuration = Timer(label: "covey_commit_duration", factory: exporter)
-        commitReadings = Recorder(label: "covey_commit_readings", factory: exporter)
-        batches = Mutex(
-            Dictionary(
-                brokers.map { ($0, BatchInstruments($0, exporter)) }, uniquingKeysWith: { first, _ in first }))
-        requests = Mutex(Dictionary(sinks.map { ($0, SinkInstruments($0, exporter)) }) { first, _ in first })
+        for family in [Self.commitDuration, Self.commitReadings] { histograms.record(nil, in: family) }
+        for broker in brokers {
+            for family in [Self.batchMessages, Self.commitWindow] {
+                histograms.record(nil, in: family, [("broker", broker)])
+            }
+        }
+        for sink in sinks { record(nil, as: nil, of: sink) }
     }
 
     /// The disk has completed a commit, or refused it.
     package func committed(_ readings: Int, in duration: Duration) {
-        commitDuration.recordNanoseconds(duration.nanoseconds)
-        commitReadings.record(readings)
+        histograms.record(duration.inSeconds, in: Self.commitDuration)
+        histograms.record(Double(readings), in: Self.commitReadings)
     }
 
     /// A broker's batch was acknowledged.
     package func acknowledged(_ messages: Int, of broker: String, window: Duration) {
-        let instruments = batches.withLock { [exporter] batches in
-            if let known = batches[broker] { return known }
-            let new = BatchInstruments(broker, exporter)
-            batches[broker] = new
-            return new
-        }
-        instruments.messages.record(messages)
-        instruments.window.recordNanoseconds(window.nanoseconds)
+        histograms.record(Double(messages), in: Self.batchMessages, [("broker", broker)])
+        histograms.record(window.inSeconds, in: Self.commitWindow, [("broker", broker)])
     }
 
     /// A sink has answered a request.
     package func answered(_ outcome: SendOutcome, by sink: String, in duration: Duration) {
-        let instruments = requests.withLock { [exporter] requests in
-            if let known = requests[sink] { return known }
-            let new = SinkInstruments(sink, exporter)
-            requests[sink] = new
-            return new
-        }
         switch outcome {
-        case .accepted, .partial: instruments.accepted.recordNanoseconds(duration.nanoseconds)
-        case .refused, .tooLarge: instruments.refused.recordNanoseconds(duration.nanoseconds)
-        case .unavailable: instruments.unavailable.recordNanoseconds(duration.nanoseconds)
+        case .accepted, .partial: record(duration, as: .accepted, of: sink)
+        case .refused, .tooLarge: record(duration, as: .refused, of: sink)
+        case .unavailable: record(duration, as: .unavailable, of: sink)
         case .omitted: break
+        }
+    }
+
+    /// A sink always has the histograms of all outcomes, so that their ratios are defined.
+    private func record(_ duration: Duration?, as outcome: Outcome?, of sink: String) {
+        for each in Outcome.allCases {
+            histograms.record(
+                each == outcome ? duration?.inSeconds : nil, in: Self.requestDuration,
+                [("sink", sink), ("outcome", each.rawValue)])
         }
     }
 
@@ -109,15 +92,4 @@ package final class Instruments: Sendable {
             return sum
         }
     }
-
-    private static let descriptions: [String: PrometheusExporter.Description] = [
-        "covey_commit_duration_seconds": .init("How long writing and syncing a block took."),
-        "covey_commit_readings": .init("Readings that one block made durable."),
-        "covey_broker_batch_messages": .init("Messages of a broker that one commit made durable."),
-        "covey_broker_commit_window_seconds": .init(
-            "The achieved commit window: from a batch's first message to its acknowledgement.",
-            buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.5, 2.5, 5, 10, 30, 60]),
-        "covey_sink_request_duration_seconds": .init(
-            "How long a sink took to answer a batch.", buckets: [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]),
-    ]
 }

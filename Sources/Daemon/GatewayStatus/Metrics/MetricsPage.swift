@@ -59,7 +59,7 @@ package struct MetricsPage: Sendable {
                 "covey_log_lines_suppressed_total", "Log lines that were held back, to be told in one.", count,
                 [("by", limit)])
         }
-        instruments.exporter.write(into: &text)
+        instruments.histograms.write(into: &text)
         return text.bytes
     }
 

@@ -86,7 +86,7 @@ struct MetricsTests {
             instruments.acknowledged(3, of: broker, window: .milliseconds(50))
         }
         var text = PrometheusText()
-        instruments.exporter.write(into: &text)
+        instruments.histograms.write(into: &text)
         let samples = try PrometheusPage(text.bytes)["covey_broker_batch_messages"]?.samples ?? []
         let sums = samples.filter { $0.name.hasSuffix("_sum") }.map { ($0.labels["broker"], $0.value) }
         #expect(sums.map(\.0) == ["new", "old"])
