@@ -17,11 +17,12 @@ package struct OutputSettings: Hashable, Sendable {
 
     /// Equal in both processes if they have read the same settings.
     var fingerprint: UInt64 {
+        var parts = [line.chip, line.line.description, String(line.activeLow), String(rules.safeLevel)]
+        parts += [rules.minimumOn, rules.minimumOff].map(FingerprintText.duration)
+        parts.append(FingerprintText.list(rules.interlock))
         // The service of an earlier version has no pause.
-        let pause = rules.interlockPause == .zero ? "" : " \(rules.interlockPause)"
-        return
-            ("\(line.chip) \(line.line) \(line.activeLow) \(rules.safeLevel) \(rules.minimumOn) \(rules.minimumOff) \(rules.interlock)"
-            + pause).stableHash
+        if rules.interlockPause != .zero { parts.append(FingerprintText.duration(rules.interlockPause)) }
+        return parts.joined(separator: " ").stableHash
     }
 }
 

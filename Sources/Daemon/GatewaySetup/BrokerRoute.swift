@@ -27,17 +27,17 @@ package final class BrokerRoute: Sendable, Equatable {
         self.announced = announced
         decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
         var naming: [String] = []
-        if case .payload(let paths) = topic.naming { naming = ["device \(paths)"] }
+        if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
         // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are set, so that it stays equal.
         var parts = [
             topic.filter.text, topic.id, kind.name, decoding.metric ?? "", decoding.unit ?? "",
             "[\(decoding.paths.map(\.fingerprint).joined(separator: ", "))]",
-            "\(decoding.units.sorted { $0.key < $1.key })",
+            FingerprintText.pairs(decoding.units),
             "\(decoding.zone.name == "local" ? 0 : decoding.zone.fixedOffset ?? 0)", decoding.baseTopic,
         ]
         if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
         if let path = decoding.timePath { parts.append("time \(path)") }
-        if let tags = decoding.tags { parts.append("tags \(tags)") }
+        if let tags = decoding.tags { parts.append("tags " + FingerprintText.list(tags)) }
         if decoding.readsUnits { parts.append("payload units") }
         if !decoding.columns.isEmpty { parts.append("columns " + decoding.columns.joined(separator: "\n")) }
         parts += naming + device.rules.map(\.fingerprint)
@@ -53,12 +53,13 @@ package final class BrokerRoute: Sendable, Equatable {
 }
 
 extension PathSetting {
-    /// The text that version 0.1 gets by reflection. It is spelled out, as reflection depends on the names of modules.
+    /// The spelling of version 0.1, whatever the names of the types are now.
     fileprivate var fingerprint: String {
-        func text(_ value: String?) -> String { value.map { "Optional(\($0))" } ?? "nil" }
         let fields = [
-            "path: " + path.debugDescription, "metric: " + text(metric?.debugDescription),
-            "unit: " + text(unit?.debugDescription), "kind: " + text(kind.map { "Devices.ValueKind." + $0.rawValue }),
+            "path: " + FingerprintText.quoted(path),
+            "metric: " + FingerprintText.optional(metric.map(FingerprintText.quoted)),
+            "unit: " + FingerprintText.optional(unit.map(FingerprintText.quoted)),
+            "kind: " + FingerprintText.optional(kind.map { "Devices.ValueKind." + $0.rawValue }),
         ]
         return "Devices.PathSetting(\(fields.joined(separator: ", ")))"
     }
