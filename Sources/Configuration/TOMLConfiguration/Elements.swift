@@ -37,20 +37,22 @@ extension Elements {
 
     init(_ document: DocumentReader, gateway: String, storage: StorageConfiguration) {
         site = document.optionalSection(
-            "site",
+            "site", inSite: true,
             "Makes the gateways of a cluster one site, whose work one living gateway does. A site file implies it."
         ) { Located(SiteConfiguration($0), at: $0.position) }
-        brokers = document.sections("broker", limit: 32, "An MQTT broker.") {
+        brokers = document.sections("broker", limit: 32, inSite: true, "An MQTT broker.") {
             BrokerConfiguration($0, gateway: gateway)
         }
         if let site, let address = site.value.address {
             brokers.append(Located(BrokerConfiguration(site: address, gateway: gateway), at: site.position))
         }
         devices = DeviceConfiguration.all(in: document, storage: storage)
-        uploads = document.sections("upload", limit: 32, "A receiver of the readings.", UploadConfiguration.init)
+        uploads = document.sections(
+            "upload", limit: 32, inSite: true, "A receiver of the readings.", UploadConfiguration.init)
         // Each bucket on disk has a file and a thread.
-        buckets = document.sections("state", limit: 32, "A bucket of shared state. Configure it alike on all gateways.")
-        {
+        buckets = document.sections(
+            "state", limit: 32, inSite: true, "A bucket of shared state. Configure it alike on all gateways."
+        ) {
             StateConfiguration($0, gateway: gateway)
         }
         var fingerprints: [ElementName: String] = [:]
@@ -58,22 +60,25 @@ extension Elements {
             if let name = table.peek("name") { fingerprints[ElementName(section, name)] = table.fingerprint }
         }
         // Each has a queue.
-        notifiers = document.sections("notify", limit: 16, "A way to tell people of alarms. Its keys decide its kind.")
-        {
+        notifiers = document.sections(
+            "notify", limit: 16, inSite: true, "A way to tell people of alarms. Its keys decide its kind."
+        ) {
             record("notify", $0)
             return NotifierConfiguration($0)
         }
         alarms = document.sections(
-            "alarm", limit: Self.ruleLimit,
+            "alarm", limit: Self.ruleLimit, inSite: true,
             "A limit for values or for silence. Each series that matches has its own alarm."
         ) { [notifiers] in
             AlarmRule($0, notifiers: notifiers.map(\.value))
         }
         controls = document.sections(
-            "control", limit: Self.ruleLimit,
+            "control", limit: Self.ruleLimit, inSite: true,
             "Switches a relay by a sensor, by the time of day, or by both. It is no safety interlock.", ControlRule.init
         )
-        derived = document.sections("derived", limit: Self.ruleLimit, "A series that is computed from others.") {
+        derived = document.sections(
+            "derived", limit: Self.ruleLimit, inSite: true, "A series that is computed from others."
+        ) {
             DerivedSeries($0)
         }
         self.fingerprints = fingerprints

@@ -8,17 +8,17 @@ extension TableReader {
 
     package func layout() -> BatchLayout {
         value(
-            "format", .choice, default: .json,
+            "format", .choice, default: .json, inSite: true,
             "`columns` names each series once, and takes half the bytes or less. The receiver must support it.")
     }
 
     package func gzip(_ help: String = "Sends about a tenth of the bytes. The receiver must support it.") -> Bool {
-        value("gzip", .flag, default: isMetered, shown: "`false`, but `true` with `metered`", help)
+        value("gzip", .flag, default: isMetered, shown: "`false`, but `true` with `metered`", inSite: true, help)
     }
 
     package func maxRequest() -> ByteCount? {
         optional(
-            "max_request", .size(.kibibytes(1) ... .mebibytes(256)), unset: "no limit",
+            "max_request", .size(.kibibytes(1) ... .mebibytes(256)), unset: "no limit", inSite: true,
             "Larger batches are split, for a receiver that drops them without a refusal.")
     }
 }
@@ -28,7 +28,7 @@ extension TableReader {
     package func cloudURL(example: String) -> (address: HostPort, isTLS: Bool)? {
         let url = required(
             "url", ValueType(ValueForm("`mqtts://HOST[:PORT]` or `mqtt://HOST[:PORT]`"), read: Address.broker),
-            example: "\"\(example)\"", "The default port is 8883, or 1883 without TLS.")
+            example: "\"\(example)\"", inSite: true, "The default port is 8883, or 1883 without TLS.")
         show("url", url.map { TOMLText.quoted("\($0.isTLS ? "mqtts" : "mqtt")://\($0.address)") })
         guard let url else { return nil }
         if !url.isTLS, !url.address.isLoopback {

@@ -9,6 +9,8 @@ package protocol Connector: Hashable, Sendable {
     static var summary: String { get }
     /// Its keys for a usual case, as TOML. The manual shows them, and the contract tests use them.
     static var example: String { get }
+    /// `true` if a site file may use it; the default is `false`. See ``KeyDeclaration/isAllowedInSite``.
+    static var isAllowedInSite: Bool { get }
 
     /// Declares and reads its keys. Returns `nil` if one that it needs is missing or invalid.
     init?(_ table: TableReader)
@@ -19,11 +21,20 @@ package protocol Connector: Hashable, Sendable {
 }
 
 extension Connector {
+    package static var isAllowedInSite: Bool { false }
+
     package var name: String { Self.name }
     package var sandbox: SandboxNeeds { SandboxNeeds() }
     package var siteFault: (key: String, message: String)? { nil }
 
     package func isEqual(to other: any Connector) -> Bool { other as? Self == self }
+}
+
+extension TableReader {
+    /// Reports settings of a connector that must stay local.
+    package func checkForSite(_ connector: (any Connector)?) {
+        if isForSite, let (key, message) = connector?.siteFault { fault(key, message) }
+    }
 }
 
 /// What a connector needs beyond the sandbox of `covey.service`. `covey init --drivers` allows it.

@@ -14,18 +14,21 @@ package func configurationPage(_ sections: [SectionDeclaration]) -> String {
     parts.append(sections.map { "[`\($0.header)`](#\($0.name))" }.joined(separator: " · "))
     for section in sections {
         parts.append("## `\(section.header)`\n" + ManualText.summary(of: section))
-        parts += tables(section.table.keys)
+        parts += tables(section.table.keys, marksLocal: section.isAllowedInSite)
         for variant in section.table.variants {
-            parts.append("### `\(variant.title)`\n\(variant.summary)\n```toml\n\(variant.example)\n```")
-            parts += tables(variant.keys)
+            let summary = variant.summary + (variant.isAllowedInSite ? "" : ManualText.notInSite)
+            parts.append("### `\(variant.title)`\n\(summary)\n```toml\n\(variant.example)\n```")
+            parts += tables(variant.keys, marksLocal: variant.isAllowedInSite)
         }
     }
     return parts.joined(separator: "\n\n") + "\n"
 }
 
-private func tables(_ keys: [KeyDeclaration]) -> [String] {
-    let rows = keys.map {
-        "| `\($0.name)` | \($0.form.text) | \(ManualText.presence(of: $0)) | \(ManualText.help(of: $0)) |"
+/// - Parameter marksLocal: `true` if a site file may have the table, so that the keys which it may not have need a mark.
+private func tables(_ keys: [KeyDeclaration], marksLocal: Bool = false) -> [String] {
+    let rows = keys.map { key in
+        let help = ManualText.help(of: key) + (marksLocal && !key.isAllowedInSite ? ManualText.notInSite : "")
+        return "| `\(key.name)` | \(key.form.text) | \(ManualText.presence(of: key)) | \(help) |"
     }
     return [(["| key | values | default | meaning |", "|---|---|---|---|"] + rows).joined(separator: "\n")]
         + keys.filter { !$0.members.isEmpty }.flatMap {
@@ -42,8 +45,11 @@ enum ManualText {
             + "`-`, `_` and `.`. Relative paths begin at the folder of the file. Give files with secrets the mode 640 and the group `covey`.",
     ]
 
+    static let notInSite = " Not in a site file."
+
     static func summary(of section: SectionDeclaration) -> String {
         section.summary + (section.limit.map { " There may be up to \($0)." } ?? "")
+            + (section.isAllowedInSite ? "" : notInSite)
     }
 
     static func presence(of key: KeyDeclaration) -> String {

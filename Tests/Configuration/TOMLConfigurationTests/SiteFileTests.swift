@@ -76,12 +76,16 @@ import Testing
         #expect(configuration.brokers.map(\.name) == ["private"] && configuration.files.contains("/attached/token"))
     }
 
-    @Test func `every key that it may have exists`() {
-        for (section, keys) in SiteKeys.keys {
-            let table = GatewayConfiguration.declarations.first { $0.name == section }?.table
-            let declared = ((table?.keys ?? []) + (table?.variants.flatMap(\.keys) ?? [])).map(\.name)
-            #expect(Set(keys).subtracting(declared) == [], "\(section)")
+    @Test func `a key is refused in a site file unless its declaration allows it`() {
+        let file = SettingsFile(bytes: Array("[part]\nold = true\nnew = true".utf8), path: "site")
+        let error = #expect(throws: ConfigurationFaults.self) {
+            try file.read(files: .none, attachments: { $0 }) { document in
+                document.section("part", inSite: true, "") { table in
+                    [table.optional("old", .flag, inSite: true, ""), table.optional("new", .flag, "")]
+                }
+            }
         }
+        #expect(error?.faults.map(\.message) == ["a site file may not have `new`"])
     }
 
     @Test func `the example, and the file of the guide, are valid`() throws {

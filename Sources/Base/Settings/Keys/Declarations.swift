@@ -41,6 +41,10 @@ package struct KeyDeclaration: Sendable {
     package let help: String
     /// When the key applies, such as `with mode = "output"`; `nil` for always.
     package let condition: String?
+    /// `true` if a site file may have the key, which its declaration says with `inSite: true`. Whoever has the cluster's
+    /// key can give a site file to every board. So such a key must not name a program, a device file, or a path other
+    /// than that of a secret or a certificate. Its ``members`` are allowed with it.
+    package let isAllowedInSite: Bool
     /// The keys of each table in its value; empty if that has no tables.
     package var members: [KeyDeclaration] = []
 }
@@ -53,6 +57,7 @@ package struct VariantDeclaration: Sendable {
     package let summary: String
     /// Lines of TOML.
     package let example: String
+    package let isAllowedInSite: Bool
     package let keys: [KeyDeclaration]
 
     package var title: String { selector.map { "\($0) = \"\(name)\"" } ?? name }
@@ -69,6 +74,7 @@ package struct SectionDeclaration: Sendable {
     /// How many the file may have; `nil` for a section that does not repeat.
     package let limit: Int?
     package let summary: String
+    package let isAllowedInSite: Bool
     package let table: TableDeclaration
 
     package var header: String { limit == nil ? "[\(name)]" : "[[\(name)]]" }

@@ -38,8 +38,10 @@ package final class DocumentReader {
     package func has(_ section: String) -> Bool { root[section] != nil }
 
     /// A section that occurs once at most. If it is missing, an empty one is read.
-    package func section<Part>(_ name: String, _ summary: String, _ body: (TableReader) -> Part) -> Part {
-        declare(name, limit: nil, summary, body)
+    package func section<Part>(_ name: String, inSite: Bool = false, _ summary: String, _ body: (TableReader) -> Part)
+        -> Part
+    {
+        declare(name, limit: nil, inSite: inSite, summary, body)
         var table = TOMLTable.empty
         if let entry = root[name] {
             if case .table(let found) = entry.item.value {
@@ -54,9 +56,11 @@ package final class DocumentReader {
     }
 
     /// A section that occurs once at most. Returns `nil` if it is missing.
-    package func optionalSection<Part>(_ name: String, _ summary: String, _ body: (TableReader) -> Part?) -> Part? {
-        if has(name) { return section(name, summary, body) }
-        declare(name, limit: nil, summary, body)
+    package func optionalSection<Part>(
+        _ name: String, inSite: Bool = false, _ summary: String, _ body: (TableReader) -> Part?
+    ) -> Part? {
+        if has(name) { return section(name, inSite: inSite, summary, body) }
+        declare(name, limit: nil, inSite: inSite, summary, body)
         return nil
     }
 
@@ -66,10 +70,10 @@ package final class DocumentReader {
     ///   - key: The key that names each of them.
     ///   - mayRepeat: Returns `true` if two tables may have the same name.
     package func sections<Part>(
-        _ name: String, by key: String = "name", limit: Int, _ summary: String,
+        _ name: String, by key: String = "name", limit: Int, inSite: Bool = false, _ summary: String,
         mayRepeat: (TOMLTable, TOMLTable) -> Bool = { _, _ in false }, _ body: (TableReader) -> Part?
     ) -> [Located<Part>] {
-        declare(name, limit: limit, summary, body)
+        declare(name, limit: limit, inSite: inSite, summary, body)
         let tables = tables(of: name)
         if tables.count > limit {
             findings.fault(at: tables[limit].position, "there may be at most \(limit) [[\(name)]], not \(tables.count)")
@@ -93,14 +97,18 @@ package final class DocumentReader {
         return (names + (impliedNames[section] ?? []), isWhole && names.count == tables.count)
     }
 
-    private func declare<Part>(_ name: String, limit: Int?, _ summary: String, _ body: (TableReader) -> Part) {
+    private func declare<Part>(
+        _ name: String, limit: Int?, inSite: Bool, _ summary: String, _ body: (TableReader) -> Part
+    ) {
         let table = purpose == .declaring ? TableReader.declaration(body) : TableDeclaration()
-        declarations.append(SectionDeclaration(name: name, limit: limit, summary: summary, table: table))
+        declarations.append(
+            SectionDeclaration(name: name, limit: limit, summary: summary, isAllowedInSite: inSite, table: table))
     }
 
     private func read<Part>(_ table: TOMLTable, header: String, title: String, _ body: (TableReader) -> Part) -> Part {
         let reader = TableReader(table, title: title, in: self)
         let part = reader.run(body)
+        if reader.isForSite { reader.rejectLocalKeys() }
         if purpose == .describing { descriptions.append(([header] + reader.lines).map { $0 + "\n" }.joined()) }
         return part
     }
@@ -143,6 +151,13 @@ package final class DocumentReader {
             findings.fault(
                 at: item.position, "two [[\(section)]] have the \(key) \(quoted(name))",
                 suggestion: "the first is on line \(other[key]?.item.position.line ?? other.position.line)")
+        }
+    }
+
+    /// Reports those of the sections that this site file has.
+    package func rejectSections(_ sections: [SectionDeclaration]) {
+        for entry in root.entries where sections.contains(where: { $0.name == entry.key }) {
+            findings.rejectInSite("[\(entry.key)]", at: entry.keyPosition)
         }
     }
 

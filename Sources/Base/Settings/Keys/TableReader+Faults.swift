@@ -86,6 +86,15 @@ extension TableReader {
         return result
     }
 
+    /// Reports the keys that a site file may not have. Call it after ``run(_:)``, which reports unknown keys.
+    func rejectLocalKeys() {
+        for entry in table.entries where known.contains(entry.key) && !siteKeys.contains(entry.key) {
+            if !findings.hasFault(at: entry.keyPosition) {
+                findings.rejectInSite("`\(entry.key)`", at: entry.keyPosition)
+            }
+        }
+    }
+
     /// The keys that `body` reads.
     static func declaration<Result>(_ body: (TableReader) -> Result) -> TableDeclaration {
         let reader = TableReader(.empty, title: "", in: DocumentReader(.empty, purpose: .declaring))
@@ -120,6 +129,14 @@ extension TableReader {
             suggestion: hints[key]
                 ?? Suggestion.text(
                     for: key, among: all, else: "known here: " + Set(known).sorted().joined(separator: ", ")))
+    }
+}
+
+extension Findings {
+    func rejectInSite(_ setting: String, at position: TextPosition) {
+        fault(
+            at: position, "a site file may not have \(setting)",
+            suggestion: "write it to covey.toml of each board that needs it")
     }
 }
 

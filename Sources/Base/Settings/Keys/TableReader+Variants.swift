@@ -3,12 +3,15 @@ package struct Variant<Value> {
     let name: String
     let summary: String
     let example: String
+    let isAllowedInSite: Bool
     let read: (TableReader) -> Value?
 
-    package init(name: String, summary: String, example: String, read: @escaping (TableReader) -> Value?) {
+    package init(name: String, summary: String, example: String, inSite: Bool, read: @escaping (TableReader) -> Value?)
+    {
         self.name = name
         self.summary = summary
         self.example = example
+        isAllowedInSite = inSite
         self.read = read
     }
 }
@@ -21,7 +24,7 @@ extension TableReader {
         _ key: String, among variants: [Variant<Value>], corrections: [String: String] = [:], _ help: String
     ) -> Value? {
         let type = ValueType.choice(variants, name: \.name).correcting(corrections)
-        let chosen = required(key, type, example: TOMLText.quoted(variants[0].name), help)
+        let chosen = required(key, type, example: TOMLText.quoted(variants[0].name), inSite: true, help)
         return read(chosen, among: variants, selector: key)
     }
 
@@ -32,13 +35,18 @@ extension TableReader {
 
     private func read<Value>(_ chosen: Variant<Value>?, among variants: [Variant<Value>], selector: String?) -> Value? {
         guard purpose == .declaring else {
+            if let chosen, isForSite, !chosen.isAllowedInSite {
+                let setting = selector.map { "\($0) = \(quoted(chosen.name))" } ?? chosen.name
+                findings.rejectInSite(setting, at: selector.map(valuePosition) ?? position)
+                return nil
+            }
             variant = chosen?.name
             return chosen?.read(self)
         }
         declaration.variants = variants.map {
             VariantDeclaration(
                 name: $0.name, selector: selector, summary: $0.summary, example: $0.example,
-                keys: Self.declaration($0.read).keys)
+                isAllowedInSite: $0.isAllowedInSite, keys: Self.declaration($0.read).keys)
         }
         return nil
     }

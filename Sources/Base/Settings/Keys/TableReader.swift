@@ -5,6 +5,8 @@
 /// The same code serves three purposes, see ``Purpose``. For the manual it runs on an empty table. So it must read all
 /// its keys before it returns, and use ``when(_:_:_:)`` for those that depend on other keys.
 ///
+/// A site file may have only the keys that are read with `inSite: true`. See ``KeyDeclaration/isAllowedInSite``.
+///
 /// A fault does not end the reading: the default takes the value's place, so that one run reports all faults.
 package final class TableReader {
     enum Purpose {
@@ -25,6 +27,8 @@ package final class TableReader {
     package let document: DocumentReader
     let purpose: Purpose
     var known: [String] = []
+    /// The keys that were read, and that a site file may have.
+    var siteKeys: [String] = []
     var hints: [String: String] = [:]
     /// `nil` if the table has no variants, or if its variant is missing or invalid.
     var variant: String?
@@ -48,9 +52,10 @@ package final class TableReader {
     ///
     /// - Parameter shown: The default in words, if it depends on other keys or on the machine.
     package func value<Value>(
-        _ key: String, _ type: ValueType<Value>, default fallback: Value, shown: String? = nil, _ help: String
+        _ key: String, _ type: ValueType<Value>, default fallback: Value, shown: String? = nil, inSite: Bool = false,
+        _ help: String
     ) -> Value {
-        declare(key, type, shown.map { .optional($0) } ?? .defaulted(type.write?(fallback) ?? ""), help)
+        declare(key, type, shown.map { .optional($0) } ?? .defaulted(type.write?(fallback) ?? ""), inSite: inSite, help)
         let value = read(key, type) ?? fallback
         describe(key, type, value, else: "not set")
         return value
@@ -59,10 +64,12 @@ package final class TableReader {
     /// A key without a default. Returns `nil` if it is missing or invalid.
     ///
     /// - Parameter unset: What holds without the key.
-    package func optional<Value>(_ key: String, _ type: ValueType<Value>, unset: String = "none", _ help: String)
+    package func optional<Value>(
+        _ key: String, _ type: ValueType<Value>, unset: String = "none", inSite: Bool = false, _ help: String
+    )
         -> Value?
     {
-        declare(key, type, .optional(unset), help)
+        declare(key, type, .optional(unset), inSite: inSite, help)
         let value = read(key, type)
         describe(key, type, value, else: unset == "none" ? "not set" : unset)
         return value
@@ -71,8 +78,10 @@ package final class TableReader {
     /// A key that must be there. Returns `nil` if it is missing or invalid.
     ///
     /// - Parameter example: A value as TOML, for the message about the missing key.
-    package func required<Value>(_ key: String, _ type: ValueType<Value>, example: String, _ help: String) -> Value? {
-        declare(key, type, .required, help)
+    package func required<Value>(
+        _ key: String, _ type: ValueType<Value>, example: String, inSite: Bool = false, _ help: String
+    ) -> Value? {
+        declare(key, type, .required, inSite: inSite, help)
         if !has(key) { reportMissing(key, example: "\(key) = \(example)") }
         let value = read(key, type)
         describe(key, type, value, else: "not set")
@@ -101,7 +110,7 @@ package final class TableReader {
 
     /// Reads each table in the table `key`, in the order of the file.
     package func tables<Part>(
-        _ key: String, example: String, isRequired: Bool = false, _ help: String,
+        _ key: String, example: String, isRequired: Bool = false, inSite: Bool = false, _ help: String,
         _ body: (_ name: String, TableReader) -> Part?
     ) -> [Part] {
         let type = ValueType<[TOMLTable.Entry]>(ValueForm("table of tables", .table(.anything))) { item in
@@ -110,7 +119,7 @@ package final class TableReader {
             }
             return table.entries
         }
-        declare(key, type, isRequired ? .required : .optional("none"), help)
+        declare(key, type, isRequired ? .required : .optional("none"), inSite: inSite, help)
         if purpose == .declaring {
             declaration.keys[declaration.keys.count - 1].members = Self.declaration { body("name", $0) }.keys
         }
@@ -152,11 +161,15 @@ package final class TableReader {
     }
 
     private func declare<Value>(
-        _ key: String, _ type: ValueType<Value>, _ presence: @autoclosure () -> KeyDeclaration.Presence, _ help: String
+        _ key: String, _ type: ValueType<Value>, _ presence: @autoclosure () -> KeyDeclaration.Presence, inSite: Bool,
+        _ help: String
     ) {
+        if inSite { siteKeys.append(key) }
         guard purpose == .declaring else { return }
         declaration.keys.append(
-            KeyDeclaration(name: key, form: type.form(), presence: presence(), help: help, condition: condition))
+            KeyDeclaration(
+                name: key, form: type.form(), presence: presence(), help: help, condition: condition,
+                isAllowedInSite: inSite))
     }
 
     private func describe<Value>(_ key: String, _ type: ValueType<Value>, _ value: Value?, else unset: String) {

@@ -57,21 +57,23 @@ extension BrokerConfiguration {
     /// `nil` if the name or the address is missing or invalid.
     init?(_ table: TableReader, gateway: String) {
         let name = table.required(
-            "name", .name, example: #""local""#, "The name by which devices and uploads refer to the broker.")
+            "name", .name, example: #""local""#, inSite: true,
+            "The name by which devices and uploads refer to the broker.")
         let url = table.required(
             "url", ValueType(ValueForm("`mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`"), read: Address.broker),
-            example: #""mqtt://127.0.0.1:1883""#, "The default port is 1883, or 8883 with TLS.")
+            example: #""mqtt://127.0.0.1:1883""#, inSite: true, "The default port is 1883, or 8883 with TLS.")
         table.show("url", url.map { TOMLText.quoted("\($0.isTLS ? "mqtts" : "mqtt")://\($0.address)") })
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         alpn = table.when(url?.isTLS ?? true, "with mqtts://") {
             table.optional(
-                "alpn", .text, "The protocol name for TLS ports with several protocols, such as 443 of AWS IoT.")
+                "alpn", .text, inSite: true,
+                "The protocol name for TLS ports with several protocols, such as 443 of AWS IoT.")
         }
         if url?.isTLS == false {
             table.reject("alpn", because: "has no meaning without TLS", suggestion: "did you mean mqtts:// in `url`?")
         }
-        username = table.optional("username", .text, "The user at the broker.")
-        passwordFile = table.optional("password_file", .secretFile, "The password of that user.")
+        username = table.optional("username", .text, inSite: true, "The user at the broker.")
+        passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password of that user.")
         clientID = table.value(
             "client_id", Self.clientName, default: "covey-\(gateway)", shown: "`covey-` and the gateway's name",
             "The broker keeps the messages for an absent gateway under this id.")
@@ -79,32 +81,36 @@ extension BrokerConfiguration {
             "publish_client_id", Self.clientName, default: clientID + "-publish", shown: "`client_id` and `-publish`",
             "The id of the second connection, which publishes.")
         version = table.value(
-            "version", .choice, default: .automatic, "The version of MQTT. `auto` tries 5, and then 3.1.1.")
+            "version", .choice, default: .automatic, inSite: true,
+            "The version of MQTT. `auto` tries 5, and then 3.1.1.")
         // MQTT encodes seconds in 16 bits. Below 5 s, short delays would cause disconnects.
         keepAlive = table.value(
-            "keep_alive", .duration(.seconds(5) ... .seconds(18 * 3600)), default: .seconds(60),
+            "keep_alive", .duration(.seconds(5) ... .seconds(18 * 3600)), default: .seconds(60), inSite: true,
             "A dead connection is noticed after this time. It limits `commit_window` to a quarter of it.")
         // A session of less than a minute would not survive a restart.
         sessionExpiry = table.value(
             "session_expiry", .duration(.seconds(60) ... .seconds(365 * 86_400)), default: .seconds(7 * 86_400),
+            inSite: true,
             "How long the broker keeps messages for an absent gateway, with MQTT 5.")
         // Below 10, almost every message would need its own sync.
         receiveMaximum = table.value(
-            "receive_maximum", .integer(10...65_535), default: 4096,
+            "receive_maximum", .integer(10...65_535), default: 4096, inSite: true,
             "Unacknowledged messages; half of them are one commit. Set the broker's own limit at least as high.")
         let silence = table.value(
             "silent_alarm", .duration(.seconds(1) ... .seconds(365 * 86_400), zero: "off"), default: .seconds(600),
+            inSite: true,
             "The gateway is `degraded` after this time without a message.")
         silentAlarm = silence == .zero ? nil : silence
         publish = table.value(
-            "publish", .flag, default: true,
+            "publish", .flag, default: true, inSite: true,
             "Publishes the retained topics `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.")
         shared = table.value(
-            "shared", .flag, default: true, "Gateways of one cluster share the messages of this broker.")
+            "shared", .flag, default: true, inSite: true, "Gateways of one cluster share the messages of this broker.")
         control = table.optional(
             "control", .flag,
             unset:
                 "on, if the gateway publishes here and has shared state or commands; with `shared_backend` only where it reads devices",
+            inSite: true,
             "Accepts commands, orders for alarms and changes of shared state from all who may publish at this broker. Needs `publish`."
         )
         table.suggest([

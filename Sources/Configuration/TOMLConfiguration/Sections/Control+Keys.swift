@@ -8,32 +8,39 @@ extension ControlRule {
 
     init(_ table: TableReader) {
         self.init(
-            name: table.required("name", .name, example: #""heating""#, "The name in the status and in notifications.")
+            name: table.required(
+                "name", .name, example: #""heating""#, inSite: true, "The name in the status and in notifications.")
                 ?? "",
             devices: table.required(
-                "device", .list(limit: Self.relayLimit), example: #""heater""#,
+                "device", .list(limit: Self.relayLimit), example: #""heater""#, inSite: true,
                 "The relay: a GPIO output, or a device with `commands`. Several take turns, and replace each other.")
                 ?? [])
-        series = table.optional("series", .text, unset: "only the schedule counts", "The sensor, as `DEVICE/METRIC`.")
-        let onBelow = table.optional("on_below", .threshold, "For heating and filling: switches on below this value.")
-        let offAbove = table.optional("off_above", .threshold, "Switches off again above this value.")
-        let onAbove = table.optional("on_above", .threshold, "For cooling and draining: switches on above this value.")
-        let offBelow = table.optional("off_below", .threshold, "Switches off again below this value.")
+        series = table.optional(
+            "series", .text, unset: "only the schedule counts", inSite: true, "The sensor, as `DEVICE/METRIC`.")
+        let onBelow = table.optional(
+            "on_below", .threshold, inSite: true, "For heating and filling: switches on below this value.")
+        let offAbove = table.optional("off_above", .threshold, inSite: true, "Switches off again above this value.")
+        let onAbove = table.optional(
+            "on_above", .threshold, inSite: true, "For cooling and draining: switches on above this value.")
+        let offBelow = table.optional("off_below", .threshold, inSite: true, "Switches off again below this value.")
         schedule = table.schedule(
             #"The relay is off outside these times, such as `["Mon-Fri 06:00-08:30", "22:00-02:00"]`. Without a `series` it is on within them."#
         )
         maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, "Without a reading for this time, the relay gets its safe state."
+            "max_age", .ruleTime, default: maximumAge, inSite: true,
+            "Without a reading for this time, the relay gets its safe state."
         )
         safeLevel = table.optional(
-            "safe", ValueType<SwitchState>.choice, unset: "that of the device",
+            "safe", ValueType<SwitchState>.choice, unset: "that of the device", inSite: true,
             "The state without a usable sensor, limit or time."
         ).map { $0 == .on }
         longestRun = table.optional(
-            "max_on", .ruleTime, unset: "no limit", "The longest run. A control that needs longer raises a condition.")
+            "max_on", .ruleTime, unset: "no limit", inSite: true,
+            "The longest run. A control that needs longer raises a condition.")
         rest =
             table.when(table.has("max_on"), "with max_on") {
-                table.optional("rest", .ruleTime, unset: "as long as `max_on`", "The pause after the longest run.")
+                table.optional(
+                    "rest", .ruleTime, unset: "as long as `max_on`", inSite: true, "The pause after the longest run.")
                     ?? longestRun
             } ?? .zero
         if let onBelow, let offAbove { limits = Limits(on: onBelow, off: offAbove, raisesValue: true) }

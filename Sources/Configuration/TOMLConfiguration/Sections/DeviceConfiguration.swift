@@ -22,18 +22,20 @@ package struct DeviceConfiguration: Hashable, Sendable {
         fileprivate init(_ table: TableReader, _ storage: StorageConfiguration) {
             commitWindow = table.value(
                 "commit_window", StorageConfiguration.window, default: storage.commitWindow,
-                shown: "that of `[storage]`",
+                shown: "that of `[storage]`", inSite: true,
                 "The longest time until a reading of this device is synced.")
             maximumRate = table.optional(
-                "max_rate", .rate, unset: "no limit", "Further readings are acknowledged, dropped and counted.")
+                "max_rate", .rate, unset: "no limit", inSite: true,
+                "Further readings are acknowledged, dropped and counted.")
             expectedInterval = table.optional(
                 "expected_interval", .duration(.milliseconds(10) ... .seconds(365 * 86_400)), unset: "never stale",
+                inSite: true,
                 "The device is `stale` after a longer silence.")
             sleeps = table.value(
-                "sleeps", .flag, default: false,
+                "sleeps", .flag, default: false, inSite: true,
                 "The device disconnects between its readings, so its will ends no value.")
             priority = table.value(
-                "priority", .integer(0...9), default: 5,
+                "priority", .integer(0...9), default: 5, inSite: true,
                 "Readings of priority 0 to 4 are dropped when pending readings fill 50, 60, 70, 80 and 90 % of the ring."
             )
         }
@@ -80,7 +82,9 @@ extension DeviceConfiguration {
     static func all(in document: DocumentReader, storage: StorageConfiguration) -> [Located<DeviceConfiguration>] {
         var policies: [String: Policy] = [:]
         let drivers = driverConnectors.map { driver in
-            Variant<any DriverConnector>(name: driver.name, summary: driver.summary, example: driver.example) { table in
+            Variant<any DriverConnector>(
+                name: driver.name, summary: driver.summary, example: driver.example, inSite: driver.isAllowedInSite
+            ) { table in
                 if table.isPattern, !driver.namesDevices {
                     table.findings.fault(
                         at: table.valuePosition("id"), "`id` must not contain {device} with driver = \"\(driver.name)\""
@@ -93,12 +97,13 @@ extension DeviceConfiguration {
             driverConnectors.flatMap { driver in driver.otherNames.map { ($0, "did you mean \"\(driver.name)\"?") } }
         ) { first, _ in first }
         return document.sections(
-            "device", by: "id", limit: Limits.devices,
+            "device", by: "id", limit: Limits.devices, inSite: true,
             "A sensor, a meter or a relay. Several elements with `driver = \"mqtt\"` may share an `id`; the first one then has the settings of the whole device.",
             mayRepeat: { first, other in areOneDevice(first, other, document.findings) }
         ) { table in
             let id = table.required(
                 "id", .text("text of up to \(Limits.deviceNameBytes) bytes", read: Names.deviceID), example: #""door""#,
+                inSite: true,
                 "The name of the device. With `{device}` in it, each sender becomes a device of its own.")
             let source = table.select("driver", among: drivers, corrections: corrections, "How the device is read.")
             table.checkForSite(source)

@@ -10,7 +10,9 @@ extension TableReader {
         ) {
             try Self.range($0, example: "[5, 20]") { try Read.number($0, in: Bounds.amount) }
         }
-        guard let range = optional("adjust_range", type, unset: unset, "The page can set its limits within this range.")
+        guard
+            let range = optional(
+                "adjust_range", type, unset: unset, inSite: true, "The page can set its limits within this range.")
         else { return nil }
         if rule.numbers.isEmpty {
             fault("adjust_range", "needs a limit that is a number; one in a bucket is changed there, without a range")
@@ -28,7 +30,7 @@ extension TableReader {
             try Self.range($0, example: #"["5 min", "1 h"]"#) { try Read.duration($0, in: .zero ... .seconds(86_400)) }
         }
         let range = optional(
-            "adjust_daily", type, unset: "the page cannot change the schedule",
+            "adjust_daily", type, unset: "the page cannot change the schedule", inSite: true,
             "The page can set a schedule whose fullest day has a time within this range.")
         require("schedule", with: "adjust_daily")
         if let range, let time = schedule?.fullestDay, !range.contains(time) {

@@ -31,9 +31,13 @@ package struct NotifierConfiguration: Hashable, Sendable {
     package var policy: NotifierPolicy
 
     init?(_ table: TableReader) {
-        name = table.required("name", .name, example: #""phone""#, "The name by which alarms refer to it.") ?? ""
+        name =
+            table.required("name", .name, example: #""phone""#, inSite: true, "The name by which alarms refer to it.")
+            ?? ""
         let variants = notifierConnectors.map { kind in
-            Variant<any NotifierConnector>(name: kind.name, summary: kind.summary, example: kind.example) {
+            Variant<any NotifierConnector>(
+                name: kind.name, summary: kind.summary, example: kind.example, inSite: kind.isAllowedInSite
+            ) {
                 kind.init($0)
             }
         }
@@ -41,15 +45,17 @@ package struct NotifierConfiguration: Hashable, Sendable {
             named: notifierConnectors.first { $0.isMeant(by: table) }?.name ?? "", among: variants)
         table.checkForSite(target)
         heartbeat = table.optional(
-            "heartbeat", .ruleTime, "Sends the gateway's health at this interval, for a monitor that notices silence.")
+            "heartbeat", .ruleTime, inSite: true,
+            "Sends the gateway's health at this interval, for a monitor that notices silence.")
         policy = NotifierPolicy(table, audience: target?.audience ?? .people)
         let tellsFaults = table.value(
             "faults", .flag, default: policy.fallback == nil && (heartbeat == nil || target?.audience == .monitor),
             shown: "`true`, except for a fallback, and with a heartbeat to anything but healthchecks.io or Uptime Kuma",
+            inSite: true,
             "Tells of faults of the site itself, such as a dead gateway or a stuck upload.")
         faultDelay = table.when(tellsFaults, "with faults") {
             table.value(
-                "fault_delay", .ruleTime, default: .seconds(60),
+                "fault_delay", .ruleTime, default: .seconds(60), inSite: true,
                 "How long a fault must last. An upload may fail for ten times as long.")
         }
         guard let target else { return nil }

@@ -8,26 +8,28 @@ extension NotifierPolicy {
         self.init()
         readerZone = table.when(audience != .program, "except for a webhook or a topic") {
             table.value(
-                "time_zone", .zone, default: ZoneFiles.local, shown: #"`"local"`"#,
+                "time_zone", .zone, default: ZoneFiles.local, shown: #"`"local"`"#, inSite: true,
                 "The zone of the times in late messages.")
         }
         budget = table.optional(
-            "budget", Self.budgetType, unset: "no limit",
+            "budget", Self.budgetType, unset: "no limit", inSite: true,
             "The most messages within any hour or day, from all gateways together. Further ones wait.")
         let messages = budget?.messages ?? Budget.largest
         let reserve = table.when(table.has("budget") || table.has("reserve"), "with budget") {
             table.value(
                 "reserve", .integer(0...Int64(Budget.largest)), default: min((messages + 4) / 5, messages - 1),
-                shown: "a fifth, rounded up",
+                shown: "a fifth, rounded up", inSite: true,
                 "The part of the budget that only critical alarms may use.")
         }
         budget?.reserve = reserve ?? 0
         table.require("budget", with: "reserve")
         if reserve ?? 0 > messages { table.fault("reserve", "must not be larger than `budget`") }
         let primary = table.optional(
-            "fallback_for", .name, "Another `[[notify]]`. This one gets what that one does not deliver in time.")
+            "fallback_for", .name, inSite: true,
+            "Another `[[notify]]`. This one gets what that one does not deliver in time.")
         let delay = table.when(table.has("fallback_for") || table.has("fallback_after"), "with fallback_for") {
-            table.value("fallback_after", .ruleTime, default: .seconds(60), "The time that the other one has.")
+            table.value(
+                "fallback_after", .ruleTime, default: .seconds(60), inSite: true, "The time that the other one has.")
         }
         table.require("fallback_for", with: "fallback_after")
         table.suggest(["max_rate": "did you mean `budget`?"])

@@ -10,15 +10,15 @@ extension Protections {
         self.init()
         let time = ValueType.duration(.zero ... .seconds(86_400))
         minimumOn = table.value(
-            "min_on", time, default: .zero,
+            "min_on", time, default: .zero, inSite: true,
             "Commands that would switch off earlier fail; alarms, controls and overrides wait.")
-        minimumOff = table.value("min_off", time, default: .zero, "The same for switching on.")
+        minimumOff = table.value("min_off", time, default: .zero, inSite: true, "The same for switching on.")
         interlock =
             table.optional(
-                "interlock", .list(of: .text("id", read: Names.deviceID), limit: commandDeviceLimit),
+                "interlock", .list(of: .text("id", read: Names.deviceID), limit: commandDeviceLimit), inSite: true,
                 "Relays that are never on together with this one.") ?? []
         interlockPause = table.value(
-            "interlock_pause", time, default: .zero,
+            "interlock_pause", time, default: .zero, inSite: true,
             "The time between the end of one interlocked relay and the beginning of the other, as a motor needs to stop."
         )
         requirements = table.comparisons(
@@ -26,16 +26,17 @@ extension Protections {
         proof = table.comparisons("proof", "A relay that is on without these is stopped, and that is a fault.")
         table.when(table.has("proof"), "with proof") {
             proofTime = table.value(
-                "proof_within", .ruleTime, default: proofTime,
+                "proof_within", .ruleTime, default: proofTime, inSite: true,
                 "How long the proof may be missing. Make it longer than the interval of its sensor.")
             let delay = table.value(
                 "retry_after", .duration(.seconds(1) ... .seconds(31 * 86_400), zero: "never"),
-                default: retryDelay ?? .zero,
+                default: retryDelay ?? .zero, inSite: true,
                 "The pause after a failed proof. `\"never\"` waits for `covey override DEVICE reset`.")
             retryDelay = delay == .zero ? nil : delay
         }
         table.when(table.has("requires") || table.has("proof"), "with requires or proof") {
-            maximumAge = table.value("max_age", .ruleTime, default: maximumAge, "An older value in these is unknown.")
+            maximumAge = table.value(
+                "max_age", .ruleTime, default: maximumAge, inSite: true, "An older value in these is unknown.")
         }
         deadManTimer = (source as? MQTTSource)?.commands?.deadManTimer
         if source?.safeRelayLevel == true {

@@ -57,16 +57,18 @@ extension TableReader {
 
     /// Reads `schedule` and `time_zone`.
     func schedule(_ help: String) -> Schedule? {
-        let periods = optional("schedule", .list(of: .period, limit: 64), unset: "always", help)
+        let periods = optional("schedule", .list(of: .period, limit: 64), unset: "always", inSite: true, help)
         let zone = when(has("schedule"), "with schedule") {
-            value("time_zone", .zone, default: ZoneFiles.local, shown: #"`"local"`"#, "The zone of the schedule.")
+            value(
+                "time_zone", .zone, default: ZoneFiles.local, shown: #"`"local"`"#, inSite: true,
+                "The zone of the schedule.")
         }
         return periods.map { Schedule($0.compactMap(Schedule.Period.init), zone: zone ?? .utc) }
     }
 
     /// Reads one condition, or a list of them.
     func comparisons(_ key: String, _ help: String) -> [Comparison] {
-        let texts = optional(key, .list(of: .comparison, limit: Self.comparisonLimit), help) ?? []
+        let texts = optional(key, .list(of: .comparison, limit: Self.comparisonLimit), inSite: true, help) ?? []
         let comparisons = texts.compactMap { try? Comparison($0) }
         for comparison in comparisons { checkBucket(of: comparison.threshold, key: key) }
         return comparisons

@@ -6,12 +6,12 @@ import Settings
 extension AlarmRule {
     init(_ table: TableReader, notifiers: [NotifierConfiguration]) {
         self.init(
-            name: table.required("name", .name, example: #""frost""#, "The name in notifications.") ?? "",
+            name: table.required("name", .name, example: #""frost""#, inSite: true, "The name in notifications.") ?? "",
             series: table.required(
-                "series", .text, example: #""soil-*/temperature""#,
+                "series", .text, example: #""soil-*/temperature""#, inSite: true,
                 "A pattern of `DEVICE/METRIC`. Upper and lower case differ.") ?? "")
         table.noteForeignSyntax(in: [series.pattern], key: "series")
-        let patterns = table.optional("except", .list(), "Patterns of series that have no alarm.") ?? []
+        let patterns = table.optional("except", .list(), inSite: true, "Patterns of series that have no alarm.") ?? []
         table.noteForeignSyntax(in: patterns, key: "except")
         for pattern in patterns where !pattern.contains(where: "/*".contains) {
             table.note(
@@ -21,39 +21,45 @@ extension AlarmRule {
         readLimits(table)
         readConditions(table)
         hysteresis = table.value(
-            "hysteresis", .nonNegative, default: 0, "How far the value must return before the alarm ends.")
+            "hysteresis", .nonNegative, default: 0, inSite: true, "How far the value must return before the alarm ends."
+        )
         hold = table.value(
-            "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero,
+            "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero, inSite: true,
             "How long the value must be beyond its limit.")
-        silence = table.optional("silent", .ruleTime, "The alarm begins after this time without a reading.")
+        silence = table.optional(
+            "silent", .ruleTime, inSite: true, "The alarm begins after this time without a reading.")
         window = table.optional(
-            "window", .ruleTime, unset: "each value is compared", "Compares an aggregate of the values of this time.")
+            "window", .ruleTime, unset: "each value is compared", inSite: true,
+            "Compares an aggregate of the values of this time.")
         aggregate =
             table.when(table.has("window") || table.has("aggregate"), "with window") {
                 table.value(
-                    "aggregate", .choice, default: Aggregate.mean,
+                    "aggregate", .choice, default: Aggregate.mean, inSite: true,
                     "`change` is the rate of change for each window. The others are those of queries, and times are seconds."
                 )
             } ?? .mean
         threshold =
             table.when([.timeAbove, .timeBelow].contains(aggregate), "with time_above and time_below") {
-                table.required("threshold", .number, example: "8", "The value beyond which the time counts.")
+                table.required(
+                    "threshold", .number, example: "8", inSite: true, "The value beyond which the time counts.")
             } ?? 0
         maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge,
+            "max_age", .ruleTime, default: maximumAge, inSite: true,
             "Older readings are reported as history, and switch nothing. In `when` and `unless` they are unknown.")
         severity = table.value(
-            "severity", .choice, default: severity, "Services with priorities use it for the loudness.")
+            "severity", .choice, default: severity, inSite: true, "Services with priorities use it for the loudness.")
         repeatInterval = table.optional(
-            "repeat", .ruleTime, unset: "one notification",
+            "repeat", .ruleTime, unset: "one notification", inSite: true,
             "Notifies again at this interval until the alarm is acknowledged.")
         escalation =
-            table.optional("escalate", Self.notifierNames, "Notifiers that are told too if nobody acknowledges it.")
+            table.optional(
+                "escalate", Self.notifierNames, inSite: true, "Notifiers that are told too if nobody acknowledges it.")
             ?? []
         escalationDelay =
             table.when(table.has("escalate") || table.has("escalate_after"), "with escalate") {
                 table.value(
-                    "escalate_after", .ruleTime, default: escalationDelay, "The time from the alarm's beginning.")
+                    "escalate_after", .ruleTime, default: escalationDelay, inSite: true,
+                    "The time from the alarm's beginning.")
             } ?? escalationDelay
         table.require("escalate", with: "escalate_after")
         // A monitor of heartbeats would take an alarm for a sign of health.
@@ -63,17 +69,19 @@ extension AlarmRule {
                 $0.heartbeat == nil && $0.policy.fallback == nil && !escalation.contains($0.name)
             }.map(
                 \.name),
-            shown: "all without a heartbeat, except fallbacks and those of `escalate`",
+            shown: "all without a heartbeat, except fallbacks and those of `escalate`", inSite: true,
             "The `[[notify]]` elements that are told.")
         command =
             table.optional(
-                "command", Self.commandWords,
+                "command", Self.commandWords, inSite: true,
                 "Sent when the alarm begins. `on` and `off` are repeated until the device confirms them.") ?? []
-        clearCommand = table.optional("clear_command", Self.commandWords, "Sent when the alarm ends.") ?? []
+        clearCommand =
+            table.optional("clear_command", Self.commandWords, inSite: true, "Sent when the alarm ends.") ?? []
         maintains = table.value(
-            "maintain", .flag, default: false, "Restores the `on` or `off` of `command` while the alarm lasts.")
+            "maintain", .flag, default: false, inSite: true,
+            "Restores the `on` or `off` of `command` while the alarm lasts.")
         leeway.isLocked = table.value(
-            "locked", .flag, default: false, "The page cannot change its limits and its schedule.")
+            "locked", .flag, default: false, inSite: true, "The page cannot change its limits and its schedule.")
         leeway.range = table.adjustRange(of: self, unset: "any values, but none if it has a command")
         if leeway.isLocked { table.reject("adjust_range", because: "cannot be used with `locked`") }
         if let relay = command.first, when.contains(where: { $0.series == "\(relay)/\(RelaySeries.metric)" }) {
@@ -114,9 +122,9 @@ extension AlarmRule {
 
     private mutating func readLimits(_ table: TableReader) {
         let upper = table.optional(
-            "above", .threshold,
+            "above", .threshold, inSite: true,
             "The alarm begins above this value. It needs at least one of `above`, `below` and `silent`.")
-        let lower = table.optional("below", .threshold, "The alarm begins below this value.")
+        let lower = table.optional("below", .threshold, inSite: true, "The alarm begins below this value.")
         table.checkBucket(of: upper, key: "above")
         table.checkBucket(of: lower, key: "below")
         if case .number(let number) = upper { above = number }
@@ -131,10 +139,10 @@ extension AlarmRule {
         unless = table.comparisons("unless", "No alarm begins while all of these hold, as during a defrost.")
         table.when(table.has("unless"), "with unless") {
             suppressionAfter = table.value(
-                "unless_after", .duration(.zero ... .seconds(86_400)), default: suppressionAfter,
+                "unless_after", .duration(.zero ... .seconds(86_400)), default: suppressionAfter, inSite: true,
                 "No alarm begins for this time after them either.")
             longestSuppression = table.value(
-                "unless_for", .ruleTime, default: longestSuppression,
+                "unless_for", .ruleTime, default: longestSuppression, inSite: true,
                 "The longest time for which `unless` and `unless_after` together hold an alarm back.")
         }
         if suppressionAfter >= longestSuppression {
@@ -167,18 +175,19 @@ extension AlarmRule {
 extension DerivedSeries {
     init(_ table: TableReader) {
         self.init(
-            name: table.required("name", .name, example: #""total""#, "The series is `derived/NAME`.") ?? "",
+            name: table.required("name", .name, example: #""total""#, inSite: true, "The series is `derived/NAME`.")
+                ?? "",
             function: table.required(
-                "function", .choice, example: #""sum""#,
+                "function", .choice, example: #""sum""#, inSite: true,
                 "`difference` is the first input minus the others. `energy` integrates powers in W or kW to kWh. `mean`, `min` and `max` use the inputs that are current."
             )
                 ?? .sum,
             inputs: table.required(
-                "series", .list(), example: #"["meter-1/power", "meter-2/power"]"#,
+                "series", .list(), example: #"["meter-1/power", "meter-2/power"]"#, inSite: true,
                 "The inputs, each as `DEVICE/METRIC`.") ?? [])
-        interval = table.value("interval", .ruleTime, default: interval, "The time between two results.")
+        interval = table.value("interval", .ruleTime, default: interval, inSite: true, "The time between two results.")
         maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, "An older input counts as unknown.")
+            "max_age", .ruleTime, default: maximumAge, inSite: true, "An older input counts as unknown.")
         if inputs.contains(where: { !$0.contains("/") || $0.contains("*") }) {
             table.fault("series", "must name each input as DEVICE/METRIC, without patterns")
         }

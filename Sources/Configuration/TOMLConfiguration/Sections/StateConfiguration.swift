@@ -33,11 +33,12 @@ extension StateConfiguration {
     /// `nil` if the name is missing or invalid.
     init?(_ table: TableReader, gateway: String) {
         let name = table.required(
-            "name", .name, example: #""setpoints""#,
+            "name", .name, example: #""setpoints""#, inSite: true,
             "The name of the bucket. One named `commands` decides which gateway sends a command to a device that several reach."
         )
-        let model = table.value("model", .choice, default: Consistency.eventual, "The consistency of the bucket.")
-        store = table.value("store", .choice, default: .disk, "Where this gateway keeps the values.")
+        let model = table.value(
+            "model", .choice, default: Consistency.eventual, inSite: true, "The consistency of the bucket.")
+        store = table.value("store", .choice, default: .disk, inSite: true, "Where this gateway keeps the values.")
         // As many as a bucket may have later.
         let names = ValueType.list(of: .topicLevel, limit: 7).checked("names of 1 to 7 gateways") { names in
             guard model == .linearizable else {
@@ -50,7 +51,8 @@ extension StateConfiguration {
         }
         voters =
             table.optional(
-                "voters", names, unset: "the first three to meet", "The gateways that create a linearizable bucket.")
+                "voters", names, unset: "the first three to meet", inSite: true,
+                "The gateways that create a linearizable bucket.")
             ?? []
         table.suggest(["consistency": "did you mean `model`?", "storage": "did you mean `store`?"])
         guard let name else { return nil }

@@ -47,9 +47,12 @@ package struct UploadConfiguration: Hashable, Sendable {
 
     /// `nil` if the name or a key that the sink needs is missing or invalid.
     init?(_ table: TableReader) {
-        let name = table.required("name", .name, example: #""cloud""#, "The name in the status and in metrics.")
+        let name = table.required(
+            "name", .name, example: #""cloud""#, inSite: true, "The name in the status and in metrics.")
         let sinks = sinkConnectors.map { sink in
-            Variant<any SinkConnector>(name: sink.name, summary: sink.summary, example: sink.example) { sink.init($0) }
+            Variant<any SinkConnector>(
+                name: sink.name, summary: sink.summary, example: sink.example, inSite: sink.isAllowedInSite
+            ) { sink.init($0) }
         }
         let target = table.select("sink", among: sinks, "The kind of receiver.")
         table.checkForSite(target)
@@ -58,8 +61,9 @@ package struct UploadConfiguration: Hashable, Sendable {
             sinkConnectors.filter { isException($0.defaults) }.map { "`\($0.name)`" }.joined(separator: ", ")
         }
         let only = table.optional(
-            "only", .list(), unset: "all series", "Patterns of `DEVICE` or `DEVICE/METRIC` to send, such as `soil-*`.")
-        let except = table.optional("except", .list(), "Patterns to leave out, also of those in `only`.")
+            "only", .list(), unset: "all series", inSite: true,
+            "Patterns of `DEVICE` or `DEVICE/METRIC` to send, such as `soil-*`.")
+        let except = table.optional("except", .list(), inSite: true, "Patterns to leave out, also of those in `only`.")
         table.noteForeignSyntax(in: only ?? [], key: "only")
         table.noteForeignSyntax(in: except ?? [], key: "except")
         filter = SeriesFilter(only: (only ?? []).map(Glob.init), except: (except ?? []).map(Glob.init))
@@ -71,36 +75,38 @@ package struct UploadConfiguration: Hashable, Sendable {
             }
         }
         tags =
-            table.optional("tags", Self.tagTable, "Added to each reading, such as `{ customer = \"miller\" }`.")
+            table.optional(
+                "tags", Self.tagTable, inSite: true, "Added to each reading, such as `{ customer = \"miller\" }`.")
             ?? UploadTags()
         if !tags.isEmpty, target?.takesTags == false {
             table.fault("tags", "cannot be used with this sink, whose format has no place for them")
         }
         since = table.optional(
-            "since", Self.time, unset: "all that the ring holds",
+            "since", Self.time, unset: "all that the ring holds", inSite: true,
             "Older readings are left out. A date or a time, in UTC unless it has an offset.")
         monthlyBudget = table.optional(
-            "monthly_budget", .size(.kibibytes(1) ... .mebibytes(1 << 20)), unset: "no warning",
+            "monthly_budget", .size(.kibibytes(1) ... .mebibytes(1 << 20)), unset: "no warning", inSite: true,
             "Each gateway warns when it has used four fifths of it in a calendar month.")
         if monthlyBudget != nil, let target, target.cost == nil {
             table.fault("monthly_budget", "cannot be used with this sink, whose bytes are not counted")
         }
         required = table.value(
             "required", .flag, default: defaults.isRequired,
-            shown: "`true`, except for \(exceptions { !$0.isRequired })",
+            shown: "`true`, except for \(exceptions { !$0.isRequired })", inSite: true,
             "Readings are kept until this sink has them.")
         isMetered = table.value(
-            "metered", .flag, default: false,
+            "metered", .flag, default: false, inSite: true,
             "Sends few, large, compressed requests on a kept connection. Alarms go at once.")
         linger = table.value(
             "linger", .duration(.zero ... .seconds(86_400)), default: .seconds(isMetered ? 900 : 1),
-            shown: "1 s, but 15 min with `metered`",
+            shown: "1 s, but 15 min with `metered`", inSite: true,
             "How long readings wait for more, unless a request is full or an alarm changes.")
-        maximumRate = table.optional("max_rate", .rate, unset: "no limit", "The most readings to send, for slow links.")
+        maximumRate = table.optional(
+            "max_rate", .rate, unset: "no limit", inSite: true, "The most readings to send, for slow links.")
         chunksInFlight = table.value(
             "chunks_in_flight", .integer(1...Int64(Limits.chunksInFlight)),
             default: defaults.isOrdered ? 1 : Limits.chunksInFlight,
-            shown: "\(Limits.chunksInFlight), but 1 for \(exceptions(\.isOrdered))",
+            shown: "\(Limits.chunksInFlight), but 1 for \(exceptions(\.isOrdered))", inSite: true,
             "How many requests are sent at a time.")
         chunksPerRequest = isMetered ? Self.meteredChunks : defaults.chunksPerRequest
         isOrdered = defaults.isOrdered && chunksInFlight == 1
@@ -162,7 +168,7 @@ extension UploadConfiguration {
 extension UploadConfiguration.Windows {
     fileprivate init?(_ table: TableReader) {
         let length = table.optional(
-            "every", .duration(.seconds(1) ... .seconds(7 * 86_400)), unset: "each reading is sent",
+            "every", .duration(.seconds(1) ... .seconds(7 * 86_400)), unset: "each reading is sent", inSite: true,
             "Sends windows of this length in place of readings, as `METRIC@15min.average`.")
         let choices = Aggregate.allCases.filter { $0 != .timeAbove && $0 != .timeBelow }.map(\.rawValue)
         let names = ValueType.list(of: .text, limit: choices.count).checked("aggregates of queries") { names in
@@ -173,7 +179,7 @@ extension UploadConfiguration.Windows {
         }
         let aggregates = table.optional(
             "aggregates", names,
-            unset: "`average`, but `increase` for counters, `time_on` for flags and `last` for texts",
+            unset: "`average`, but `increase` for counters, `time_on` for flags and `last` for texts", inSite: true,
             "What is sent of each window.")
         table.require("every", with: "aggregates")
         guard let length else { return nil }

@@ -7,7 +7,7 @@ extension ValueRule {
     /// In the order of the file.
     static func all(in device: TableReader) -> [ValueRule] {
         device.tables(
-            "rules", example: "rules.temperature = { scale = 0.1 }",
+            "rules", example: "rules.temperature = { scale = 0.1 }", inSite: true,
             "Converts, checks and thins out values, and says what they mean. Each table is named by a metric or a pattern of metrics."
         ) { pattern, table in
             var rule = ValueRule(pattern)

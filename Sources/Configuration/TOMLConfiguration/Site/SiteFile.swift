@@ -24,7 +24,7 @@ extension GatewayConfiguration {
         }
         let contents = try file.read(files: files, attachments: attachment) { document in
             let shared = Elements(document, gateway: gateway.name, storage: storage)
-            SiteKeys.check(document)
+            document.rejectSections(GatewayConfiguration.declarations.filter { !$0.isAllowedInSite })
             var merger = Merger(findings: document.findings, overrules: overrules)
             var merged = self
             merged.adopt(merger.merge(self, shared, comparable: comparable), document.findings)

@@ -18,7 +18,8 @@ extension TableReader {
                 suggestion: Suggestion.nearest(to: name, among: names).map { "did you mean \"\($0)\"?" } ?? have)
         }
         let only = names.count == 1 && !has("broker") ? names[0] : ""
-        let name = value("broker", type, default: only, shown: "the only broker", "The `name` of a `[[broker]]`.")
+        let name = value(
+            "broker", type, default: only, shown: "the only broker", inSite: true, "The `name` of a `[[broker]]`.")
         if name.isEmpty, !has("broker"), isComplete || !names.isEmpty {
             findings.fault(at: position, "\(title) needs `broker`", suggestion: have)
         }
@@ -29,6 +30,7 @@ extension TableReader {
     package func timeout() -> RequestTimeout {
         optional(
             "timeout", .duration(Bounds.timeout), unset: "\(RequestTimeout.standard.patience.text) without progress",
+            inSite: true,
             "The limit for one whole request."
         ).map(RequestTimeout.total) ?? .standard
     }
@@ -37,13 +39,13 @@ extension TableReader {
     package func interval(default fallback: Duration = .seconds(10), _ help: String = "The time between two readings.")
         -> Duration
     {
-        value("interval", .duration(Bounds.interval), default: fallback, help)
+        value("interval", .duration(Bounds.interval), default: fallback, inSite: true, help)
     }
 
     /// The key `require_subscriber` of a sink that publishes.
     package func needsSubscriber() -> Bool {
         value(
-            "require_subscriber", .flag, default: true,
+            "require_subscriber", .flag, default: true, inSite: true,
             "Messages that no subscriber receives are sent again. Set `false` if the broker itself processes them.")
     }
 
@@ -62,9 +64,10 @@ extension TableReader {
             }
             return TLSFiles(
                 caFile: optional(
-                    "ca_file", .certificateFile, unset: "those of the system", "The authorities that are trusted."),
-                certFile: optional("cert_file", .certificateFile, "A client certificate."),
-                keyFile: optional("key_file", .privateKeyFile, "The key of that certificate."))
+                    "ca_file", .certificateFile, unset: "those of the system", inSite: true,
+                    "The authorities that are trusted."),
+                certFile: optional("cert_file", .certificateFile, inSite: true, "A client certificate."),
+                keyFile: optional("key_file", .privateKeyFile, inSite: true, "The key of that certificate."))
         }
     }
 }

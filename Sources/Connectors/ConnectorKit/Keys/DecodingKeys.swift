@@ -17,6 +17,7 @@ extension TableReader {
         let names = usable.map { "`\"\($0.name)\"`" }.joined(separator: ", ")
         let decoder = value(
             "decoder", ValueType.decoder.checked(names) { _ in }, default: has("columns") ? .columns : .json,
+            inSite: true,
             "The format of the messages.")
         if !usable.contains(decoder) { fault("decoder", "\"\(decoder.name)\" needs the topics of driver = \"mqtt\"") }
         var format = PayloadFormat(decoder, decoding: decoding(decoder, readsUnits: isPolled))
@@ -45,7 +46,8 @@ extension TableReader {
             return try items.map(PathSetting.path)
         }
         let paths = optional(
-            "device_path", type, "The members of the payload that name the device, in place of `{device}`.")
+            "device_path", type, inSite: true,
+            "The members of the payload that name the device, in place of `{device}`.")
         noteForeignSyntax(inPaths: paths ?? [], key: "device_path")
         return paths
     }
@@ -91,51 +93,59 @@ extension TableReader {
         }
         var settings = DecoderSettings()
         settings.metric = read(.metric) {
-            optional($0, .metric, unset: "value, or what the wildcards of the topic match", "The name of the value.")
+            optional(
+                $0, .metric, unset: "value, or what the wildcards of the topic match", inSite: true,
+                "The name of the value.")
         }
-        settings.unit = read(.unit) { optional($0, .unit, "The unit of the value.") }
+        settings.unit = read(.unit) { optional($0, .unit, inSite: true, "The unit of the value.") }
         settings.paths =
             read(.paths) {
                 optional(
-                    $0, PathSetting.list, unset: "every number, flag and short text",
+                    $0, PathSetting.list, unset: "every number, flag and short text", inSite: true,
                     "The values to read: `[\"meta.rssi\"]`, `{ signal = \"meta.rssi\" }`, or `{ signal = { path = \"meta.rssi\", unit = \"dBm\", kind = \"number\" } }`. `probes.id=2.t` selects an element of a list by a member, and `probes.#0.t` by its position."
                 )
             } ?? []
         settings.units =
-            read(.units) { optional($0, Self.units, "Units by metric, such as `{ temperature = \"°C\" }`.") } ?? [:]
+            read(.units) {
+                optional($0, Self.units, inSite: true, "Units by metric, such as `{ temperature = \"°C\" }`.")
+            } ?? [:]
         settings.readsUnits =
             read(.payloadUnits) {
                 value(
-                    $0, .flag, default: readsUnits,
+                    $0, .flag, default: readsUnits, inSite: true,
                     "A member such as `unit` or `u` gives the unit of the value beside it, and is no reading.")
             } ?? false
         settings.columns =
             read(.columns) {
                 let help = "The metric of each column. An empty text skips one."
                 return decoder == nil
-                    ? optional($0, Self.columns, help)
-                    : required($0, Self.columns, example: #"["temperature", "humidity"]"#, help)
+                    ? optional($0, Self.columns, inSite: true, help)
+                    : required($0, Self.columns, example: #"["temperature", "humidity"]"#, inSite: true, help)
             } ?? []
         let local = DecoderKind.all.filter(\.sendsLocalTime).map(\.name).joined(separator: ", ")
         settings.zone =
             read(.timeZone) {
                 value(
                     $0, .zone, default: decoder?.sendsLocalTime == true ? ZoneFiles.local : .utc,
-                    shown: "`\"UTC\"`, but `\"local\"` for \(local)", "The zone of device times that name none.")
+                    shown: "`\"UTC\"`, but `\"local\"` for \(local)", inSite: true,
+                    "The zone of device times that name none.")
             } ?? .utc
         settings.timePath = read(.timePath) {
             optional(
                 $0, .text("path in the payload", read: PathSetting.path), unset: "time, timestamp, ts or datetime",
+                inSite: true,
                 "The device's own time.")
         }
         noteForeignSyntax(inPaths: settings.paths.map(\.path), key: "paths")
         noteForeignSyntax(inPaths: settings.timePath.map { [$0] } ?? [], key: DecoderKind.Key.timePath.rawValue)
         settings.tags = read(.tags) {
-            optional($0, .list(), unset: "all tags", "The tags whose values become a part of the names.")
+            optional($0, .list(), unset: "all tags", inSite: true, "The tags whose values become a part of the names.")
         }
         let usualBase = settings.baseTopic
         settings.baseTopic =
-            read(.baseTopic) { value($0, .text, default: usualBase, "As in the settings of Zigbee2MQTT.") } ?? usualBase
+            read(.baseTopic) {
+                value($0, .text, default: usualBase, inSite: true, "As in the settings of Zigbee2MQTT.")
+            } ?? usualBase
         return settings
     }
 

@@ -17,31 +17,36 @@ extension HTTPSinkConfiguration {
         let type = ValueType(ValueForm("`http://…` or `https://…`"), read: Address.http)
         let address =
             if let service {
-                table.optional("url", type, service.url)
+                table.optional("url", type, inSite: true, service.url)
             } else {
-                table.required("url", type, example: "\"\(example)\"", "Redirects are not followed.")
+                table.required("url", type, example: "\"\(example)\"", inSite: true, "Redirects are not followed.")
             }
         self.init(url: address?.url ?? "")
         headers =
-            table.optional("headers", Self.headerTable, "Further headers, such as `{ X-Site = \"north\" }`.") ?? []
-        tokenFile = table.optional("token_file", .secretFile, service?.token ?? "Sent in the header `Authorization`.")
-        username = table.optional("username", .text, "For basic authentication, in place of a token.")
-        passwordFile = table.optional("password_file", .secretFile, "The password of that user.")
+            table.optional(
+                "headers", Self.headerTable, inSite: true, "Further headers, such as `{ X-Site = \"north\" }`.") ?? []
+        tokenFile = table.optional(
+            "token_file", .secretFile, inSite: true, service?.token ?? "Sent in the header `Authorization`.")
+        username = table.optional("username", .text, inSite: true, "For basic authentication, in place of a token.")
+        passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password of that user.")
         let tls = table.tlsFiles(isTLS: address?.isTLS ?? true, scheme: "https://")
         caFile = tls?.caFile
         certFile = tls?.certFile
         keyFile = tls?.keyFile
         proxy = table.optional(
-            "proxy", .text("`http://HOST:PORT`", read: Address.proxy), "`http_proxy` in the environment is ignored.")
-        proxyUsername = table.optional("proxy_username", .text, "For a proxy that requires a login.")
-        proxyPasswordFile = table.optional("proxy_password_file", .secretFile, "The password of that user.")
+            "proxy", .text("`http://HOST:PORT`", read: Address.proxy), inSite: true,
+            "`http_proxy` in the environment is ignored.")
+        proxyUsername = table.optional("proxy_username", .text, inSite: true, "For a proxy that requires a login.")
+        proxyPasswordFile = table.optional(
+            "proxy_password_file", .secretFile, inSite: true, "The password of that user.")
         if mayCompress {
             gzip = table.value(
-                "gzip", .flag, default: false, "Sends about a tenth of the bytes. The receiver must support it.")
+                "gzip", .flag, default: false, inSite: true,
+                "Sends about a tenth of the bytes. The receiver must support it.")
         }
         if mayConfirm {
             confirmation = table.optional(
-                "confirm", .text, unset: "status 2xx is enough",
+                "confirm", .text, unset: "status 2xx is enough", inSite: true,
                 "A text that the answer must contain, for receivers that always answer 200. For an upload, `echo` means `log`, `base` and `count` of the batch."
             ).map { $0 == "echo" ? .echo : .text($0) }
         }
@@ -127,7 +132,7 @@ extension TableReader {
     package func receiverRetention() -> Duration? {
         optional(
             "retention", .duration(.seconds(3600)...Duration.seconds(3650 * 86_400)),
-            unset: "VictoriaMetrics is asked for it",
+            unset: "VictoriaMetrics is asked for it", inSite: true,
             "For a receiver that accepts and drops older readings. They then count as refused.")
     }
 }

@@ -15,7 +15,7 @@ package enum StreamAddress: Hashable, Sendable {
     package init?(_ table: TableReader, port: Int?, baud: Int = 9600, hasDataBits: Bool = false) {
         let isTCP = table.has("host")
         let server = table.optional(
-            "host", Self.server(port),
+            "host", Self.server(port), inSite: true,
             "The server, in place of `serial`." + (port.map { " The default port is \($0)." } ?? ""))
         if isTCP {
             table.reject("serial", "baud", "data_bits", "parity", "stop_bits", because: "has no meaning with `host`")
@@ -88,6 +88,6 @@ package enum StreamAddress: Hashable, Sendable {
 extension TableReader {
     /// The key `shared` of a driver that connects to a server.
     package func isShared() -> Bool {
-        value("shared", .flag, default: true, "In a site, one gateway reads the device for all.")
+        value("shared", .flag, default: true, inSite: true, "In a site, one gateway reads the device for all.")
     }
 }

@@ -20,7 +20,7 @@ struct FileSettings: DriverConnector {
 
     init?(_ table: TableReader) {
         let path = table.required(
-            "path", .path, example: #""/sys/bus/w1/devices/{device}/temperature", with id = "{device}""#,
+            "path", .path, example: #""/sys/bus/w1/devices/{device}/temperature", with id = "probe-{device}""#,
             "A pattern with `*`, `?` and `[…]` as in a shell. One component may be `{device}`.")
         interval = table.interval()
         metric = table.optional("metric", .metric, unset: "what the name of the file implies", "The name of the value.")

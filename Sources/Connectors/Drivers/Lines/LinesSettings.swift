@@ -6,6 +6,7 @@ import Settings
 
 struct LinesSettings: DriverConnector {
     static let name = "lines"
+    static let isAllowedInSite = true
     static let summary =
         "Reads lines from a serial port or a TCP server, or the telegrams of a smart meter's P1 port. For a serial port, run `sudo covey init --drivers`."
     static let example = """
@@ -28,7 +29,7 @@ struct LinesSettings: DriverConnector {
         table.requireNaming(format)
         timeout =
             table.optional(
-                "timeout", .duration(Bounds.interval), unset: "1 min for dsmr, otherwise no limit",
+                "timeout", .duration(Bounds.interval), unset: "1 min for dsmr, otherwise no limit", inSite: true,
                 "A longer time without a message is a failure, and the port is opened anew.")
             ?? (format.decoder == .dsmr ? .seconds(60) : nil)
         guard let address else { return nil }

@@ -9,7 +9,7 @@ extension MQTTOutput {
     /// - Parameter readings: The device's first topic.
     init?(_ table: TableReader, readings: String?) {
         let dialect = table.optional(
-            "commands", ValueType<Dialect>.choice,
+            "commands", ValueType<Dialect>.choice, inSite: true,
             "How the device takes commands. All but `template` have the verbs on and off; `shelly` means Gen 2 and later."
         )
         guard let output = table.when(table.has("commands"), "with `commands`", { Self.read(table, dialect, readings) })
@@ -20,47 +20,47 @@ extension MQTTOutput {
     private static func read(_ table: TableReader, _ dialect: Dialect?, _ readings: String?) -> MQTTOutput? {
         let topic =
             table.optional(
-                "command_topic", .topic, unset: "it follows from topic, except with template",
+                "command_topic", .topic, unset: "it follows from topic, except with template", inSite: true,
                 "Tasmota's second relay has `cmnd/NAME/POWER2`.")
             ?? dialect.flatMap { MQTTOutput.topic(for: $0, readings: readings ?? "+") }
         table.show("command_topic", topic.map(TOMLText.quoted))
         var output = MQTTOutput(dialect ?? .template, topic: topic ?? "")
         let stateTopic = table.optional(
-            "state_topic", .topic, unset: "it follows from command_topic, except with template",
+            "state_topic", .topic, unset: "it follows from command_topic, except with template", inSite: true,
             "Where the device reports its state.")
         let path = table.optional(
-            "state_path", .text, unset: "the whole payload", "The state's path in a JSON payload.")
+            "state_path", .text, unset: "the whole payload", inSite: true, "The state's path in a JSON payload.")
         output.customReport = stateTopic.map { Report($0, path) }
         output.customVerbs =
             table.optional(
-                "verbs", verbTable,
+                "verbs", verbTable, inSite: true,
                 "The payload of each verb, or `{ payload = …, state = … }` if another state confirms it. `{arg}` is the argument."
             ) ?? [:]
         let isShelly = dialect == .shelly || dialect == nil
         output.channel =
             table.when(isShelly, #"with commands = "shelly""#) {
-                table.value("channel", .integer(0...255), default: 0, "The relay.")
+                table.value("channel", .integer(0...255), default: 0, inSite: true, "The relay.")
             } ?? 0
         // Without it, a `state_path` of another relay would watch one relay and switch the other.
         let implied = path.flatMap { $0.hasPrefix("state_") ? String($0.dropFirst(6)) : nil }
         output.endpoint = table.when(dialect == .zigbee2mqtt || dialect == nil, #"with commands = "zigbee2mqtt""#) {
             table.optional(
-                "endpoint", .name, unset: "the default relay",
+                "endpoint", .name, unset: "the default relay", inSite: true,
                 "The relay of a device with several, such as `l2` for `state_l2`.")
                 ?? implied
         }
         output.safeLevel =
             table.value(
-                "safe", .choice, default: SwitchState.off,
+                "safe", .choice, default: SwitchState.off, inSite: true,
                 "The state if rules disagree, a control lacks its sensor, or an override ends.") == .on
         output.timeout = table.value(
-            "command_timeout", .duration(Bounds.timeout), default: output.timeout,
+            "command_timeout", .duration(Bounds.timeout), default: output.timeout, inSite: true,
             "Without a report of the new state in this time, the outcome is unknown.")
         output.isExclusive = table.value(
             "exclusive", .flag, default: false,
             "No other gateway has `commands` for this device. Otherwise a cluster needs the bucket `commands`.")
         output.deadManTimer = table.optional(
-            "dead_man_timer", timer,
+            "dead_man_timer", timer, inSite: true,
             "The device switches off by itself this long after the last `on`, which Covey repeats. `{timer}` in `verbs` is its seconds."
         )
         guard let dialect else { return nil }

@@ -8,6 +8,7 @@ package import Settings
 /// The topics of a device at a broker. The link to that broker reads them.
 package struct MQTTSource: DriverConnector {
     package static let name = "mqtt"
+    package static let isAllowedInSite = true
     package static let summary = "Reads topics of a broker, and may send commands there."
     package static let example = """
         topic = "tele/soil-3/SENSOR"
@@ -34,7 +35,7 @@ package struct MQTTSource: DriverConnector {
         let isAnnounced = table.has("discover")
         let hasTopics = table.when(!isAnnounced, "without discover") { readTopics(table) }
         let format = table.optional(
-            "discover", ValueType<AnnouncementSource.Format>.choice,
+            "discover", ValueType<AnnouncementSource.Format>.choice, inSite: true,
             "Reads the devices that announce themselves, in place of `topic` and `decoder`.")
         discovery = table.when(isAnnounced, "with discover") {
             let format = format ?? .homeAssistant
@@ -42,7 +43,7 @@ package struct MQTTSource: DriverConnector {
             if !table.isPattern { table.fault("discover", "needs {device} in `id`", suggestion: "id = \"{device}\"") }
             let base = table.value(
                 "base_topic", .topic, default: format.defaultBase,
-                shown: "`homeassistant`, `zigbee2mqtt` or `tasmota/discovery`",
+                shown: "`homeassistant`, `zigbee2mqtt` or `tasmota/discovery`", inSite: true,
                 "The first levels of the announcements' topics.")
             return AnnouncementSource(format, base: base)
         }
@@ -54,12 +55,12 @@ package struct MQTTSource: DriverConnector {
     /// Returns `false` if the topics or the decoder are missing or invalid.
     private mutating func readTopics(_ table: TableReader) -> Bool {
         let given = table.optional(
-            "topic", Self.filters, unset: "those of the decoder, if id contains {device}",
+            "topic", Self.filters, unset: "those of the decoder, if id contains {device}", inSite: true,
             "`+` matches one level and `#` the rest. `{device}` and `{metric}` match one level, and name the device and the metric. `covey check --show` prints the default."
         )
         let kind = table.required(
             "decoder", ValueType.decoder.correcting(["homeassistant": "use discover = \"home-assistant\""]),
-            example: #""json""#,
+            example: #""json""#, inSite: true,
             "The format of the messages.")
         devicePath = table.devicePath() ?? []
         let hasManyMetrics = (given ?? []).contains { $0.contains("{metric}") || $0.contains("+") || $0.hasSuffix("#") }

@@ -25,10 +25,11 @@ extension ModbusProfile {
         self = template ?? ModbusProfile()
         unit.id = UInt8(
             table.value(
-                "unit_id", .integer(0...255), default: Int(unit.id), "The device's address. RTU allows 1 to 247."))
+                "unit_id", .integer(0...255), default: Int(unit.id), inSite: true,
+                "The device's address. RTU allows 1 to 247."))
         if (248...254).contains(unit.id) { table.fault("unit_id", "must not be one of the reserved 248 to 254") }
         let own = table.tables(
-            "registers", example: ModbusRegister.example,
+            "registers", example: ModbusRegister.example, inSite: true,
             "The values to read, besides those of the template. Each table is named by its metric."
         ) { ModbusRegister($0, $1, usual: usual) }
         if needsRegisters, !table.has("registers") {
@@ -37,19 +38,21 @@ extension ModbusProfile {
         registers = registers.filter { known in !own.contains { $0.metric == known.metric } } + own
         // A device that does not answer keeps its bus for this time.
         unit.timeout = table.value(
-            "timeout", .duration(.milliseconds(10) ... .seconds(10)), default: unit.timeout,
+            "timeout", .duration(.milliseconds(10) ... .seconds(10)), default: unit.timeout, inSite: true,
             "The limit for each response.")
-        unit.retries = table.value("retries", .integer(0...5), default: unit.retries, "Further attempts of a read.")
+        unit.retries = table.value(
+            "retries", .integer(0...5), default: unit.retries, inSite: true, "Further attempts of a read.")
         unit.delay = table.value(
-            "delay", .duration(.zero ... .seconds(2)), default: unit.delay, "The silence before each request.")
+            "delay", .duration(.zero ... .seconds(2)), default: unit.delay, inSite: true,
+            "The silence before each request.")
         connectDelay = table.value(
-            "connect_delay", .duration(.zero ... .seconds(10)), default: connectDelay,
+            "connect_delay", .duration(.zero ... .seconds(10)), default: connectDelay, inSite: true,
             "The pause after connecting, for devices that ignore early requests.")
         limits.block = table.value(
-            "max_block", .integer(1...125), default: limits.block,
+            "max_block", .integer(1...125), default: limits.block, inSite: true,
             "The most registers in one request. Blocks that the device refuses are divided anyway.")
         limits.gap = table.value(
-            "max_gap", .integer(0...124), default: limits.gap,
+            "max_gap", .integer(0...124), default: limits.gap, inSite: true,
             "So many unused registers between two values are read with them, to save a request.")
     }
 }

@@ -7,6 +7,7 @@ package import Settings
 
 package struct ModbusSettings: DriverConnector {
     package static let name = "modbus"
+    package static let isAllowedInSite = true
     package static let summary =
         "Polls and writes registers by Modbus TCP or RTU. For a serial port, run `sudo covey init --drivers`."
     package static let example = """
@@ -32,7 +33,7 @@ package struct ModbusSettings: DriverConnector {
         (framing, isShared) =
             table.when(isTCP, "with host") {
                 let framing = table.value(
-                    "framing", .choice, default: ModbusClient.Framing.tcp,
+                    "framing", .choice, default: ModbusClient.Framing.tcp, inSite: true,
                     "`\"rtu\"` for a transparent converter, which passes the frames of a serial line on.")
                 return (framing, table.isShared())
             } ?? (.rtu, true)
@@ -41,14 +42,15 @@ package struct ModbusSettings: DriverConnector {
         profile = ModbusProfile(table, template: template?.profile, needsRegisters: !table.has("template"))
         profile.sunSpecBase = table.when(table.peek("template") == "sunspec", "with template sunspec") {
             table.optional(
-                "base_address", .integer(0...65_530), unset: "40000, 0 and 50000 are tried",
+                "base_address", .integer(0...65_530), unset: "40000, 0 and 50000 are tried", inSite: true,
                 "The address of the marker `SunS`, counted from 0.")
         }
         if framing == .rtu, !(1...247).contains(profile.unit.id) {
             table.fault("unit_id", "must be a whole number from 1 to 247 for RTU, not \(profile.unit.id)")
         }
         interval = table.interval()
-        relay = table.optional("relay", .metric, "The coil of `registers` that the verbs on and off switch.")
+        relay = table.optional(
+            "relay", .metric, inSite: true, "The coil of `registers` that the verbs on and off switch.")
         if let relay {
             if let coil = profile.registers.firstIndex(where: { $0.metric == relay && $0.table == .coil }) {
                 profile.registers[coil].writable = 0...1
@@ -64,7 +66,7 @@ package struct ModbusSettings: DriverConnector {
 
     private static func terms(_ table: TableReader, isTCP: Bool) -> CommandTerms {
         let timeout = table.value(
-            "command_timeout", .duration(Bounds.timeout), default: .seconds(15),
+            "command_timeout", .duration(Bounds.timeout), default: .seconds(15), inSite: true,
             "For the wait for the bus, the write and reading it back.")
         let isExclusive = table.when(isTCP, "with host, and a relay or a writable register") {
             table.value(
@@ -73,7 +75,7 @@ package struct ModbusSettings: DriverConnector {
         }
         let safe = table.when(table.has("relay"), "with `relay`") {
             table.value(
-                "safe", .choice, default: SwitchState.off,
+                "safe", .choice, default: SwitchState.off, inSite: true,
                 "The state if rules disagree, a control lacks its sensor, or an override ends.")
         }
         return CommandTerms(timeout: timeout, isExclusive: isExclusive ?? true, safeLevel: safe.map { $0 == .on })

@@ -15,7 +15,9 @@ struct ModbusTemplate {
         let isFile = table.peek("template").map { $0.contains("/") || $0.hasSuffix(".toml") } ?? false
         let help =
             "The registers and timing of a kind of device: `\"sunspec\"`, another name that `covey modbus templates` lists, or the path of a `.toml` file. The other keys replace its values."
-        guard let name = table.optional("template", isFile ? .path : Self.shipped, help) else { return nil }
+        guard let name = table.optional("template", isFile ? .path : Self.shipped, inSite: true, help) else {
+            return nil
+        }
         var text = ShippedTemplates.all[name] ?? []
         if isFile {
             path = name

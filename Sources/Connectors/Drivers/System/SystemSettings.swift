@@ -5,6 +5,7 @@ import Settings
 
 struct SystemSettings: DriverConnector {
     static let name = "system"
+    static let isAllowedInSite = true
     static let summary = "Reads the health of the board: temperature, undervoltage, load, memory, disk and clock."
     static let example = #"interval = "1 min""#
 

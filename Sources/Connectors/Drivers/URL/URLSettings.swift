@@ -8,6 +8,7 @@ import Uploads
 
 struct URLSettings: DriverConnector {
     static let name = "url"
+    static let isAllowedInSite = true
     static let summary = "Polls a URL by GET. Each answer is one message."
     static let example = #"url = "http://10.0.0.9:80/status""#
     static let namesDevices = true
@@ -23,7 +24,7 @@ struct URLSettings: DriverConnector {
             table, example: "http://10.0.0.9/status", mayCompress: false, mayConfirm: false)
         let usesDigest = table.when(table.has("username"), "with `username`") {
             table.value(
-                "digest", .flag, default: false,
+                "digest", .flag, default: false, inSite: true,
                 "Uses only digest authentication, so that the password is never sent. Otherwise that is tried if the basic login is refused."
             )
         }

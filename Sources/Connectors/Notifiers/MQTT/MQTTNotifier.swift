@@ -5,6 +5,7 @@ import Uploads
 
 struct MQTTNotifier: NotifierConnector {
     static let name = "MQTT"
+    static let isAllowedInSite = true
     static let summary = "Publishes each notification as JSON. The key `topic` selects this kind."
     static let example = #"topic = "sites/north/alarms""#
 
@@ -19,7 +20,9 @@ struct MQTTNotifier: NotifierConnector {
 
     init?(_ table: TableReader) {
         target =
-            table.required("topic", .topic, example: #""sites/north/alarms""#, "The topic of the notifications.") ?? ""
+            table.required(
+                "topic", .topic, example: #""sites/north/alarms""#, inSite: true, "The topic of the notifications.")
+            ?? ""
         needsSubscriber = table.needsSubscriber()
         broker = table.broker()
         if broker == nil { return nil }

@@ -5,6 +5,7 @@ import Uploads
 
 struct MailNotifier: NotifierConnector {
     static let name = "e-mail"
+    static let isAllowedInSite = true
     static let summary = "Sends each notification by SMTP. A `url` that begins with `smtp` selects this kind."
     static let example = """
         url = "smtp://mail.example:587"
@@ -21,16 +22,21 @@ struct MailNotifier: NotifierConnector {
     init?(_ table: TableReader) {
         let url = table.required(
             "url", ValueType.text.checked("`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`", Self.checkURL),
-            example: #""smtp://mail.example:587""#, "`smtp` uses STARTTLS if there is a `username` or a `ca_file`.")
+            example: #""smtp://mail.example:587""#, inSite: true,
+            "`smtp` uses STARTTLS if there is a `username` or a `ca_file`.")
         let address = ValueType.text.checked("address", Self.checkAddress)
-        let to = table.required("to", .list(of: address), example: #""name@example.org""#, "The recipients.") ?? []
+        let to =
+            table.required("to", .list(of: address), example: #""name@example.org""#, inSite: true, "The recipients.")
+            ?? []
         account = MailAccount(
             url: url ?? "",
-            from: table.value("from", address, default: to.first ?? "", shown: "the first of `to`", "The sender."),
-            to: to, username: table.optional("username", .text, "The user at the mail server."),
-            passwordFile: table.optional("password_file", .secretFile, "The password of that user."),
+            from: table.value(
+                "from", address, default: to.first ?? "", shown: "the first of `to`", inSite: true, "The sender."),
+            to: to, username: table.optional("username", .text, inSite: true, "The user at the mail server."),
+            passwordFile: table.optional("password_file", .secretFile, inSite: true, "The password of that user."),
             caFile: table.optional(
-                "ca_file", .certificateFile, unset: "those of the system", "The authorities that are trusted."))
+                "ca_file", .certificateFile, unset: "those of the system", inSite: true,
+                "The authorities that are trusted."))
         if table.has("username") != table.has("password_file") {
             table.fault("username", "and `password_file` belong together")
         }

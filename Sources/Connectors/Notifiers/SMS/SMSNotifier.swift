@@ -10,6 +10,7 @@ struct SMSNotifier: NotifierConnector {
     }
 
     static let name = "SMS"
+    static let isAllowedInSite = true
     static let summary =
         "Sends each notification as an SMS, by a modem of a board or by a router. The key `sms` selects this kind."
     static let example = """
@@ -30,10 +31,13 @@ struct SMSNotifier: NotifierConnector {
     init?(_ table: TableReader) {
         table.suggest(["service": "an SMS needs `sms` in its place"])
         let way = table.required(
-            "sms", ValueType<Way>.choice, example: #""modemmanager""#, "A board's modem, or the maker of the router.")
+            "sms", ValueType<Way>.choice, example: #""modemmanager""#, inSite: true,
+            "A board's modem, or the maker of the router.")
         let number = ValueType.text.checked("phone number", Self.checkNumber)
         numbers =
-            table.required("to", .list(of: number, limit: 16), example: #""+4915112345678""#, "The recipients.") ?? []
+            table.required(
+                "to", .list(of: number, limit: 16), example: #""+4915112345678""#, inSite: true, "The recipients.")
+            ?? []
         let maker: Router.Maker = way == .mikrotik ? .mikrotik : .teltonika
         router = table.when(way != nil && way != .modemmanager, "with a router") {
             for key in ["username", "password_file"] where !table.has("username") && !table.has("password_file") {
@@ -43,7 +47,7 @@ struct SMSNotifier: NotifierConnector {
             let settings = HTTPSinkConfiguration(
                 table, example: "http://192.168.1.1", mayCompress: false, mayConfirm: false)
             let modem = table.optional(
-                "modem", .text, unset: "the first", "The router's name for it, such as `1-1` or `lte1`.")
+                "modem", .text, unset: "the first", inSite: true, "The router's name for it, such as `1-1` or `lte1`.")
             return settings.map { Router(maker: maker, settings: $0, modem: modem) }
         }
         guard way == .modemmanager || router != nil else { return nil }

@@ -7,6 +7,7 @@ import Uploads
 
 struct ServiceNotifier: NotifierConnector {
     static let name = "service"
+    static let isAllowedInSite = true
     static let summary =
         "Sends each notification to a chat, push or monitoring service. The key `service` selects this kind."
     static let example = """
@@ -32,20 +33,22 @@ struct ServiceNotifier: NotifierConnector {
 
     init?(_ table: TableReader) {
         let service = table.required(
-            "service", ValueType<NotificationService>.choice, example: #""ntfy""#, "The service.")
+            "service", ValueType<NotificationService>.choice, example: #""ntfy""#, inSite: true, "The service.")
         let settings = HTTPSinkConfiguration(
             table, example: "", mayCompress: false, mayConfirm: false,
             service: (
                 "The topic of ntfy, the server of Gotify, or the address of the webhook or the check. Telegram and Pushover need none.",
                 "The token of ntfy, Telegram, Pushover or Gotify."
             ))
-        urlFile = table.optional("url_file", .secretFile, "In place of `url`, for an address that is a secret.")
+        urlFile = table.optional(
+            "url_file", .secretFile, inSite: true, "In place of `url`, for an address that is a secret.")
         let chat = table.when(service ?? .telegram == .telegram, #"with service = "telegram""#) {
-            table.required("chat", .text, example: #""123456789""#, "The id of the chat.")
+            table.required("chat", .text, example: #""123456789""#, inSite: true, "The id of the chat.")
         }
         let user = table.when(service ?? .pushover == .pushover, #"with service = "pushover""#) {
             table.required(
-                "user", .text, example: #""uQiRzpo4DXghDmr9QzzfQu27cmVRsG""#, "The key of the user or group.")
+                "user", .text, example: #""uQiRzpo4DXghDmr9QzzfQu27cmVRsG""#, inSite: true,
+                "The key of the user or group.")
         }
         recipient = chat ?? user ?? ""
         guard let service, var settings else { return nil }

@@ -12,6 +12,7 @@ struct WebhookNotifier: NotifierConnector {
     }
 
     static let name = "webhook"
+    static let isAllowedInSite = true
     static let summary =
         "Posts each notification as JSON, or in a form of your own. `{{text}}` and the other members are replaced in `body`, `headers` and the path of `url`."
     static let example = #"url = "https://chat.example/hooks/site""#
@@ -29,14 +30,16 @@ struct WebhookNotifier: NotifierConnector {
     init?(_ table: TableReader) {
         table.suggest(["to": "e-mail needs a `url` that begins with smtp:// or smtps://"])
         let settings = HTTPSinkConfiguration(table, example: "https://chat.example/hooks/site")
-        method = table.value("method", .choice, default: Method.post, "`GET` has no body.")
+        method = table.value("method", .choice, default: Method.post, inSite: true, "`GET` has no body.")
         body = table.optional(
             "body", ValueType.text.checked("text", NotificationTemplate.check), unset: "JSON with all members",
+            inSite: true,
             #"Such as `'{"content":"{{text}}"}'`. Values are escaped for JSON or for a form, as `content_type` says."#)
         contentType =
             table.when(table.has("body") || table.has("content_type"), "with body") {
                 table.value(
                     "content_type", ValueType.text.checked("text", Self.checkType), default: "application/json",
+                    inSite: true,
                     "The type of `body`.")
             } ?? "application/json"
         table.require("body", with: "content_type")

@@ -6,6 +6,7 @@ import Uploads
 
 struct AWSUpload: SinkConnector {
     static let name = "aws"
+    static let isAllowedInSite = true
     static let summary = "Publishes each batch as one message of JSON to AWS IoT Core."
     static let example = """
         url = "\(exampleURL)"
@@ -27,11 +28,11 @@ struct AWSUpload: SinkConnector {
         let url = table.cloudURL(example: Self.exampleURL)
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         clientID = table.value(
-            "client_id", .text, default: "{gateway}",
+            "client_id", .text, default: "{gateway}", inSite: true,
             "The policy must allow `iot:Connect` for it. Each gateway needs its own; `{gateway}` is replaced, by `SITE:GATEWAY` with `shared_backend`."
         )
         topic = table.value(
-            "topic", MQTTUpload.topicType, default: Self.defaultTopic,
+            "topic", MQTTUpload.topicType, default: Self.defaultTopic, inSite: true,
             "The policy must allow `iot:Publish` for it. `{site}`, `{gateway}`, `{node}` and `{log}` are replaced. With `shared_backend`, `{site}/` precedes the default."
         )
         format = MessageFormat(table, compressesIfMetered: false)

@@ -8,6 +8,7 @@ import Uploads
 
 struct AzureUpload: SinkConnector {
     static let name = "azure"
+    static let isAllowedInSite = true
     static let summary = "Sends each batch as one message of JSON to Azure IoT Hub."
     static let example = "url = \"\(exampleURL)\"\npassword_file = \"/etc/covey/azure.txt\""
     private static let exampleURL = "mqtts://hub.example"
@@ -22,6 +23,7 @@ struct AzureUpload: SinkConnector {
         let url = table.cloudURL(example: Self.exampleURL)
         passwordFile = table.optional(
             "password_file", .secretFile, unset: "`cert_file` logs in, as the device with the gateway's name",
+            inSite: true,
             "The connection string of a device. With several lines, each gateway takes that of the device with its name."
         )
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")

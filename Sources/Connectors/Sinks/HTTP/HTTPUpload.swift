@@ -6,6 +6,7 @@ import Uploads
 
 struct HTTPUpload: SinkConnector {
     static let name = "http"
+    static let isAllowedInSite = true
     static let summary = "Posts each batch as JSON, with an `Idempotency-Key`."
     static let example = "url = \"\(exampleURL)\""
     private static let exampleURL = "https://ingest.example/v1/readings"

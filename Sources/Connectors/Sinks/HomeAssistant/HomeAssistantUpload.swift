@@ -5,6 +5,7 @@ import Uploads
 
 struct HomeAssistantUpload: SinkConnector {
     static let name = "homeassistant"
+    static let isAllowedInSite = true
     static let summary = "Announces each series to Home Assistant by MQTT discovery, and publishes its current value."
     static let example = #"discovery_prefix = "homeassistant""#
     static let defaults = UploadDefaults(isRequired: false)
@@ -16,10 +17,10 @@ struct HomeAssistantUpload: SinkConnector {
     init?(_ table: TableReader) {
         let broker = table.broker()
         prefix = table.value(
-            "discovery_prefix", .topic, default: "homeassistant", "As in Home Assistant's MQTT settings.")
+            "discovery_prefix", .topic, default: "homeassistant", inSite: true, "As in Home Assistant's MQTT settings.")
         classes =
             table.optional(
-                "classes", HomeAssistantClasses.type, unset: "by unit and name",
+                "classes", HomeAssistantClasses.type, unset: "by unit and name", inSite: true,
                 "Device class and state class by pattern, such as `{ \"meter/volume\" = \"water total_increasing\" }`.")
             ?? HomeAssistantClasses()
         guard let broker else { return nil }

@@ -6,6 +6,7 @@ import Uploads
 
 struct InfluxUpload: SinkConnector {
     static let name = "influx"
+    static let isAllowedInSite = true
     static let summary = "Writes line protocol to InfluxDB 1, 2 or 3."
     static let example = "url = \"\(exampleURL)\""
     private static let exampleURL = "http://127.0.0.1:8086/write?db=site"
@@ -20,7 +21,7 @@ struct InfluxUpload: SinkConnector {
     init?(_ table: TableReader) {
         let settings = HTTPSinkConfiguration(upload: table, example: Self.exampleURL, mayConfirm: false)
         dialect = table.optional(
-            "dialect", .choice, unset: "as the server's headers show",
+            "dialect", .choice, unset: "as the server's headers show", inSite: true,
             "For a server behind a proxy that removes its headers.")
         let retention = table.receiverRetention()
         guard var settings else { return nil }

@@ -5,6 +5,7 @@ import Uploads
 
 struct KafkaUpload: SinkConnector {
     static let name = "kafka"
+    static let isAllowedInSite = true
     static let summary = "Produces a record of JSON for each reading. Needs the package librdkafka1."
     static let example = #"servers = ["10.0.0.5:9092"]"#
 
@@ -20,14 +21,17 @@ struct KafkaUpload: SinkConnector {
     init?(_ table: TableReader) {
         let server = ValueType.text("`HOST:PORT`") { try Read.hostPort($0, example: "10.0.0.5:9092").description }
         let servers = table.required(
-            "servers", .list(of: server), example: #"["10.0.0.5:9092"]"#, "The bootstrap servers.")
-        topic = table.value("topic", .text, default: "readings", "The topic of the records.")
+            "servers", .list(of: server), example: #"["10.0.0.5:9092"]"#, inSite: true, "The bootstrap servers.")
+        topic = table.value("topic", .text, default: "readings", inSite: true, "The topic of the records.")
         properties =
-            table.optional("properties", Self.propertyTable, "Properties of librdkafka, such as `security.protocol`.")
+            table.optional(
+                "properties", Self.propertyTable, inSite: true, "Properties of librdkafka, such as `security.protocol`."
+            )
             ?? [:]
-        passwordFile = table.optional("password_file", .secretFile, "The value of `sasl.password`.")
+        passwordFile = table.optional("password_file", .secretFile, inSite: true, "The value of `sasl.password`.")
         // librdkafka does not show the progress of a request.
-        timeout = table.value("timeout", .duration(Bounds.timeout), default: .seconds(30), "The limit for one request.")
+        timeout = table.value(
+            "timeout", .duration(Bounds.timeout), default: .seconds(30), inSite: true, "The limit for one request.")
         if !Names.isName(topic, of: "._-", limit: 249) {
             table.fault("topic", "must be up to 249 letters, digits, '.', '_' and '-'")
         }

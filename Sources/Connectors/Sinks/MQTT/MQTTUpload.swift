@@ -6,6 +6,7 @@ import Uploads
 
 struct MQTTUpload: SinkConnector {
     static let name = "mqtt"
+    static let isAllowedInSite = true
     static let summary = "Publishes each batch as one message of JSON, with QoS 1."
     static let example = #"topic = "site/north/{gateway}/readings""#
 
@@ -18,7 +19,7 @@ struct MQTTUpload: SinkConnector {
     init?(_ table: TableReader) {
         let broker = table.broker()
         let topic = table.required(
-            "topic", Self.topicType, example: #""site/north/{gateway}/readings""#,
+            "topic", Self.topicType, example: #""site/north/{gateway}/readings""#, inSite: true,
             "`{site}`, `{gateway}`, `{node}` and `{log}` are replaced. No device may read it.")
         needsSubscriber = table.needsSubscriber()
         format = MessageFormat(table, compressesIfMetered: true)

@@ -12,7 +12,8 @@ struct MessageFormat: Hashable, Sendable {
     init(_ table: TableReader, compressesIfMetered: Bool) {
         let help = "Compresses each message to about a tenth. The receiver must support it."
         layout = table.layout()
-        isCompressed = compressesIfMetered ? table.gzip(help) : table.value("gzip", .flag, default: false, help)
+        isCompressed =
+            compressesIfMetered ? table.gzip(help) : table.value("gzip", .flag, default: false, inSite: true, help)
     }
 
     func encode(_ batch: NativeBatch) -> [UInt8] {

@@ -5,6 +5,7 @@ import Uploads
 
 struct PostgresUpload: SinkConnector {
     static let name = "postgres"
+    static let isAllowedInSite = true
     static let summary = "Writes a row for each reading to PostgreSQL or TimescaleDB. Needs the package libpq5."
     static let example = #"url = "postgresql://covey@127.0.0.1/site""#
 
@@ -19,11 +20,13 @@ struct PostgresUpload: SinkConnector {
     init?(_ table: TableReader) {
         let url = table.required(
             "url", ValueType.text.checked("`postgresql://USER@HOST[:PORT]/DATABASE`", Self.checkURL),
-            example: #""postgresql://covey@127.0.0.1/site""#, "A connection URI of libpq, without a password.")
+            example: #""postgresql://covey@127.0.0.1/site""#, inSite: true,
+            "A connection URI of libpq, without a password.")
         tableName = table.value(
             "table", ValueType.text.checked("`NAME` or `SCHEMA.NAME`", Self.checkTable), default: "readings",
+            inSite: true,
             "It is created if it is missing.")
-        passwordFile = table.optional("password_file", .secretFile, "The password of the user.")
+        passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password of the user.")
         timeout = table.timeout()
         guard let url else { return nil }
         self.url = url

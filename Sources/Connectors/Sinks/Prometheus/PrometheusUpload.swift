@@ -6,6 +6,7 @@ import Uploads
 
 struct PrometheusUpload: SinkConnector {
     static let name = "prometheus"
+    static let isAllowedInSite = true
     static let summary = "Sends numbers and flags by remote write, to Prometheus or VictoriaMetrics."
     static let example = "url = \"\(exampleURL)\""
     private static let exampleURL = "http://127.0.0.1:9090/api/v1/write"

@@ -5,6 +5,7 @@ import Uploads
 
 struct SparkplugUpload: SinkConnector {
     static let name = "sparkplug"
+    static let isAllowedInSite = true
     static let summary = "Makes the gateway an edge node of Sparkplug B."
     static let example = #"group = "north""#
     static let defaults = UploadDefaults(isRequired: false)
@@ -19,8 +20,8 @@ struct SparkplugUpload: SinkConnector {
             if name.contains(where: "+#/".contains) { throw InvalidValue("must not contain '+', '#' and '/'") }
         }
         let broker = table.broker()
-        group = table.value("group", level, default: "covey", "The group id.")
-        primaryHost = table.optional("primary_host", level, "Readings wait while this host is offline.")
+        group = table.value("group", level, default: "covey", inSite: true, "The group id.")
+        primaryHost = table.optional("primary_host", level, inSite: true, "Readings wait while this host is offline.")
         needsSubscriber = table.needsSubscriber()
         guard let broker else { return nil }
         self.broker = broker

@@ -7,6 +7,7 @@ import Uploads
 
 struct ThingsBoardUpload: SinkConnector {
     static let name = "thingsboard"
+    static let isAllowedInSite = true
     static let summary = "Sends telemetry to ThingsBoard's gateway API, which creates the devices."
     static let example = "url = \"\(exampleURL)\"\ntoken_file = \"/etc/covey/thingsboard.token\""
     private static let exampleURL = "mqtts://thingsboard.example"
@@ -20,13 +21,13 @@ struct ThingsBoardUpload: SinkConnector {
     init?(_ table: TableReader) {
         let url = table.cloudURL(example: Self.exampleURL)
         let token = table.required(
-            "token_file", .secretFile, example: #""/etc/covey/thingsboard.token""#,
+            "token_file", .secretFile, example: #""/etc/covey/thingsboard.token""#, inSite: true,
             "The access token of a device that has \"Is gateway\" set. Each gateway of a site needs its own, as a line `GATEWAY TOKEN`."
         )
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         // The server's default limit of 64 KiB includes the topic.
         maxRequest = table.value(
-            "max_request", .size(.kibibytes(1) ... .mebibytes(256)), default: .kibibytes(63),
+            "max_request", .size(.kibibytes(1) ... .mebibytes(256)), default: .kibibytes(63), inSite: true,
             "Larger batches are split.")
         keepAlive = CloudLink.keepAlive(isMetered: table.isMetered)
         guard let url, let token else { return nil }
