@@ -79,7 +79,7 @@ help:
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make test-statistics  compares averages and consumption with Home Assistant's; needs micromamba"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
-	@echo "make reference  writes the pages of the configuration and the conditions from their declarations"
+	@echo "make reference  writes the pages of the configuration and the conditions, and the schemas of the API, from their declarations"
 	@echo "make docs     the DocC pages of the Swift libraries, in $(BUILD)/docs"
 	@echo "make format   formats all Swift sources"
 
@@ -291,6 +291,8 @@ reference: setup-build
 	$(COMPILE) $(WHOLE) --product covey $(QUIETLY)
 	"$(TESTED)/covey" reference configuration >Documentation/Reference/Configuration.md
 	"$(TESTED)/covey" reference conditions >Documentation/Reference/Conditions.md
+	sed -i '/# The rest is made by/,$$d' Documentation/Reference/openapi.yaml
+	"$(TESTED)/covey" reference api >>Documentation/Reference/openapi.yaml
 
 release: setup-build
 	$(COMPILE) $(RELEASE) --product covey

@@ -190,7 +190,8 @@ addFolder(
         module("GPIOLines", ["CGPIOD", "Catalogue", "Devices", "Environment", "Model", "Threads"]),
         tests("GPIOLinesTests", ["Environment", "GPIOLines", "Model"]),
         tests(
-            "GPIOChipTests", ["Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
+            "GPIOChipTests",
+            ["APIDocuments", "Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
         tests("DevicesTests", ["Decoders", "Devices", "Drivers", "Environment", "Model"]),
         tests("ModbusTests", ["Devices", "Environment", "Modbus", "Model"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "LogFormat", "MQTTSession", "Model"]),
@@ -223,9 +224,11 @@ addFolder(
                 "home.js", "devices.js", "ranges.js", "traces.js", "plot.js", "gestures.js", "chart.js", "download.js",
                 "morning.js", "limits.js", "notifiers.js", "report.js", "site.js", "system.js", "main.js",
             ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
-        module("ControlAPI", ["Gzip", "Model", "Posix", "TLS", "WebPage"] + nio, small),
+        module("APIDocuments", ["Model"], small),
+        module("ControlAPI", ["APIDocuments", "Gzip", "Model", "Posix", "TLS", "WebPage"] + nio, small),
         module("PrometheusMetrics", [], small),
-        tests("ControlAPITests", ["ControlAPI", "Model", "TestKit"]),
+        tests("APIDocumentsTests", ["APIDocuments", "Model"]),
+        tests("ControlAPITests", ["APIDocuments", "ControlAPI", "Model", "TestKit"]),
         tests("PrometheusMetricsTests", ["PrometheusMetrics", "TestKit"]),
     ])
 
@@ -339,7 +342,8 @@ addFolder(
         module(
             "GatewayStatus",
             [
-                "Catalogue", "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore",
+                "APIDocuments", "Catalogue", "ClusterLink", "ConnectorKit", "Devices", "Drivers", "Environment",
+                "GatewayCore",
                 "GatewaySetup",
                 "History", "LogFormat", "MDNS", "MQTTLink", "Membership", "Model", "Outputs", "Posix",
                 "PrometheusMetrics",
@@ -349,7 +353,8 @@ addFolder(
         module(
             "GatewayControl",
             [
-                "ClusterLink", "Commands", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Drivers",
+                "APIDocuments", "ClusterLink", "Commands", "ConnectorKit", "ControlAPI", "Decoders", "Devices",
+                "Drivers",
                 "Environment",
                 "GatewayStatus", "MQTTLink", "Model", "OutputService", "Outputs", "Rules", "SharedState",
                 "StateRuntime", "Supervision", "TOMLConfiguration", logging,
@@ -358,7 +363,8 @@ addFolder(
         module(
             "GatewayRuntime",
             [
-                "Catalogue", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore", "GatewayLog",
+                "APIDocuments", "Catalogue", "ConnectorKit", "Devices", "Drivers", "Environment", "GatewayCore",
+                "GatewayLog",
                 "GatewaySetup", "GatewayStatus",
                 "HTTPClient", "History", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "RingLog", "Rules",
                 "SQLiteStore",
@@ -376,14 +382,16 @@ addFolder(
         module(
             "GatewayPeers",
             [
-                "ClusterLink", "Environment", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayRuntime",
+                "APIDocuments", "ClusterLink", "Environment", "GatewayControl", "GatewayCore", "GatewayLog",
+                "GatewayRuntime",
                 "GatewaySetup", "GatewayStatus", "KeyValue", "MDNS", "Membership", "Model", "Posix", "Settings",
                 "Supervision", "TOMLConfiguration", "Threads", logging,
             ], small),
         module(
             "GatewaySite",
             [
-                "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties", "Environment", "GatewayControl",
+                "APIDocuments", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties", "Environment",
+                "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayRuntime", "GatewaySetup", "GatewayStatus", "MQTTLink",
                 "Membership", "Model", "Posix", "Settings", "SiteVersions", "Supervision", "TLS", "TOMLConfiguration",
                 "Uploads", logging,
@@ -391,7 +399,8 @@ addFolder(
         module(
             "GatewayRules",
             [
-                "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties", "Environment",
+                "APIDocuments", "BrokerIngest", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties",
+                "Environment",
                 "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus",
                 "MQTTLink", "Model", "Outputs", "RingLog", "Rules", "SharedFeeds", "Supervision",
@@ -400,7 +409,8 @@ addFolder(
         module(
             "GatewayTasks",
             [
-                "BrokerIngest", "Catalogue", "ConnectorKit", "ControlAPI", "Devices", "Drivers", "Duties",
+                "APIDocuments", "BrokerIngest", "Catalogue", "ConnectorKit", "ControlAPI", "Devices", "Drivers",
+                "Duties",
                 "Environment",
                 "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime",
                 "GatewaySetup", "GatewaySite", "GatewayStatus", "HTTPClient", "History", "KeyValue", "LogFormat",
@@ -413,7 +423,8 @@ addFolder(
         module(
             "GatewayAPI",
             [
-                "BrokerIngest", "Catalogue", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices", "Duties",
+                "APIDocuments", "BrokerIngest", "Catalogue", "ClusterLink", "ConnectorKit", "ControlAPI", "Devices",
+                "Duties",
                 "Environment",
                 "GatewayControl",
                 "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRules", "GatewayRuntime", "GatewaySetup",
@@ -425,7 +436,8 @@ addFolder(
         module(
             "Gateway",
             [
-                "BrokerIngest", "ClusterLink", "ConnectorKit", "ControlAPI", "Decoders", "Devices", "Drivers", "Duties",
+                "APIDocuments", "BrokerIngest", "ClusterLink", "ConnectorKit", "ControlAPI", "Decoders", "Devices",
+                "Drivers", "Duties",
                 "Environment", "GatewayAPI", "GatewayControl", "GatewayCore", "GatewayLog", "GatewayPeers",
                 "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "GatewayTasks",
                 "HTTPClient", "KeyValue", "LogFormat", "MQTTLink", "Membership", "Model", "Posix", "Replication",
@@ -442,7 +454,8 @@ addFolder(
         tests(
             "GatewayTests",
             [
-                "BrokerIngest", "ClusterLink", "ControlAPI", "Decoders", "Devices", "Environment", "Gateway",
+                "APIDocuments", "BrokerIngest", "ClusterLink", "ControlAPI", "Decoders", "Devices", "Environment",
+                "Gateway",
                 "GatewayAPI", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup",
                 "GatewaySite", "GatewayStatus", "GatewayTasks", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix",
                 "PrometheusMetrics", "RingLog", "Settings", "SharedFeeds", "Simulator", "Supervision",
@@ -457,15 +470,16 @@ addFolder(
         module(
             "Backup",
             ["CZlib", "Console", "GatewaySite", "LogFormat", "Model", "Posix", "Settings", "TOMLConfiguration"], small),
-        module("ControlClient", ["Console", "Model", "Posix"], small),
-        module("Manual", ["GatewayStatus", "Model", "Settings"], small),
+        module("ControlClient", ["APIDocuments", "Console", "Model", "Posix"], small),
+        module("Manual", ["APIDocuments", "GatewayStatus", "Model", "Settings"], small),
         module(
             "RingTools",
             ["Console", "ControlAPI", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog"], small),
         module(
             "Commissioning",
             [
-                "CAvahiSearch", "ClusterLink", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices",
+                "APIDocuments", "CAvahiSearch", "ClusterLink", "ConnectorKit", "Console", "ControlClient", "Decoders",
+                "Devices",
                 "Drivers", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime",
                 "GatewaySite", "MQTTLink", "Model", "Posix", "Settings", "SiteVersions", "TLS", "TOMLConfiguration",
                 "Threads",
@@ -474,7 +488,8 @@ addFolder(
         module(
             "Doctor",
             [
-                "Commissioning", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices", "Drivers",
+                "APIDocuments", "Commissioning", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices",
+                "Drivers",
                 "GPIOLines", "GatewayPeers", "GatewaySetup", "GatewaySite", "HTTPClient", "MQTTLink", "Model", "Posix",
                 "Settings", "SiteVersions", "TOMLConfiguration",
             ] + nio, small),
@@ -504,7 +519,10 @@ addFolder(
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
             "TestKit",
-            ["CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "Posix", "TLS", "Threads"] + nio),
+            [
+                "APIDocuments", "CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "Posix", "TLS",
+                "Threads",
+            ] + nio),
         .target(name: "CTestDefaults", path: "Tests/Testing/CTestDefaults", publicHeadersPath: "."),
         tests("StructureTests", []),
         tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
@@ -521,7 +539,8 @@ addFolder(
         program(
             "covey",
             [
-                "Backup", "COptional", "Catalogue", "ClusterLink", "Commissioning", "ConnectorKit", "Console",
+                "APIDocuments", "Backup", "COptional", "Catalogue", "ClusterLink", "Commissioning", "ConnectorKit",
+                "Console",
                 "ControlAPI",
                 "ControlClient",
                 "Devices",
@@ -535,33 +554,35 @@ addFolder(
                 argumentParser,
                 logging,
             ], small),
-        program("covey-demo", ["Model", "Posix", "TestKit"]),
+        program("covey-demo", ["APIDocuments", "Model", "Posix", "TestKit"]),
         program(
             "covey-sim",
             ["CommandSimulator", "Model", "Plant", "Simulator", "SiteSimulator", "StateSimulator", argumentParser]),
         tests(
             "CommandLineTests",
             [
-                "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup", "LogFormat", "Model", "Posix",
+                "APIDocuments", "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup", "LogFormat",
+                "Model", "Posix",
                 "RingLog", "Simulator", "TestKit", "History", "covey",
             ]),
-        tests("ControlProcessTests", ["Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
+        tests("ControlProcessTests", ["APIDocuments", "Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests(
-            "IntegrationTests", ["Devices", "Drivers", "HTTPClient", "Model", "Sinks", "TestKit", "Uploads", "covey"]),
-        tests("FieldCaseTests", ["TestKit", "covey"]),
-        tests("BadInputTests", ["LogFormat", "Model", "TestKit", "covey"]),
-        tests("CoveyProcessTests", ["ClusterLink", "Environment", "Model", "TestKit", "covey"]),
+            "IntegrationTests",
+            ["APIDocuments", "Devices", "Drivers", "HTTPClient", "Model", "Sinks", "TestKit", "Uploads", "covey"]),
+        tests("FieldCaseTests", ["APIDocuments", "TestKit", "covey"]),
+        tests("BadInputTests", ["APIDocuments", "LogFormat", "Model", "TestKit", "covey"]),
+        tests("CoveyProcessTests", ["APIDocuments", "ClusterLink", "Environment", "Model", "TestKit", "covey"]),
         tests(
             "SiteProcessTests",
             ["Commissioning", "GatewaySite", "Model", "Plant", "TOMLConfiguration", "TestKit", "covey"]),
-        tests("CoveyNetworkTests", ["Environment", "Model", "TestKit", "covey"]),
+        tests("CoveyNetworkTests", ["APIDocuments", "Environment", "Model", "TestKit", "covey"]),
     ])
 
 package.targets += [
     .target(
-        name: "BenchmarkKit", dependencies: ["Environment", "Model", "TestKit"], path: "Benchmarks/Kit",
+        name: "BenchmarkKit", dependencies: ["APIDocuments", "Environment", "Model", "TestKit"], path: "Benchmarks/Kit",
         swiftSettings: strict),
-    program("ingest-benchmark", ["BenchmarkKit", "CMosquitto", "TestKit"], path: "Benchmarks/Ingest"),
+    program("ingest-benchmark", ["APIDocuments", "BenchmarkKit", "CMosquitto", "TestKit"], path: "Benchmarks/Ingest"),
     program(
         "store-benchmark",
         [
@@ -571,14 +592,14 @@ package.targets += [
         ], path: "Benchmarks/Store"),
     program(
         "footprint-benchmark",
-        ["BenchmarkKit", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit"],
+        ["APIDocuments", "BenchmarkKit", "Environment", "LogFormat", "Model", "Posix", "RingLog", "TestKit"],
         path: "Benchmarks/Footprint"),
     program("membership-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Membership"),
-    program("covey-benchmark", ["BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
+    program("covey-benchmark", ["APIDocuments", "BenchmarkKit", "TestKit"], path: "Benchmarks/Covey"),
     program(
-        "integration-benchmark", ["BenchmarkKit", "Decoders", "Devices", "Model", "TestKit"],
+        "integration-benchmark", ["APIDocuments", "BenchmarkKit", "Decoders", "Devices", "Model", "TestKit"],
         path: "Benchmarks/Integrations"),
-    program("soak", ["BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
+    program("soak", ["APIDocuments", "BenchmarkKit", "Model", "TestKit"], path: "Benchmarks/Soak"),
 ]
 
 let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })

@@ -1,3 +1,4 @@
+import APIDocuments
 import BenchmarkKit
 import TestKit
 
@@ -61,7 +62,7 @@ struct Repair: Sendable {
         try await network.isolate([2], from: [0, 1, .outside])
         for member in others {
             try await until("\(member.name) holds \(away.name) for dead", every: .milliseconds(200)) {
-                try await member.peers().contains { $0.name == away.name && $0.state == "dead" }
+                try await member.peers().contains { $0.name == away.name && $0.state == .dead }
             }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in

@@ -1,3 +1,4 @@
+import APIDocuments
 import BenchmarkKit
 import TestKit
 
@@ -84,7 +85,7 @@ struct Takeover: Sendable {
         try await victim.publish(Self.backlog)
         try await until("the readings of \(victim.name) are copied", every: .milliseconds(100)) {
             let status = try await victim.status()
-            return status.ledger.stored >= stored + Self.backlog && status.covey?.underReplicated.readings == 0
+            return status.ledger.stored >= stored + Self.backlog && status.cluster?.underReplicated.readings == 0
         }
         guard let log = arrivals.newestLog(of: victim.name) else {
             throw ChildFailure(description: "\(victim.name) uploads nothing")

@@ -1,3 +1,4 @@
+import APIDocuments
 import BenchmarkKit
 import Glibc
 import Posix

@@ -1,3 +1,4 @@
+package import APIDocuments
 import FoundationEssentials
 import Glibc
 package import TestKit
@@ -58,7 +59,7 @@ package final class RunningGateway {
 
     package func usage() throws -> Usage { try Usage(of: process.processID) }
 
-    package func status() throws -> Status {
+    package func status() throws -> StatusDocument {
         let command = "\(program) status --json --socket \(socket)"
         guard let pipe = popen(command, "r") else { throw ChildFailure(description: "\(command) cannot be started") }
         defer { _ = pclose(pipe) }
@@ -68,7 +69,7 @@ package final class RunningGateway {
             text.append(contentsOf: buffer[..<count])
         }
         do {
-            return try JSONDecoder().decode(Status.self, from: text)
+            return try StatusDocument(parsing: text)
         } catch {
             throw ChildFailure(description: "\(command) answers \(String(decoding: text.prefix(200), as: UTF8.self))")
         }

@@ -1,3 +1,4 @@
+import APIDocuments
 import BenchmarkKit
 import TestKit
 
@@ -29,13 +30,13 @@ struct Meter {
     private var stored: Int
     private var at: Double
 
-    init(usage: Usage, status: Status, at moment: Double) {
+    init(usage: Usage, status: StatusDocument, at moment: Double) {
         self.usage = usage
         stored = status.ledger.stored
         at = moment
     }
 
-    mutating func sample(usage now: Usage, status: Status, latencies: [Double], at moment: Double) -> Sample {
+    mutating func sample(usage now: Usage, status: StatusDocument, latencies: [Double], at moment: Double) -> Sample {
         defer {
             usage = now
             stored = status.ledger.stored
@@ -50,7 +51,7 @@ struct Meter {
     }
 }
 
-extension Status {
+extension StatusDocument {
     /// `true` if both equations hold.
-    var isBalanced: Bool { ledger.balanced && ledger.balances }
+    var isBalanced: Bool { ledger.isBalanced && ledger.balances }
 }

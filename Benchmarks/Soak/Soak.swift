@@ -1,3 +1,4 @@
+import APIDocuments
 import BenchmarkKit
 import Glibc
 import TestKit
@@ -99,7 +100,7 @@ struct Soak {
     }
 
     /// Waits until everything is committed and uploaded, for up to 3 minutes, so that a back-off can end.
-    private func rest(_ gateway: RunningGateway, acknowledged: Int) async throws -> Status {
+    private func rest(_ gateway: RunningGateway, acknowledged: Int) async throws -> StatusDocument {
         let deadline = monotonicSeconds() + 180
         while true {
             let status = try gateway.status()

@@ -1,10 +1,11 @@
+import APIDocuments
 import BenchmarkKit
 import TestKit
 
 /// The result of a soak.
 struct Verdict {
     let samples: [Sample]
-    let status: Status
+    let status: StatusDocument
     let fleet: Fleet
     let tally: Tally
     let receiver: ReceiverSnapshot

@@ -156,7 +156,7 @@ paths:
   /v1/events:
     get:
       tags: [read]
-      summary: Live updates; see Web.md
+      summary: Live updates; see Reference/Page.md
       parameters:
         - { name: latest, in: query, schema: { type: string }, example: '', description: 'Include changed values. With the value changes, the status comes only if it has news' }
         - { name: Last-Event-ID, in: header, schema: { type: string } }
@@ -206,19 +206,19 @@ paths:
       summary: Write a value
       requestBody: { content: { text/plain: { schema: { type: string } } } }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/KeyAnswer' } } } }
         default: { $ref: '#/components/responses/Error' }
     get:
       tags: [read]
       summary: Read a value
       responses:
-        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/KeyAnswer' } } } }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [control]
       summary: Delete a value
       responses:
-        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/KeyAnswer' } } } }
         default: { $ref: '#/components/responses/Error' }
     post:
       tags: [control]
@@ -228,7 +228,7 @@ paths:
         - { name: insert, in: query, schema: { type: string } }
         - { name: remove, in: query, schema: { type: string } }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Entry' } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/KeyAnswer' } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/state/{bucket}:
     parameters:
@@ -325,7 +325,7 @@ paths:
       tags: [control]
       summary: The notifiers, with the address at which a phone can subscribe
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: array, items: { type: object, required: [name, kind, subscription] } } } } }
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/Notifier' } } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/notify/test:
     post:
@@ -334,7 +334,7 @@ paths:
       parameters:
         - { name: name, in: query, schema: { type: string }, example: topic, description: 'The default is all notifiers' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/NotifierTests' } } } }
+        '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/NotifierTest' } } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/site:
     get:
@@ -350,7 +350,7 @@ paths:
       parameters:
         - { name: version, in: query, schema: { type: string }, description: 'The default is the one in use' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object, required: [version, text, files] } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/SiteFile' } } } }
         '404': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/site/apply:
@@ -389,7 +389,7 @@ paths:
       tags: [socket]
       summary: Issue a code with which one board joins
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object, required: [code, valid_s] } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Invitation' } } } }
         '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/session:
@@ -438,14 +438,7 @@ paths:
         - { name: time_zone, in: query, schema: { type: string }, example: Europe/Berlin }
         - { name: glob, in: query, schema: { type: string }, description: 'May be repeated; the default is the main series' }
       responses:
-        '200':
-          description: Success
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [title, month, notes, tables]
-                properties: { tables: { type: array, items: { type: object, required: [title, columns, rows, total] } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Report' } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/gateways:
     get:
@@ -482,7 +475,7 @@ paths:
       tags: [socket]
       summary: The certificate of covey web, and the phones that have a token of their own
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object, required: [open, certificate, phones] } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Web' } } } }
         default: { $ref: '#/components/responses/Error' }
     post:
       tags: [socket]
@@ -493,7 +486,7 @@ paths:
         - { name: phone, in: query, schema: { type: string }, description: 'Also return phone_token, which can be revoked alone' }
         - { name: read_only, in: query, schema: { type: string }, description: 'That token cannot control' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object, required: [open, host, port, read_token, control_token, fingerprint, expires_t] } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/WebTokens' } } } }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [socket]
@@ -501,7 +494,7 @@ paths:
       parameters:
         - { name: phone, in: query, schema: { type: string }, description: 'Revoke only the token of this phone' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object, required: [open] } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Web' } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/join:
     post:
@@ -510,7 +503,7 @@ paths:
       parameters:
         - { name: address, in: query, required: true, schema: { type: string }, description: 'HOST:PORT; may be repeated' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Join' } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/forget:
     post:
@@ -519,7 +512,7 @@ paths:
       parameters:
         - { name: node, in: query, required: true, schema: { type: string }, example: south }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Forgotten' } } } }
         '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/key/rotate:
@@ -529,7 +522,7 @@ paths:
       parameters:
         - { name: without, in: query, schema: { type: string }, description: 'A gateway to leave out; may be repeated' }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Key' } } } }
         '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/key/abort:
@@ -537,7 +530,7 @@ paths:
       tags: [socket]
       summary: Abort that change
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Key' } } } }
         '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/ring/repair:
@@ -545,7 +538,7 @@ paths:
       tags: [socket]
       summary: Restore damaged readings from peers
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Repair' } } } }
         default: { $ref: '#/components/responses/Error' }
   /v1/uploads/resend:
     post:
@@ -558,7 +551,7 @@ paths:
         - { name: glob, in: query, schema: { type: array, items: { type: string } } }
         - { name: discard, in: query, description: Give the refused readings up, schema: { type: integer, enum: [1] } }
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Resend' } } } }
         '404': { $ref: '#/components/responses/Error' }
         '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
@@ -567,7 +560,7 @@ paths:
       tags: [socket]
       summary: Leave the cluster
       responses:
-        '200': { description: Success, content: { application/json: { schema: { type: object } } } }
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Leave' } } } }
         default: { $ref: '#/components/responses/Error' }
 components:
   securitySchemes:
@@ -575,198 +568,6 @@ components:
   responses:
     Error: { description: An error, content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } } }
   schemas:
-    Error:
-      type: object
-      required: [error]
-      properties:
-        error: { type: string }
-        hint: { type: string }
-        code: { type: string }
-    Message:
-      type: object
-      required: [number, t, topic, bytes, retained, stored, readings, rejected, dropped, errors]
-      properties:
-        number: { type: integer, description: Counts the device's messages since the gateway's start }
-        t: { type: integer }
-        topic: { type: string }
-        payload: { type: string, description: Its beginning }
-        payload_hex: { type: string, description: In place of a payload that is no text }
-        bytes: { type: integer }
-        retained: { type: boolean }
-        stored: { type: integer }
-        readings: { type: array, items: { type: object, required: [metric, unit, value, t, quality] } }
-        rejected: { type: object, additionalProperties: { type: integer } }
-        dropped: { type: object, additionalProperties: { type: integer } }
-        errors: { type: array, items: { type: string } }
-    Alarms:
-      type: object
-      required: [takes_part, alarms, silences]
-      properties:
-        takes_part: { type: boolean, description: 'false if this gateway has no alarms, notifiers or relays, and does not follow those of others' }
-        alarms:
-          type: array
-          items:
-            type: object
-            required: [name, alarm, series, severity, text, value, unit, limit, measured, gateway, since_t, acknowledged_t, silenced, escalated]
-            properties:
-              name: { type: string, description: 'ALARM: SERIES' }
-              alarm: { type: string }
-              series: { type: string }
-              severity: { enum: [info, warning, critical] }
-              text: { type: string }
-              value: { type: [number, 'null'], description: The value that has raised it }
-              unit: { type: [string, 'null'] }
-              limit: { type: [number, 'null'] }
-              measured: { type: [string, 'null'], description: The time of that value }
-              gateway: { type: string }
-              since_t: { type: integer }
-              acknowledged_t: { type: [integer, 'null'] }
-              silenced: { type: boolean }
-              escalated: { type: boolean }
-        silences:
-          type: array
-          items:
-            type: object
-            required: [pattern, until_t]
-            properties:
-              pattern: { type: string }
-              until_t: { type: integer }
-    AlarmHistory:
-      type: object
-      required: [takes_part, events]
-      properties:
-        takes_part: { type: boolean }
-        events:
-          type: array
-          items:
-            type: object
-            required: [t, gateway, state, alarm, series, text]
-            properties:
-              t: { type: integer }
-              gateway: { type: string }
-              state: { enum: [active, cleared, history, acknowledged, silenced, escalated, overridden] }
-              alarm: { type: string }
-              series: { type: string }
-              text: { type: string }
-    Relays:
-      type: object
-      required: [takes_part, relays]
-      properties:
-        takes_part: { type: boolean }
-        relays:
-          type: array
-          items:
-            type: object
-            required: [device, gateway, reported, wanted, reason, obstacle, protection, failed, override_until_t]
-            properties:
-              device: { type: string }
-              gateway: { type: string, description: The one that switches it }
-              reported: { enum: ['on', 'off', null] }
-              wanted: { enum: ['on', 'off', null] }
-              reason: { type: [string, 'null'], description: Who wants that state }
-              obstacle: { type: [string, 'null'], description: Why it is not confirmed }
-              protection: { type: [string, 'null'], description: Why a protection keeps it off }
-              failed: { type: boolean, description: It has a failure that a person can reset }
-              override_until_t: { type: [integer, 'null'] }
-              inputs:
-                type: array
-                description: The values of its controls, protections and active alarms, as far as the asked gateway has them; at most 16
-                items:
-                  type: object
-                  required: [rule, series, value, unit, t]
-                  properties:
-                    rule: { type: string }
-                    series: { type: string }
-                    value: { type: [number, 'null'] }
-                    unit: { type: [string, 'null'] }
-                    t: { type: integer, description: When the value was last known to hold }
-    NotifierTests:
-      type: array
-      items:
-        type: object
-        required: [name, failure]
-        properties:
-          name: { type: string }
-          failure: { type: [string, 'null'] }
-    Health:
-      type: object
-      required: [health, reasons]
-      properties:
-        health: { enum: [ok, degraded, failed] }
-        reasons: { type: array, items: { type: string } }
-    Condition:
-      description: Something that needs attention. Conditions.md lists the codes.
-      type: object
-      required: [code, severity, subject, text, remedy, since_t, peer]
-      properties:
-        code: { type: string }
-        severity: { enum: [warning, degraded, failed] }
-        subject: { type: string }
-        text: { type: string }
-        remedy: { type: string }
-        since_t: { type: integer }
-        peer: { type: [string, 'null'], description: The other gateway that has reported it. }
-    Site:
-      type: object
-      required: [is_site, name, address, address_holders, address_moved_t, needs_setup, versions, gateways, duties]
-      properties:
-        is_site: { type: boolean }
-        name: { type: [string, 'null'] }
-        address: { type: [string, 'null'] }
-        address_holders: { type: array, items: { type: string } }
-        address_moved_t: { type: [integer, 'null'] }
-        address_ready: { type: array, description: The gateways that could have the address., items: { type: string } }
-        address_awaits_packet: { type: boolean, description: This board has no peer and has received no packet. It takes the address with the first. }
-        needs_setup: { type: boolean, description: mosquitto and keepalived of this board do not have the present settings. }
-        setting_up: { type: boolean, description: The board is updating them. }
-        on_trial: { type: [string, 'null'], description: The version that runs here before the other gateways get it. }
-        withdrawn: { type: [string, 'null'], description: The last version if it has failed that trial. }
-        withdrawn_because: { type: [string, 'null'] }
-        versions: { type: array, description: The newest first., items: { type: object, required: [version, author, t, set_aside] } }
-        gateways:
-          type: array
-          items: { type: object, required: [name, state, version, newest, fault], properties: { state: { enum: [alive, away, outside] } } }
-        duties: { type: array, items: { type: object, required: [name, holders] } }
-    Session:
-      type: object
-      required: [role, token, now_t]
-      properties:
-        role: { enum: [read, control] }
-        token: { enum: [valid, wrong, none], description: A listener without a read token answers with any }
-        name: { type: [string, 'null'], description: That of the phone whose token it is }
-        now_t: { type: integer }
-    Rules:
-      type: object
-      description: Each alarm and control also has schedule, next_t, and what is adjustable. Their values are those in force
-      required: [alarms, controls, commands, notifiers, adjustments]
-      properties:
-        adjustments: { type: array, items: { type: object, required: [key, by, t, is_new_alarm, fault, text, file] } }
-        alarms: { type: array, items: { type: object, required: [name, series, except, above, below, silent_s, aggregate, severity] } }
-        controls:
-          type: array
-          items:
-            type: object
-            required: [name, device, devices, series, scheduled, limits]
-            properties:
-              limits: { type: array, items: { type: object, required: [name, value, bucket, key] } }
-        commands: { type: array, items: { type: string } }
-    Gateway:
-      description: The days are estimates at the present rate of readings, and null while they are unknown.
-      type: object
-      required: [name, is_self, state, host, answered, web_port, history_days, capacity_days, outage_days]
-      properties:
-        web_port: { type: [integer, 'null'], description: That of covey web }
-        history_days: { type: [number, 'null'], description: The age of the oldest reading }
-        capacity_days: { type: [number, 'null'], description: The history of the full ring }
-        outage_days: { type: [number, 'null'], description: For how much longer uploads may fail before a reading is lost }
-    Applied:
-      type: object
-      required: [version, copy_of, notes]
-    Version:
-      type: object
-      required: [version]
-      properties:
-        version: { type: string }
     Reading:
       type: object
       required: [gateway, device, metric, t, value, quality]
@@ -818,65 +619,207 @@ components:
         leap: { type: number, description: 'A rise of a counter that was taken for another meter, and is not in increase' }
         kind: { type: string, description: 'Unless aggregates are listed' }
         approximate: { type: boolean, description: 'Present if it needs more than the hourly statistics have kept' }
-    Meaning:
-      type: object
-      required: [device, metric, gateway, kind, quantity, unit, device_name, name, role, max_hold_s]
-      properties:
-        device: { type: string }
-        metric: { type: string }
-        gateway: { type: string }
-        kind: { enum: [sample, held, state, counter, resetting-counter, net-counter, angle] }
-        quantity: { type: [string, 'null'], description: 'A device class of Home Assistant' }
-        unit: { type: [string, 'null'], description: 'That of windows and charts' }
-        device_name: { type: [string, 'null'] }
-        name: { type: [string, 'null'] }
-        role: { enum: [main, other, diagnostic] }
-        max_hold_s: { type: [number, 'null'], description: 'Null if the interval of the readings decides' }
-    Retirement:
-      type: object
-      required: [device, t, successor]
-      properties:
-        device: { type: string }
-        t: { type: integer }
-        successor: { type: [string, 'null'] }
-        notes: { type: array, items: { type: string }, description: 'In the answer to PUT: what is left to do' }
-    Status:
-      type: object
-      required: [gateway, node, version, health, reasons, conditions, uptime_s, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
-      properties:
-        gateway: { type: string }
-        node: { type: string }
-        version: { type: string }
-        health: { enum: [ok, degraded, failed] }
-        reasons: { type: array, items: { type: string } }
-        conditions: { type: array, items: { $ref: '#/components/schemas/Condition' } }
-        uptime_s: { type: integer }
-        configuration: { type: object }
-        ledger: { type: object }
-        tree: { type: object }
-        ring: { type: object }
-        uploads: { type: array, items: { $ref: '#/components/schemas/Upload' } }
-        brokers: { type: array }
-        peers: { type: array, items: { $ref: '#/components/schemas/Peer' } }
-        covey: { type: [object, 'null'] }
-        state: { type: array, items: { $ref: '#/components/schemas/Bucket' } }
-        commands: { type: object, additionalProperties: { type: integer } }
-        alarms: { type: array, items: { $ref: '#/components/schemas/Alarm' } }
-        holdings: { type: object }
-        stale_devices:
-          description: Devices that are silent for longer than their expected_interval, and the names of the first five.
-          type: object
-          required: [count, first]
-          properties:
-            count: { type: integer }
-            first: { type: array, items: { type: string } }
+    # The rest is made by `covey reference api`. Change the declarations of the documents, not these lines.
     Alarm:
       type: object
       required: [name, gateway, since_t]
       properties:
-        name: { type: string }
+        name: { type: string, description: 'Its metric in the device (alarms)' }
+        gateway: { type: string, description: 'The one that has raised it' }
+        since_t: { type: integer }
+    AlarmHistory:
+      type: object
+      required: [takes_part, events]
+      properties:
+        takes_part: { type: boolean }
+        events: { type: array, items: { $ref: '#/components/schemas/AlarmHistoryEvent' } }
+    AlarmHistoryEvent:
+      type: object
+      required: [t, gateway, state, alarm, series, text]
+      properties:
+        t: { type: integer }
+        gateway: { type: string }
+        state: { type: string, description: 'active, cleared, history, acknowledged, silenced, escalated or overridden' }
+        alarm: { type: string }
+        series: { type: string }
+        text: { type: string }
+    Alarms:
+      type: object
+      required: [takes_part, alarms, silences]
+      properties:
+        takes_part: { type: boolean, description: 'False if this gateway has no alarms, notifiers or relays, and does not follow those of others' }
+        alarms: { type: array, items: { $ref: '#/components/schemas/AlarmsAlarm' } }
+        silences: { type: array, items: { $ref: '#/components/schemas/AlarmsSilence' } }
+    AlarmsAlarm:
+      type: object
+      required: [name, alarm, series, severity, text, unit, measured, value, limit, gateway, since_t, acknowledged_t, silenced, escalated]
+      properties:
+        name: { type: string, description: 'ALARM: SERIES' }
+        alarm: { type: [string, 'null'] }
+        series: { type: [string, 'null'] }
+        severity: { type: [string, 'null'], description: 'info, warning or critical' }
+        text: { type: [string, 'null'] }
+        unit: { type: [string, 'null'] }
+        measured: { type: [string, 'null'], description: 'The time of the value' }
+        value: { type: [number, 'null'], description: 'The value that has raised it' }
+        limit: { type: [number, 'null'] }
         gateway: { type: string }
         since_t: { type: integer }
+        acknowledged_t: { type: [integer, 'null'] }
+        silenced: { type: boolean }
+        escalated: { type: boolean }
+    AlarmsSilence:
+      type: object
+      required: [pattern, until_t]
+      properties:
+        pattern: { type: string }
+        until_t: { type: integer }
+    Applied:
+      type: object
+      required: [version, copy_of, notes]
+      properties:
+        version: { type: string }
+        copy_of: { type: [string, 'null'], description: 'The earlier version, after a rollback' }
+        notes: { type: array, items: { type: string } }
+    Broker:
+      type: object
+      required: [name, state, error, received, batches, connects, failures, sessions_forgotten, possible_duplicates, silent_s, session_expiry_s, refused, shared]
+      properties:
+        name: { type: string }
+        state: { type: string }
+        error: { type: [string, 'null'] }
+        received: { type: integer }
+        batches: { type: integer }
+        connects: { type: integer }
+        failures: { type: integer }
+        sessions_forgotten: { type: integer }
+        possible_duplicates: { type: integer, description: 'Messages that were stored although they may be redeliveries' }
+        silent_s: { type: [integer, 'null'], description: 'Set after silent_alarm' }
+        session_expiry_s: { type: [integer, 'null'], description: 'Set if the broker grants less than was requested' }
+        refused: { type: array, items: { $ref: '#/components/schemas/BrokerRefusedFilter' } }
+        stamps: { $ref: '#/components/schemas/BrokerStamps', description: 'Stamps.md describes them' }
+        shared: { anyOf: [{ $ref: '#/components/schemas/BrokerSharing' }, { type: 'null' }], description: 'Null if no other gateway may read the broker' }
+    BrokerRefusedFilter:
+      type: object
+      required: [filter, reason]
+      properties:
+        filter: { type: string }
+        reason: { type: string }
+    BrokerSharing:
+      type: object
+      required: [state, others, warnings, waiting, stood_by, confirmed, taken_over, rescued, dropped, known, malformed]
+      properties:
+        state: { type: string, description: 'away, listens, waits, alone or shares' }
+        others: { type: array, items: { type: string }, description: 'The gateways that share the messages now' }
+        warnings: { type: array, items: { type: string } }
+        waiting: { type: integer }
+        stood_by: { type: integer }
+        confirmed: { type: integer }
+        taken_over: { type: integer }
+        rescued: { type: integer }
+        dropped: { type: integer }
+        known: { type: integer }
+        malformed: { type: integer }
+    BrokerStamps:
+      type: object
+      required: [state, waiting_for, missing]
+      properties:
+        state: { type: string, description: 'unknown, used, absent, unverified or waiting' }
+        waiting_for: { type: array, items: { type: string }, description: 'The gateways that cannot use stamps' }
+        missing: { type: integer }
+    Bucket:
+      type: object
+      required: [name, model, store, keys, available, reasons, voters, missing_voters, losses]
+      properties:
+        name: { type: string }
+        model: { type: string }
+        store: { type: string }
+        keys: { type: integer }
+        available: { type: boolean }
+        reasons: { type: array, items: { type: string } }
+        voters: { type: array, items: { type: string } }
+        missing_voters: { type: array, items: { type: string } }
+        losses: { type: integer, description: 'Faults after which acknowledged writes may be lost' }
+    Cluster:
+      type: object
+      required: [address, linked, departure, link_error, mdns, key, members, copies_wanted, under_replicated, lacking_gateways, link, queries, ignored]
+      properties:
+        address: { type: string }
+        linked: { type: boolean }
+        departure: { enum: ['staying', 'emptying', 'leaving', 'left'] }
+        link_error: { type: [string, 'null'] }
+        mdns: { anyOf: [{ $ref: '#/components/schemas/ClusterMDNS' }, { type: 'null' }], description: 'Null if it is switched off' }
+        key: { anyOf: [{ $ref: '#/components/schemas/Key' }, { type: 'null' }], description: 'Null if the cluster has no key of its own' }
+        members: { $ref: '#/components/schemas/ClusterMemberCounts', description: 'The other gateways by their states' }
+        copies_wanted: { type: integer }
+        under_replicated: { $ref: '#/components/schemas/ClusterUnderReplicated' }
+        lacking_gateways: { type: integer, description: 'Readings that lack copies because too few gateways are alive' }
+        link: { anyOf: [{ $ref: '#/components/schemas/ClusterLink' }, { type: 'null' }], description: 'Null while it is down' }
+        queries: { $ref: '#/components/schemas/ClusterQueries' }
+        ignored: { type: object, additionalProperties: { type: integer }, description: 'Messages of peers' }
+    ClusterLink:
+      type: object
+      required: [datagrams_sent, datagram_bytes_sent, datagrams_received, datagram_bytes_received, datagrams_unsent, datagrams_overrun, frames_sent, frame_bytes_sent, frames_received, frame_bytes_received, refused, refused_certificates]
+      properties:
+        datagrams_sent: { type: integer }
+        datagram_bytes_sent: { type: integer }
+        datagrams_received: { type: integer }
+        datagram_bytes_received: { type: integer }
+        datagrams_unsent: { type: integer }
+        datagrams_overrun: { type: integer }
+        frames_sent: { type: integer }
+        frame_bytes_sent: { type: integer }
+        frames_received: { type: integer }
+        frame_bytes_received: { type: integer }
+        refused: { type: object, additionalProperties: { type: integer } }
+        refused_certificates: { type: array, items: { type: string }, description: 'The last ones' }
+    ClusterMDNS:
+      type: object
+      required: [announced, found, foreign, passed_over, error]
+      properties:
+        announced: { type: boolean }
+        found: { type: integer, description: 'Announcements of this cluster' }
+        foreign: { type: integer, description: 'Those of other clusters' }
+        passed_over: { type: integer, description: 'Those for which there was no room' }
+        error: { type: [string, 'null'] }
+    ClusterMemberCounts:
+      type: object
+      required: [alive, suspect, dead, left]
+      properties:
+        alive: { type: integer }
+        suspect: { type: integer }
+        dead: { type: integer }
+        left: { type: integer }
+    ClusterQueries:
+      type: object
+      required: [served_pages, served_bytes, turned_away, refused, malformed, asked_pages, asked_readings, asked_unanswered, asked_malformed]
+      properties:
+        served_pages: { type: integer }
+        served_bytes: { type: integer }
+        turned_away: { type: integer }
+        refused: { type: integer }
+        malformed: { type: integer }
+        asked_pages: { type: integer }
+        asked_readings: { type: integer }
+        asked_unanswered: { type: integer }
+        asked_malformed: { type: integer }
+    ClusterUnderReplicated:
+      type: object
+      required: [logs, readings]
+      properties:
+        logs: { type: integer }
+        readings: { type: integer }
+    Condition:
+      type: object
+      required: [code, severity, subject, text, remedy, since_t, peer]
+      properties:
+        code: { type: string, description: 'Conditions.md lists the codes' }
+        severity: { type: string, description: 'warning, degraded or failed' }
+        subject: { type: string }
+        text: { type: string }
+        remedy: { type: string }
+        since_t: { type: [integer, 'null'] }
+        peer: { type: [string, 'null'], description: 'The other gateway that has reported it' }
     Device:
       type: object
       required: [id, driver, state, restarts, last_t, series, received, waiting, stored, duplicate, rejected, dropped, taken_by, last_error]
@@ -893,91 +836,192 @@ components:
         duplicate: { type: integer }
         rejected: { type: object, additionalProperties: { type: integer } }
         dropped: { type: object, additionalProperties: { type: integer } }
-        taken_by: { type: [string, 'null'] }
+        taken_by: { type: [string, 'null'], description: 'The other gateway that processes its messages' }
         last_error: { type: [string, 'null'] }
-    Upload:
-      type: object
-      required: [name, state, required, stored, uploaded, pending, refused, evicted, damaged, last_error, refused_readings]
-      properties:
-        name: { type: string }
-        state: { type: string }
-        required: { type: boolean }
-        stored: { type: integer }
-        uploaded: { type: integer }
-        pending: { type: integer }
-        refused: { type: integer }
-        evicted: { type: object, additionalProperties: { type: integer } }
-        damaged: { type: integer }
-        last_error: { type: [string, 'null'] }
-        refused_readings: { type: array }
-        refusals: { type: array, description: 'Refused readings that wait for a person: device, metric, count, first_t, last_t, reason' }
-        resent: { type: integer }
-        resend: { type: [object, 'null'], description: 'The last order: state, sent, refused, missing, reason, last_error' }
-        bytes: { type: [integer, 'null'] }
-        bytes_per_month: { type: [integer, 'null'] }
-        bytes_this_month: { type: [integer, 'null'], description: Only with a monthly_budget. }
-        request_limit: { type: integer, description: The most readings in the next request. }
-    Peer:
-      type: object
-      required: [name, node, address, state, since_s, protocol]
-      properties:
-        name: { type: string }
-        node: { type: string }
-        address: { type: string }
-        state: { type: string }
-        since_s: { type: integer }
-        protocol: { type: string }
-    Ring:
-      type: object
-      required: [gateway, node, bytes, readings, copies, oldest_t, newest_t, segments, logs]
-      properties:
-        gateway: { type: string }
-        node: { type: string }
-        bytes: { type: integer }
-        readings: { type: integer }
-        copies: { type: integer }
-        oldest_t: { type: [integer, 'null'] }
-        newest_t: { type: [integer, 'null'] }
-        segments: { type: array }
-        logs: { type: array }
-        statistics:
-          type: [object, 'null']
-          properties:
-            series: { type: integer }
-            bytes: { type: integer }
-            oldest_t: { type: [integer, 'null'] }
-            backlog: { type: integer, description: 'Readings that are not summarized yet' }
-            missed: { type: integer, description: 'Readings that left the ring before that, since the start' }
-            written_bytes: { type: integer }
-        index:
-          type: [object, 'null']
-          properties:
-            files: { type: integer }
-            bytes: { type: integer }
-            readings: { type: integer }
-            written_bytes: { type: integer }
-            damaged_files: { type: integer }
-    Bucket:
-      type: object
-      required: [name, model, store, keys, available, reasons, voters]
-      properties:
-        name: { type: string }
-        model: { type: string }
-        store: { type: string }
-        keys: { type: integer }
-        available: { type: boolean }
-        reasons: { type: array, items: { type: string } }
-        voters: { type: array, items: { type: string } }
     Entry:
       type: object
       required: [key, value, revision, conflicts]
       properties:
         key: { type: string }
-        value: {}
+        value: { anyOf: [{ type: string }, { type: integer }, { type: array, items: { type: string } }, { type: 'null' }], description: 'Null if the key has none' }
         revision: { type: [string, 'null'] }
-        conflicts: { type: array }
-        age_ms: { type: integer, description: 'For how long this gateway has had the value. Only in the answer to a GET of one key.' }
+        conflicts: { type: array, items: { type: string }, description: 'Values that were written at the same time' }
+    Error:
+      type: object
+      required: [error]
+      properties:
+        error: { type: string }
+        hint: { type: string }
+        code: { type: string, description: 'For shared state and commands' }
+        faults: { type: array, items: { type: string }, description: 'Those of a site file' }
+    Forgotten:
+      type: object
+      required: [forgotten, node]
+      properties:
+        forgotten: { type: string }
+        node: { type: string }
+    Gateway:
+      type: object
+      required: [name, is_self, state, host, public_url, answered, web_port, history_days, capacity_days, outage_days]
+      properties:
+        name: { type: string }
+        is_self: { type: boolean }
+        state: { enum: ['alive', 'suspect', 'dead', 'left'] }
+        host: { type: [string, 'null'] }
+        public_url: { type: [string, 'null'] }
+        answered: { type: boolean }
+        web_port: { type: [integer, 'null'], description: 'That of covey web' }
+        history_days: { type: [number, 'null'], description: 'The age of the oldest reading' }
+        capacity_days: { type: [number, 'null'], description: 'The history of the full ring' }
+        outage_days: { type: [number, 'null'], description: 'For how much longer uploads may fail before a reading is lost' }
+    Health:
+      type: object
+      required: [health, reasons]
+      properties:
+        health: { enum: ['ok', 'degraded', 'failed'] }
+        reasons: { type: array, items: { type: string }, description: 'Why the health is not ok' }
+    Invitation:
+      type: object
+      required: [code, valid_s]
+      properties:
+        code: { type: string }
+        valid_s: { type: integer }
+    Join:
+      type: object
+      required: [alive, link_error, addresses]
+      properties:
+        alive: { type: integer, description: 'The number of other gateways' }
+        link_error: { type: [string, 'null'] }
+        addresses: { type: array, items: { $ref: '#/components/schemas/JoinAddress' } }
+    JoinAddress:
+      type: object
+      required: [address, member, error]
+      properties:
+        address: { type: string }
+        member: { type: [string, 'null'], description: 'The gateway that has answered there' }
+        error: { type: [string, 'null'] }
+    Key:
+      type: object
+      required: [id, known, error, change]
+      properties:
+        id: { type: string }
+        known: { type: integer, description: 'The number of keys that are accepted' }
+        error: { type: [string, 'null'], description: 'Why the keys cannot be stored' }
+        change: { anyOf: [{ $ref: '#/components/schemas/KeyChange' }, { type: 'null' }], description: 'Null if the key was never changed' }
+    KeyAnswer:
+      type: object
+      required: [key, value, revision, conflicts, session]
+      properties:
+        key: { type: string }
+        value: { anyOf: [{ type: string }, { type: integer }, { type: array, items: { type: string } }, { type: 'null' }], description: 'Null if the key has none' }
+        revision: { type: [string, 'null'] }
+        conflicts: { type: array, items: { type: string }, description: 'Values that were written at the same time' }
         session: { type: [string, 'null'] }
+        age_ms: { type: integer, description: 'In the answer to GET: for how long this gateway has had the value' }
+        error: { type: string, description: 'Set if the key has no value' }
+        code: { type: string }
+    KeyAwaitedGateway:
+      type: object
+      required: [name, node, state, stage]
+      properties:
+        name: { type: string }
+        node: { type: string }
+        state: { type: string, description: 'That of the peer, or unknown' }
+        stage: { enum: ['unaware', 'lacking', 'installed', 'using', 'done'] }
+    KeyChange:
+      type: object
+      required: [number, target, stage, waits_for]
+      properties:
+        number: { type: integer }
+        target: { type: string }
+        stage: { enum: ['unaware', 'lacking', 'installed', 'using', 'done'] }
+        waits_for: { type: array, items: { $ref: '#/components/schemas/KeyAwaitedGateway' } }
+    Leave:
+      type: object
+      required: [state, readings, reason, not_copied, not_uploaded]
+      properties:
+        state: { enum: ['staying', 'emptying', 'leaving', 'left'] }
+        readings: { type: integer, description: 'Those that are on no other gateway yet' }
+        reason: { type: [string, 'null'], description: 'Why it may never be able to leave' }
+        not_copied: { type: integer }
+        not_uploaded: { type: object, additionalProperties: { type: integer }, description: 'Readings by upload, for those that are not required' }
+    Ledger:
+      type: object
+      required: [received, waiting, stored, duplicate, rejected, dropped, balanced, sinks, streams]
+      properties:
+        received: { type: integer }
+        waiting: { type: integer }
+        stored: { type: integer }
+        duplicate: { type: integer }
+        rejected: { type: object, additionalProperties: { type: integer } }
+        dropped: { type: object, additionalProperties: { type: integer } }
+        balanced: { type: boolean }
+        sinks: { type: object, additionalProperties: { $ref: '#/components/schemas/UploadCounts' }, description: 'By upload' }
+        streams: { type: array, items: { $ref: '#/components/schemas/LedgerStream' } }
+    LedgerStream:
+      type: object
+      required: [device, received, waiting, stored, duplicate, rejected, dropped, sinks]
+      properties:
+        device: { type: string }
+        received: { type: integer }
+        waiting: { type: integer }
+        stored: { type: integer }
+        duplicate: { type: integer }
+        rejected: { type: object, additionalProperties: { type: integer } }
+        dropped: { type: object, additionalProperties: { type: integer } }
+        sinks: { type: object, additionalProperties: { $ref: '#/components/schemas/UploadCounts' } }
+    Meaning:
+      type: object
+      required: [device, metric, gateway, kind, quantity, unit, device_name, name, role, max_hold_s]
+      properties:
+        device: { type: string }
+        metric: { type: string }
+        gateway: { type: [string, 'null'] }
+        kind: { type: string, description: 'sample, held, state, counter, resetting-counter, net-counter or angle' }
+        quantity: { type: [string, 'null'], description: 'A device class of Home Assistant' }
+        unit: { type: [string, 'null'], description: 'That of windows and charts' }
+        device_name: { type: [string, 'null'] }
+        name: { type: [string, 'null'] }
+        role: { type: string, description: 'main, other or diagnostic' }
+        max_hold_s: { type: [number, 'null'], description: 'Null if the interval of the readings decides' }
+    Message:
+      type: object
+      required: [number, t, topic, bytes, retained, stored, readings, rejected, dropped, errors]
+      properties:
+        number: { type: integer, description: 'Counts the messages of the device since the start' }
+        t: { type: integer }
+        topic: { type: string }
+        payload: { type: string, description: 'Its beginning' }
+        payload_hex: { type: string, description: 'In place of a payload that is no text' }
+        bytes: { type: integer }
+        retained: { type: boolean }
+        stored: { type: integer }
+        readings: { type: array, items: { $ref: '#/components/schemas/MessageReading' } }
+        rejected: { type: object, additionalProperties: { type: integer } }
+        dropped: { type: object, additionalProperties: { type: integer } }
+        errors: { type: array, items: { type: string } }
+    MessageReading:
+      type: object
+      required: [metric, unit, value, t, quality]
+      properties:
+        metric: { type: string }
+        unit: { type: [string, 'null'] }
+        value: { type: [number, boolean, string] }
+        t: { type: integer }
+        quality: { type: string }
+    Notifier:
+      type: object
+      required: [name, kind, subscription]
+      properties:
+        name: { type: string }
+        kind: { type: string }
+        subscription: { type: [string, 'null'], description: 'The address at which a phone can subscribe' }
+    NotifierTest:
+      type: object
+      required: [name, failure]
+      properties:
+        name: { type: string }
+        failure: { type: [string, 'null'], description: 'Null if the message was accepted' }
     Outcome:
       type: object
       required: [id, device, verb, argument, state, reason, gateway]
@@ -986,6 +1030,518 @@ components:
         device: { type: string }
         verb: { type: string }
         argument: { type: [string, 'null'] }
-        state: { type: string }
+        state: { type: string, description: 'done, failed, expired, unknown or invalid' }
         reason: { type: [string, 'null'] }
         gateway: { type: [string, 'null'] }
+    Peer:
+      type: object
+      required: [name, node, address, state, since_s, incarnation, start, protocol]
+      properties:
+        name: { type: string }
+        node: { type: string }
+        address: { type: string }
+        state: { enum: ['alive', 'suspect', 'dead', 'left'] }
+        since_s: { type: integer, description: 'The time in that state' }
+        incarnation: { type: integer }
+        start: { type: string, description: 'Identifies one run of its process' }
+        protocol: { type: string }
+        durable: { type: boolean, description: 'Like the next three, missing until the peer has reported it' }
+        pending: { type: integer }
+        held: { type: integer }
+        under_replicated: { type: integer }
+    Relays:
+      type: object
+      required: [takes_part, relays]
+      properties:
+        takes_part: { type: boolean }
+        relays: { type: array, items: { $ref: '#/components/schemas/RelaysRelay' } }
+    RelaysInput:
+      type: object
+      required: [rule, series, value, unit, t]
+      properties:
+        rule: { type: string }
+        series: { type: string }
+        value: { type: [number, 'null'] }
+        unit: { type: [string, 'null'] }
+        t: { type: integer, description: 'When the value was last known to hold' }
+    RelaysRelay:
+      type: object
+      required: [device, gateway, reported, wanted, reason, obstacle, protection, failed, override_until_t, inputs]
+      properties:
+        device: { type: string }
+        gateway: { type: string, description: 'The one that switches it' }
+        reported: { anyOf: [{ enum: ['on', 'off'] }, { type: 'null' }] }
+        wanted: { anyOf: [{ enum: ['on', 'off'] }, { type: 'null' }] }
+        reason: { type: [string, 'null'], description: 'Who wants that state' }
+        obstacle: { type: [string, 'null'], description: 'Why it is not confirmed' }
+        protection: { type: [string, 'null'], description: 'Why a protection keeps it off' }
+        failed: { type: boolean, description: 'It has a failure that a person can reset' }
+        override_until_t: { type: [integer, 'null'] }
+        inputs: { type: array, items: { $ref: '#/components/schemas/RelaysInput' }, description: 'Up to 16 values of its controls, protections and alarms' }
+    Repair:
+      type: object
+      required: [state, segments, segments_read, bytes, damaged, unanswered, restored, missing, reason]
+      properties:
+        state: { enum: ['reading', 'waiting', 'done', 'ended'] }
+        segments: { type: integer }
+        segments_read: { type: integer }
+        bytes: { type: integer }
+        damaged: { type: integer }
+        unanswered: { type: integer, description: 'Segments that the disk could not read' }
+        restored: { type: integer, description: 'Own readings that peers have restored since the order' }
+        missing: { type: integer, description: 'Own readings that are damaged and not restored' }
+        reason: { type: [string, 'null'], description: 'Why it has ended early' }
+    Report:
+      type: object
+      required: [title, month, notes, tables]
+      properties:
+        title: { type: string }
+        month: { type: string }
+        notes: { type: array, items: { type: string } }
+        tables: { type: array, items: { $ref: '#/components/schemas/ReportTable' } }
+    ReportTable:
+      type: object
+      required: [title, columns, rows, total]
+      properties:
+        title: { type: string }
+        columns: { type: array, items: { type: string } }
+        rows: { type: array, items: { type: array, items: { type: [number, boolean, string, 'null'] } }, description: 'A number that is not known is null' }
+        total: { type: array, items: { type: [number, boolean, string, 'null'] }, description: 'The row for the whole month; empty if there is none' }
+    Resend:
+      type: object
+      required: [state, sent, refused, missing, reason, last_error]
+      properties:
+        state: { enum: ['running', 'done', 'failed'] }
+        sent: { type: integer }
+        refused: { type: integer }
+        missing: { type: integer, description: 'Refused readings that are no longer in the ring' }
+        reason: { type: [string, 'null'], description: 'Why it has failed, or why the last reading was refused' }
+        last_error: { type: [string, 'null'], description: 'Why the last attempt has failed, while it is repeated' }
+    Retirement:
+      type: object
+      required: [device, t, successor]
+      properties:
+        device: { type: string }
+        t: { type: integer }
+        successor: { type: [string, 'null'] }
+        notes: { type: array, items: { type: string }, description: 'In the answer to PUT: what is left to do' }
+    Ring:
+      type: object
+      required: [gateway, node, bytes, segment_bytes, readings, copies, blocks, bytes_per_reading, oldest_t, newest_t, segments, logs, recovery, repair, index, statistics]
+      properties:
+        gateway: { type: string }
+        node: { type: string }
+        bytes: { type: integer }
+        segment_bytes: { type: integer }
+        readings: { type: integer }
+        copies: { type: integer }
+        blocks: { type: integer }
+        bytes_per_reading: { type: [number, 'null'] }
+        oldest_t: { type: [integer, 'null'] }
+        newest_t: { type: [integer, 'null'] }
+        segments: { type: array, items: { $ref: '#/components/schemas/RingSegments' } }
+        logs: { type: array, items: { $ref: '#/components/schemas/RingLog' } }
+        recovery: { type: array, items: { type: string }, description: 'The findings of the start' }
+        repair: { anyOf: [{ $ref: '#/components/schemas/Repair' }, { type: 'null' }], description: 'Null if none was ordered since the start' }
+        index: { anyOf: [{ $ref: '#/components/schemas/RingIndex' }, { type: 'null' }] }
+        statistics: { anyOf: [{ $ref: '#/components/schemas/Statistics' }, { type: 'null' }] }
+    RingGap:
+      type: object
+      required: [first, end, reason]
+      properties:
+        first: { type: integer }
+        end: { type: integer }
+        reason: { enum: ['evicted', 'damaged', 'uploaded'] }
+    RingIndex:
+      type: object
+      required: [files, bytes, readings, written_bytes, damaged_files]
+      properties:
+        files: { type: integer }
+        bytes: { type: integer }
+        readings: { type: integer }
+        written_bytes: { type: integer }
+        damaged_files: { type: integer }
+    RingLog:
+      type: object
+      required: [log, gateway, node, own, closed, readings, end, oldest_t, newest_t, held, gaps]
+      properties:
+        log: { type: string }
+        gateway: { type: string }
+        node: { type: string }
+        own: { type: boolean }
+        closed: { type: boolean }
+        readings: { type: integer }
+        end: { type: integer }
+        oldest_t: { type: [integer, 'null'] }
+        newest_t: { type: [integer, 'null'] }
+        held: { type: array, items: { type: array, items: { type: integer } }, description: 'Ranges of offsets, each with its first one and its end' }
+        gaps: { type: array, items: { $ref: '#/components/schemas/RingGap' } }
+    RingSegments:
+      type: object
+      required: [kind, state, count, readings]
+      properties:
+        kind: { type: [string, 'null'], description: 'hot or cold' }
+        state: { type: string }
+        count: { type: integer }
+        readings: { type: integer }
+    Rules:
+      type: object
+      required: [alarms, controls, commands, notifiers, adjustments]
+      properties:
+        alarms: { type: array, items: { $ref: '#/components/schemas/RulesAlarm' } }
+        controls: { type: array, items: { $ref: '#/components/schemas/RulesControl' } }
+        commands: { type: array, items: { type: string }, description: 'The devices that accept commands' }
+        notifiers: { type: array, items: { type: string } }
+        adjustments: { type: array, items: { $ref: '#/components/schemas/RulesAdjustment' } }
+    RulesAdjustable:
+      type: object
+      required: [limits, lowest, highest, schedule, shortest_s, longest_s]
+      properties:
+        limits: { type: array, items: { type: string } }
+        lowest: { type: [number, 'null'] }
+        highest: { type: [number, 'null'] }
+        schedule: { type: boolean }
+        shortest_s: { type: [integer, 'null'] }
+        longest_s: { type: [integer, 'null'] }
+    RulesAdjustment:
+      type: object
+      required: [key, by, t, is_new_alarm, fault, text, file]
+      properties:
+        key: { type: string }
+        by: { type: [string, 'null'] }
+        t: { type: integer }
+        is_new_alarm: { type: boolean }
+        fault: { type: [string, 'null'] }
+        text: { type: string }
+        file: { $ref: '#/components/schemas/RulesFileValues', description: 'What holds without the adjustment' }
+    RulesAlarm:
+      type: object
+      required: [name, series, above, below, except, silent_s, aggregate, severity, schedule, next_t, adjustable]
+      properties:
+        name: { type: string }
+        series: { type: string }
+        above: { type: [number, 'null'] }
+        below: { type: [number, 'null'] }
+        except: { type: array, items: { type: string } }
+        silent_s: { type: [integer, 'null'] }
+        aggregate: { type: [string, 'null'] }
+        severity: { type: string }
+        schedule: { type: array, items: { type: string } }
+        next_t: { type: [integer, 'null'] }
+        adjustable: { $ref: '#/components/schemas/RulesAdjustable' }
+    RulesControl:
+      type: object
+      required: [name, device, devices, series, scheduled, schedule, next_t, adjustable, limits]
+      properties:
+        name: { type: string }
+        device: { type: [string, 'null'], description: 'The first of its devices' }
+        devices: { type: array, items: { type: string } }
+        series: { type: [string, 'null'] }
+        scheduled: { type: boolean }
+        schedule: { type: array, items: { type: string } }
+        next_t: { type: [integer, 'null'] }
+        adjustable: { $ref: '#/components/schemas/RulesAdjustable' }
+        limits: { type: array, items: { $ref: '#/components/schemas/RulesLimit' } }
+    RulesFileValues:
+      type: object
+      required: [limits, schedule]
+      properties:
+        limits: { type: object, additionalProperties: { type: number } }
+        schedule: { type: array, items: { type: string } }
+    RulesLimit:
+      type: object
+      required: [name, value, bucket, key]
+      properties:
+        name: { type: string }
+        value: { type: [number, 'null'] }
+        bucket: { type: [string, 'null'], description: 'Set if the value is in a bucket' }
+        key: { type: [string, 'null'] }
+    Session:
+      type: object
+      required: [role, token, name, now_t]
+      properties:
+        role: { enum: ['read', 'control'] }
+        token: { enum: ['valid', 'wrong', 'none'], description: 'A listener without a read token answers with any' }
+        name: { type: [string, 'null'], description: 'That of the phone whose token it is' }
+        now_t: { type: integer }
+    Site:
+      type: object
+      required: [is_site, name, address, address_holders, address_awaits_packet, needs_setup, setting_up, on_trial, withdrawn, withdrawn_because, address_moved_t, versions, gateways, duties]
+      properties:
+        is_site: { type: boolean }
+        name: { type: [string, 'null'] }
+        address: { type: [string, 'null'] }
+        address_holders: { type: array, items: { type: string } }
+        address_ready: { type: array, items: { type: string }, description: 'The gateways that could have the address' }
+        address_awaits_packet: { type: boolean, description: 'This board has no peer and has received no packet. It takes the address with the first' }
+        needs_setup: { type: boolean, description: 'mosquitto and keepalived of this board do not have the present settings' }
+        setting_up: { type: boolean, description: 'The board is updating them' }
+        on_trial: { type: [string, 'null'], description: 'The version that runs here before the other gateways get it' }
+        withdrawn: { type: [string, 'null'], description: 'The last version, if it has failed that trial' }
+        withdrawn_because: { type: [string, 'null'] }
+        address_moved_t: { type: [integer, 'null'] }
+        versions: { type: array, items: { $ref: '#/components/schemas/SiteVersion' }, description: 'The newest first' }
+        gateways: { type: array, items: { $ref: '#/components/schemas/SiteGateway' }, description: 'This one first' }
+        duties: { type: array, items: { $ref: '#/components/schemas/SiteDuty' } }
+    SiteDuty:
+      type: object
+      required: [name, holders]
+      properties:
+        name: { type: string }
+        holders: { type: array, items: { type: string } }
+    SiteFile:
+      type: object
+      required: [version, text, files]
+      properties:
+        version: { type: string }
+        text: { type: string }
+        files: { type: array, items: { type: string }, description: 'The names of the files that came with it' }
+    SiteGateway:
+      type: object
+      required: [name, state, version, newest, fault]
+      properties:
+        name: { type: string }
+        state: { enum: ['alive', 'away', 'outside'] }
+        version: { type: [string, 'null'], description: 'The site file in use' }
+        newest: { type: [string, 'null'], description: 'The newest that it has' }
+        fault: { type: [string, 'null'], description: 'Why it does not use that' }
+    SiteVersion:
+      type: object
+      required: [version, author, t, set_aside]
+      properties:
+        version: { type: string }
+        author: { type: string }
+        t: { type: integer }
+        set_aside: { type: boolean }
+    Statistics:
+      type: object
+      required: [series, bytes, oldest_t, backlog, missed, written_bytes]
+      properties:
+        series: { type: integer }
+        bytes: { type: integer, description: 'On the disk, without the overhead of SQLite' }
+        oldest_t: { type: [integer, 'null'] }
+        backlog: { type: integer, description: 'Readings that are not summarized yet' }
+        missed: { type: integer, description: 'Readings that left the ring before that, since the start' }
+        written_bytes: { type: integer, description: 'Since the start' }
+    Status:
+      type: object
+      required: [gateway, node, version, health, reasons, conditions, uptime_s, crashes, power_cuts, configuration, ledger, tree, ring, uploads, brokers, peers, covey, state, commands, alarms, holdings, stale_devices]
+      properties:
+        gateway: { type: string }
+        node: { type: string }
+        version: { type: string }
+        health: { enum: ['ok', 'degraded', 'failed'] }
+        reasons: { type: array, items: { type: string }, description: 'Why the health is not ok' }
+        conditions: { type: array, items: { $ref: '#/components/schemas/Condition' }, description: 'What needs attention, the most severe first' }
+        uptime_s: { type: integer }
+        crashes: { type: integer }
+        power_cuts: { type: integer }
+        configuration: { $ref: '#/components/schemas/StatusConfiguration' }
+        ledger: { $ref: '#/components/schemas/Ledger' }
+        tree: { $ref: '#/components/schemas/Tree' }
+        ring: { $ref: '#/components/schemas/StatusRing' }
+        uploads: { type: array, items: { $ref: '#/components/schemas/Upload' } }
+        brokers: { type: array, items: { $ref: '#/components/schemas/Broker' } }
+        peers: { type: array, items: { $ref: '#/components/schemas/Peer' } }
+        covey: { anyOf: [{ $ref: '#/components/schemas/Cluster' }, { type: 'null' }], description: 'Null without a cluster' }
+        state: { type: array, items: { $ref: '#/components/schemas/Bucket' } }
+        commands: { type: object, additionalProperties: { type: integer }, description: 'The commands that this gateway has accepted, by their final states' }
+        alarms: { type: array, items: { $ref: '#/components/schemas/Alarm' } }
+        holdings: { type: object, additionalProperties: { $ref: '#/components/schemas/StatusHolding' }, description: 'By node id' }
+        stale_devices: { $ref: '#/components/schemas/StatusStaleDevices', description: 'Devices that are silent for longer than their expected_interval' }
+    StatusConfiguration:
+      type: object
+      required: [since_t, faults, waits_for_restart, advice]
+      properties:
+        since_t: { type: integer }
+        faults: { type: array, items: { type: string }, description: 'Why the last reload has changed nothing' }
+        waits_for_restart: { type: array, items: { type: string } }
+        advice: { type: array, items: { type: string }, description: 'Settings outside Covey that are recommended' }
+    StatusDownsampling:
+      type: object
+      required: [window_s, segments, readings_taken, readings_given]
+      properties:
+        window_s: { type: number }
+        segments: { type: integer }
+        readings_taken: { type: integer }
+        readings_given: { type: integer }
+    StatusHolding:
+      type: object
+      required: [readings, pending]
+      properties:
+        readings: { type: integer }
+        pending: { type: integer, description: 'Those that a required upload lacks' }
+    StatusRetiredSegment:
+      type: object
+      required: [segment, reason]
+      properties:
+        segment: { type: integer }
+        reason: { type: string }
+    StatusRing:
+      type: object
+      required: [segments, free, hot, cold, bytes_written, commits, readings_stored, readings, bytes_per_reading, damaged, restored, lost, scrub, expired, pending_percent, downsampling, set_aside, retired, retired_segments, memory_only, oldest_t, recovery, wear]
+      properties:
+        segments: { type: integer }
+        free: { type: integer }
+        hot: { type: integer }
+        cold: { type: integer }
+        bytes_written: { type: integer }
+        commits: { type: integer }
+        readings_stored: { type: integer }
+        readings: { type: integer, description: 'Those on the disk, with the copies for peers' }
+        bytes_per_reading: { type: [number, 'null'] }
+        damaged: { type: integer, description: 'Readings that were found damaged since the start' }
+        restored: { type: integer, description: 'Own ones among them that peers have restored' }
+        lost: { type: integer, description: 'Own readings that are damaged and not restored' }
+        scrub: { anyOf: [{ $ref: '#/components/schemas/StatusScrub' }, { type: 'null' }], description: 'Null if the ring is not scrubbed' }
+        expired: { type: integer }
+        pending_percent: { type: integer, description: 'The share of the ring that is not uploaded yet' }
+        downsampling: { anyOf: [{ $ref: '#/components/schemas/StatusDownsampling' }, { type: 'null' }] }
+        set_aside: { type: integer }
+        retired: { type: integer }
+        retired_segments: { type: array, items: { $ref: '#/components/schemas/StatusRetiredSegment' } }
+        memory_only: { type: boolean }
+        oldest_t: { type: [integer, 'null'] }
+        recovery: { type: array, items: { type: string }, description: 'The findings of the start' }
+        wear: { $ref: '#/components/schemas/StatusWear' }
+    StatusScrub:
+      type: object
+      required: [interval_s, passes, segments, bytes, damaged]
+      properties:
+        interval_s: { type: number }
+        passes: { type: integer }
+        segments: { type: integer }
+        bytes: { type: integer }
+        damaged: { type: integer }
+    StatusStaleDevices:
+      type: object
+      required: [count, first]
+      properties:
+        count: { type: integer }
+        first: { type: array, items: { type: string }, description: 'The names of the first five' }
+    StatusWear:
+      type: object
+      required: [bytes, syncs, running_s, bytes_per_day, card_bytes_per_day, card_endurance_bytes, card_years]
+      properties:
+        bytes: { type: integer }
+        syncs: { type: integer }
+        running_s: { type: integer }
+        bytes_per_day: { type: [number, 'null'], description: 'Those of the ring' }
+        card_bytes_per_day: { type: [number, 'null'], description: 'With the file system and other programs' }
+        card_endurance_bytes: { type: [integer, 'null'] }
+        card_years: { type: [number, 'null'] }
+    Tree:
+      type: object
+      required: [id, kind, state, state_ms, restarts, stuck, abandoned, last_failure]
+      properties:
+        id: { type: string }
+        kind: { type: string }
+        strategy: { type: string, description: 'Of a supervisor that runs' }
+        state: { type: string }
+        state_ms: { type: integer }
+        restarts: { type: integer }
+        stuck: { type: integer, description: 'Runs that were cancelled as they were silent' }
+        abandoned: { type: integer, description: 'Runs that did not end in time' }
+        last_failure: { type: [string, 'null'] }
+        children: { type: array, items: { $ref: '#/components/schemas/Tree' }, description: 'Of a supervisor' }
+    Upload:
+      type: object
+      required: [name, state, required, stored, uploaded, pending, refused, evicted, damaged, fresh, back_fill, fresh_lag_s, in_flight, request_limit, failures, last_error, retry_in_s, reason, relayed, relayed_by, bytes, bytes_per_month, bytes_this_month, resent, resend, refusals, refused_readings]
+      properties:
+        name: { type: string }
+        state: { type: string, description: 'ok, down or probing' }
+        required: { type: boolean }
+        stored: { type: integer }
+        uploaded: { type: integer }
+        pending: { type: integer }
+        refused: { type: integer }
+        evicted: { type: object, additionalProperties: { type: integer } }
+        damaged: { type: integer }
+        fresh: { type: integer }
+        back_fill: { type: integer }
+        fresh_lag_s: { type: [number, 'null'] }
+        in_flight: { type: integer }
+        request_limit: { type: integer, description: 'The most readings in the next request' }
+        failures: { type: integer }
+        last_error: { type: [string, 'null'] }
+        retry_in_s: { type: [number, 'null'] }
+        reason: { type: [string, 'null'], description: 'Why pending readings are not sent' }
+        relayed: { type: array, items: { $ref: '#/components/schemas/UploadRelayedLog' }, description: 'Logs of other gateways that this one uploads' }
+        relayed_by: { type: array, items: { $ref: '#/components/schemas/UploadRelayedLog' }, description: 'Logs of this gateway that others upload' }
+        bytes: { type: [integer, 'null'], description: 'On the network since the start, if the sink counts them' }
+        bytes_per_month: { type: [integer, 'null'] }
+        bytes_this_month: { type: [integer, 'null'], description: 'Only with a monthly_budget' }
+        resent: { type: integer }
+        resend: { anyOf: [{ $ref: '#/components/schemas/Resend' }, { type: 'null' }], description: 'The last order to send readings again' }
+        refusals: { type: array, items: { $ref: '#/components/schemas/UploadRefusedSeries' }, description: 'Refused readings that wait for a person' }
+        refused_readings: { type: array, items: { $ref: '#/components/schemas/UploadRefusedReading' } }
+    UploadCounts:
+      type: object
+      required: [stored, uploaded, pending, refused, evicted, damaged]
+      properties:
+        stored: { type: integer }
+        uploaded: { type: integer }
+        pending: { type: integer }
+        refused: { type: integer }
+        evicted: { type: object, additionalProperties: { type: integer } }
+        damaged: { type: integer }
+    UploadRefusedReading:
+      type: object
+      required: [log, offset, reason]
+      properties:
+        log: { type: string }
+        offset: { type: integer }
+        reason: { type: string }
+    UploadRefusedSeries:
+      type: object
+      required: [device, metric, count, first_t, last_t, reason]
+      properties:
+        device: { type: [string, 'null'], description: 'Null for several series' }
+        metric: { type: [string, 'null'] }
+        count: { type: integer }
+        first_t: { type: integer }
+        last_t: { type: integer }
+        reason: { type: string }
+    UploadRelayedLog:
+      type: object
+      required: [node, gateway, log, pending]
+      properties:
+        node: { type: string }
+        gateway: { type: string }
+        log: { type: string }
+        pending: { type: integer }
+    Version:
+      type: object
+      required: [version]
+      properties:
+        version: { type: string }
+    Web:
+      type: object
+      required: [open, certificate, phones]
+      properties:
+        open: { type: boolean }
+        certificate: { type: [string, 'null'], description: 'DER, in hexadecimal digits' }
+        phones: { type: array, items: { $ref: '#/components/schemas/WebPhone' }, description: 'Those with a token of their own' }
+    WebPhone:
+      type: object
+      required: [name, role]
+      properties:
+        name: { type: string }
+        role: { type: string }
+    WebTokens:
+      type: object
+      required: [open, certificate, phones, is_new, host, port, is_site_address, public_url, read_token, control_token, phone_token, fingerprint, expires_t]
+      properties:
+        open: { type: boolean }
+        certificate: { type: [string, 'null'], description: 'DER, in hexadecimal digits' }
+        phones: { type: array, items: { $ref: '#/components/schemas/WebPhone' }, description: 'Those with a token of their own' }
+        is_new: { type: boolean }
+        host: { type: string }
+        port: { type: integer }
+        is_site_address: { type: boolean }
+        public_url: { type: [string, 'null'] }
+        read_token: { type: string }
+        control_token: { type: string }
+        phone_token: { type: [string, 'null'] }
+        fingerprint: { type: string, description: 'SHA-256 of the certificate' }
+        expires_t: { type: [integer, 'null'] }

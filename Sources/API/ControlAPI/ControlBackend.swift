@@ -1,3 +1,4 @@
+package import APIDocuments
 package import Model
 
 /// The functions of the gateway that the control interface needs. It has no other dependency on the gateway, so that it
@@ -27,7 +28,7 @@ package protocol ControlBackend: Sendable {
     func tail(_ globs: [Glob]) async throws -> LineStream
     /// Live updates for the web page. ``EventFeed`` creates such streams.
     func events(after id: UInt64?, detail: EventFeed.Detail) throws(ControlError) -> LineStream
-    func health() async throws -> HealthReport
+    func health() async throws -> HealthDocument
     /// Prometheus text, version 0.0.4.
     func metrics() async throws -> [UInt8]
     /// Starts an order. Returns one object with its result or progress.
@@ -82,33 +83,4 @@ package struct LineStream: Sendable {
 
     /// The next chunk; `nil` at the end.
     package func next() async throws -> [UInt8]? { try await pull() }
-}
-
-/// The gateway's health, for `/healthz` and `/readyz`.
-package struct HealthReport: Hashable, Sendable {
-    package enum State: String, Hashable, Sendable {
-        case ok, degraded, failed
-    }
-
-    package let state: State
-    /// One sentence for each reason why the state is not `ok`.
-    package let reasons: [String]
-
-    package init(_ state: State, reasons: [String] = []) {
-        self.state = state
-        self.reasons = reasons
-    }
-
-    var json: [UInt8] {
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.key("health")
-            writer.string(state.rawValue)
-            writer.key("reasons")
-            writer.array { writer in
-                for reason in reasons { writer.string(reason) }
-            }
-        }
-        return writer.bytes
-    }
 }

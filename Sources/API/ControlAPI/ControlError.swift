@@ -1,4 +1,4 @@
-import Model
+import APIDocuments
 
 /// An error answer. The client receives it as `{"error":TEXT,"hint":TEXT}`.
 package struct ControlError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -36,16 +36,10 @@ package struct ControlError: Error, Hashable, Sendable, CustomStringConvertible 
     package var description: String { hint.map { "\(message) (\($0))" } ?? message }
 
     var json: [UInt8] {
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.key("error")
-            writer.string(message)
-            if let hint {
-                writer.key("hint")
-                writer.string(hint)
-            }
-        }
-        return writer.bytes
+        ErrorDocument {
+            $0.error = message
+            $0.hint = hint
+        }.json
     }
 }
 

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import Model
 import NIOCore
@@ -61,7 +62,7 @@ struct Responder: HTTPResponder {
         case .health:
             let report = try await ask { try await backend.health() }
             return try await send(
-                report.state == .failed ? .serviceUnavailable : .ok, Self.json, report.json, for: request)
+                report.health == .failed ? .serviceUnavailable : .ok, Self.json, report.json, for: request)
         case .metrics:
             let text = try await ask { try await backend.metrics() }
             return try await send(.ok, "text/plain; version=0.0.4; charset=utf-8", text, for: request)
@@ -75,12 +76,7 @@ struct Responder: HTTPResponder {
             return try await send(.ok, Self.json, answer, for: request)
         case .session: return try await send(.ok, Self.json, session(request.bearerToken), for: request)
         case .version:
-            var writer = JSONWriter()
-            writer.object { writer in
-                writer.key("version")
-                writer.string(version)
-            }
-            return try await send(.ok, Self.json, writer.bytes, for: request)
+            return try await send(.ok, Self.json, VersionDocument { $0.version = version }.json, for: request)
         }
     }
 
@@ -88,17 +84,12 @@ struct Responder: HTTPResponder {
     private func session(_ token: String?) -> [UInt8] {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.key("role")
-            writer.string(role(token) >= .control ? "control" : "read")
-            writer.key("token")
-            writer.string(token.map { access.role(of: $0) == nil ? "wrong" : "valid" } ?? "none")
-            writer.member("name", access.holder(of: token))
-            writer.key("now_t")
-            writer.integer(Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000)
-        }
-        return writer.bytes
+        return SessionDocument {
+            $0.role = role(token) >= .control ? .control : .read
+            if let token { $0.token = access.role(of: token) == nil ? .wrong : .valid }
+            $0.name = access.holder(of: token)
+            $0.now = UnixTime(Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000)
+        }.json
     }
 
     private func perform(_ order: ControlCommand, _ request: HTTPRequestHead) async throws -> Bool {

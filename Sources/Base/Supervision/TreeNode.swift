@@ -1,5 +1,4 @@
 package import Environment
-package import Model
 package import SupervisionCore
 
 /// A snapshot of a supervisor or a worker, with its children in order.
@@ -46,37 +45,4 @@ package struct TreeNode: Hashable, Sendable {
 
     /// The child with this name.
     package subscript(id: String) -> TreeNode? { children.first { $0.id == id } }
-
-    /// Writes one object: `id`, `kind`, `strategy`, `state`, `state_ms` (milliseconds in this state at `now`),
-    /// `restarts`, `stuck`, `abandoned`, `last_failure` (text or null) and, for supervisors, `children`.
-    package func write(to json: inout JSONWriter, now: MonotonicInstant) {
-        json.object { json in
-            json.key("id")
-            json.string(id)
-            json.key("kind")
-            json.string(kind.rawValue)
-            if let strategy {
-                json.key("strategy")
-                json.string(strategy.rawValue)
-            }
-            json.key("state")
-            json.string(state.rawValue)
-            json.key("state_ms")
-            json.integer(since.duration(to: now).nanoseconds / 1_000_000)
-            json.key("restarts")
-            json.integer(restarts)
-            json.key("stuck")
-            json.integer(stuck)
-            json.key("abandoned")
-            json.integer(abandoned)
-            json.key("last_failure")
-            if let lastFailure { json.string(lastFailure) } else { json.null() }
-            if kind == .supervisor {
-                json.key("children")
-                json.array { json in
-                    for child in children { child.write(to: &json, now: now) }
-                }
-            }
-        }
-    }
 }

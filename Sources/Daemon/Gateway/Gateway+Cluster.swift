@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 package import GatewayCore
 import GatewayPeers

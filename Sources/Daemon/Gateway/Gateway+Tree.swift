@@ -1,3 +1,4 @@
+import APIDocuments
 import BrokerIngest
 import ConnectorKit
 import ControlAPI
@@ -291,7 +292,7 @@ extension Gateway {
         return taskChild("notify/\(notifier.configuration.name)") { _ in
             try await notifier.run {
                 // A heartbeat speaks for the site.
-                var health = await backend.document().verdict.health
+                var health = await backend.snapshot().verdict.health
                 if health == .ok, await parts.rules.hasFaultOfPeer { health = .degraded }
                 let site = parts.context.names.name
                 var members = [

@@ -75,7 +75,7 @@ package final class Gateway: Sendable {
         await AdjustmentTask(parts: parts).restore()
         await parts.rules.restore()
         // Counters of losses are stored. This look tells those of earlier processes from new ones.
-        _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).document()
+        _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).snapshot()
         for spec in children() { try await supervisor.add(spec) }
         do {
             try await supervisor.run()

@@ -1,3 +1,4 @@
+import APIDocuments
 import Catalogue
 import ControlAPI
 import GatewayControl
@@ -19,27 +20,24 @@ extension GatewayBackend {
         let core = await parts.gateway.read { $0 }
         let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
         let values = context.newestValues(of: core, among: entries, node: parts.node)
-        return .json { json in
-            json.array { json in
-                for value in values where !value.reading.series.device.isReport {
-                    let series = value.reading.series
-                    let isNumber = if case .number = value.reading.value { true } else { false }
-                    let board = context.board(of: series.device, storedBy: value.owner)
-                    let meaning = catalogue.meaning(of: series, on: board, isNumber: isNumber).meaning
-                    json.object { json in
-                        json.member("device", series.device.rawValue)
-                        json.member("metric", series.metric)
-                        json.member("gateway", value.isOfSite ? context.names.name : value.owner.name)
-                        json.member("kind", meaning.kind.rawValue)
-                        json.member("quantity", meaning.quantity)
-                        json.member("unit", meaning.unit)
-                        json.member("device_name", catalogue.name(of: series.device))
-                        json.member("name", meaning.name)
-                        json.member("role", meaning.role.rawValue)
-                        json.member("max_hold_s", number: meaning.longestHold?.inSeconds)
-                    }
-                }
+        let meanings = values.filter { !$0.reading.series.device.isReport }.map { value in
+            let series = value.reading.series
+            let isNumber = if case .number = value.reading.value { true } else { false }
+            let board = context.board(of: series.device, storedBy: value.owner)
+            let meaning = catalogue.meaning(of: series, on: board, isNumber: isNumber).meaning
+            return MeaningDocument {
+                $0.device = series.device.rawValue
+                $0.metric = series.metric
+                $0.gateway = value.isOfSite ? context.names.name : value.owner.name
+                $0.kind = meaning.kind.rawValue
+                $0.quantity = meaning.quantity
+                $0.unit = meaning.unit
+                $0.deviceName = catalogue.name(of: series.device)
+                $0.name = meaning.name
+                $0.role = meaning.role.rawValue
+                $0.longestHold = meaning.longestHold?.inSeconds
             }
         }
+        return .json(meanings)
     }
 }

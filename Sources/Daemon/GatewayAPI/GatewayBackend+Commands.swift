@@ -1,3 +1,4 @@
+import APIDocuments
 package import ControlAPI
 import GatewayCore
 import GatewayPeers
@@ -42,9 +43,7 @@ extension GatewayBackend {
             var task = ResendTask(order, to: runner, parts: parts)
             await task.run()
         }
-        var json = JSONWriter()
-        UploadDocument.Resend().write(to: &json)
-        return json.bytes
+        return ResendDocument().json
     }
 
     /// Begins to read the whole ring, or returns the progress if that is under way.
@@ -55,10 +54,7 @@ extension GatewayBackend {
         if let refusal { throw ControlError(.unavailable, refusal, hint: "covey status says more") }
         await parts.gateway.handle(.repair)
         if !isUnderWay { logger.notice("ring repair started") }
-        let document = await parts.gateway.read { RepairDocument(core: $0) }
-        var json = JSONWriter()
-        if let document { document.write(to: &json) } else { json.null() }
-        return json.bytes
+        return await parts.gateway.read { RepairDocument(core: $0) }.json
     }
 
     private func leave() async throws -> [UInt8] {
@@ -71,20 +67,15 @@ extension GatewayBackend {
         let core = await parts.gateway.read { $0 }
         let state = departure.state
         let readings = core.heldHereAlone
-        var json = JSONWriter()
-        json.object { json in
-            json.member("state", state.rawValue)
-            json.member("readings", Int64(clamping: readings))
-            json.member("reason", state == .emptying && readings > 0 ? Self.reason(core) : nil)
-            json.member("not_copied", Int64(clamping: departure.notCopied))
-            json.key("not_uploaded")
-            json.object { json in
-                for backlog in state == .emptying ? core.optionalBacklogs : departure.notUploaded {
-                    json.member(backlog.upload, Int64(clamping: backlog.readings))
-                }
+        return LeaveDocument {
+            $0.state = state
+            $0.readings = Int(clamping: readings)
+            $0.reason = state == .emptying && readings > 0 ? Self.reason(core) : nil
+            $0.notCopied = Int(clamping: departure.notCopied)
+            for backlog in state == .emptying ? core.optionalBacklogs : departure.notUploaded {
+                $0.notUploaded[backlog.upload] = Int(clamping: backlog.readings)
             }
-        }
-        return json.bytes
+        }.json
     }
 
     /// A warning if the gateway may never be able to leave.
@@ -117,12 +108,10 @@ extension GatewayBackend {
     }
 
     private static func forgotten(_ name: String, _ node: NodeID) -> [UInt8] {
-        var json = JSONWriter()
-        json.object { json in
-            json.member("forgotten", name)
-            json.member("node", node.description)
-        }
-        return json.bytes
+        ForgottenDocument {
+            $0.name = name
+            $0.node = node.description
+        }.json
     }
 
     /// The member with this name, or with a node id that begins with it.

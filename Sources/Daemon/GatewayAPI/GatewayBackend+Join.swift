@@ -1,3 +1,4 @@
+import APIDocuments
 import ClusterLink
 import ControlAPI
 import GatewayCore
@@ -25,23 +26,11 @@ extension GatewayBackend {
         let core = await parts.gateway.read { $0 }
         let members = core.cluster?.membership.members.filter(\.state.isPresent) ?? []
         let tree = await supervisor.tree()
-        var json = JSONWriter()
-        json.object { json in
-            json.key("alive")
-            json.integer(members.count)
-            json.key("link_error")
-            let isLinked = parts.peerLink?.counts != nil
-            if !isLinked, let failure = tree["covey"]?["link"]?.lastFailure {
-                json.string(failure)
-            } else {
-                json.null()
-            }
-            json.key("addresses")
-            json.array { json in
-                for address in addresses { write(address, core, members, to: &json) }
-            }
-        }
-        return json.bytes
+        return JoinDocument {
+            $0.alive = members.count
+            if parts.peerLink?.counts == nil { $0.linkError = tree["covey"]?["link"]?.lastFailure }
+            $0.addresses = addresses.map { document(of: $0, core, members) }
+        }.json
     }
 
     private static func address(_ text: String) throws(ControlError) -> HostPort {
@@ -52,25 +41,20 @@ extension GatewayBackend {
         return HostPort(host: host, port: port)
     }
 
-    private func write(_ address: HostPort, _ core: GatewayCore, _ members: [Member], to json: inout JSONWriter) {
+    private func document(of address: HostPort, _ core: GatewayCore, _ members: [Member]) -> JoinDocument.Address {
         let look = parts.joined.lookup(address)
         let member = members.first { member in
             look.found.contains { $0 == member.address || core.cluster?.membership.seedNode(at: $0) == member.node }
         }
-        json.object { json in
-            json.member("address", address.description)
-            json.key("member")
-            if let member { json.string(Self.name(member)) } else { json.null() }
-            json.key("error")
-            if member != nil {
-                json.null()
-            } else if look.found.contains(where: { $0 == parts.peerLink?.address }) {
-                json.string("that is this gateway itself")
-            } else if let error = look.error ?? look.found.lazy.compactMap({ parts.peerLink?.failure(to: $0) }).first {
-                json.string(error)
-            } else {
-                json.null()
-            }
+        var document = JoinDocument.Address()
+        document.address = address.description
+        if let member {
+            document.gateway = Self.name(member)
+        } else if look.found.contains(where: { $0 == parts.peerLink?.address }) {
+            document.error = "that is this gateway itself"
+        } else {
+            document.error = look.error ?? look.found.lazy.compactMap { parts.peerLink?.failure(to: $0) }.first
         }
+        return document
     }
 }

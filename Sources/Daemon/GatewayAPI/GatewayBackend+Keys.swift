@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import GatewayCore
 import GatewayPeers
@@ -67,10 +68,5 @@ extension GatewayBackend {
         return rotation
     }
 
-    private func keyProgress() async -> [UInt8] {
-        let core = await parts.gateway.read { $0 }
-        var json = JSONWriter()
-        if let cluster = core.cluster { cluster.writeKey(to: &json) } else { json.null() }
-        return json.bytes
-    }
+    private func keyProgress() async -> [UInt8] { await parts.gateway.read { $0.cluster?.keyDocument }.json }
 }

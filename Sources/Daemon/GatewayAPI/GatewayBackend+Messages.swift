@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Devices
 import Environment
@@ -34,47 +35,35 @@ extension GatewayBackend {
                     .notFound, "this gateway has no such device",
                     hint: "covey devices lists them; messages without a device are those of \(Ledger.unrouted)"))
         }
-        var json = JSONWriter()
-        json.array { json in
-            for entry in entries where entry.number > after { entry.write(to: &json) }
-        }
-        return .success(json.bytes)
+        return .success(entries.filter { $0.number > after }.map(\.document).json)
     }
 }
 
 extension RecentMessages.Entry {
-    fileprivate func write(to json: inout JSONWriter) {
+    fileprivate var document: MessageDocument {
         let shown = shown
-        json.object { json in
-            json.member("number", Int64(number))
-            json.member("t", time.rawValue)
-            json.member("topic", shown.topic)
-            json.member(shown.isBinary ? "payload_hex" : "payload", shown.payload)
-            json.member("bytes", Int64(size))
-            json.key("retained")
-            json.flag(isRetained)
-            json.member("stored", Int64(stored))
-            json.key("readings")
-            json.array { for reading in readings { Self.write(reading, to: &$0) } }
-            json.key("rejected")
-            json.object {
-                for entry in counts.rejected.entries { $0.member(entry.reason.rawValue, Int64(entry.count)) }
-            }
-            json.key("dropped")
-            json.object { for entry in counts.dropped.entries { $0.member(entry.reason.rawValue, Int64(entry.count)) } }
-            json.key("errors")
-            json.array { for rejection in rejections { $0.string(rejection.detail) } }
-        }
+        var message = MessageDocument()
+        message.number = Int(clamping: number)
+        message.time = time
+        message.topic = shown.topic
+        if shown.isBinary { message.payloadHex = shown.payload } else { message.payload = shown.payload }
+        message.bytes = Int(size)
+        message.isRetained = isRetained
+        message.stored = Int(stored)
+        message.readings = readings.map(Self.document)
+        for entry in counts.rejected.entries { message.rejected[entry.reason.rawValue] = Int(entry.count) }
+        for entry in counts.dropped.entries { message.dropped[entry.reason.rawValue] = Int(entry.count) }
+        message.errors = rejections.map(\.detail)
+        return message
     }
 
-    private static func write(_ reading: Reading, to json: inout JSONWriter) {
-        json.object { json in
-            json.member("metric", reading.series.metric)
-            json.member("unit", reading.series.unit)
-            json.key("value")
-            json.value(Credentials.isSecret(reading.series.metric) ? .text(Credentials.mask) : reading.value)
-            json.member("t", reading.stamp.wall.rawValue)
-            json.member("quality", reading.quality.jsonName)
+    private static func document(of reading: Reading) -> MessageDocument.Reading {
+        MessageDocument.Reading {
+            $0.metric = reading.series.metric
+            $0.unit = reading.series.unit
+            $0.value = Credentials.isSecret(reading.series.metric) ? .text(Credentials.mask) : reading.value
+            $0.time = reading.stamp.wall
+            $0.quality = reading.quality.jsonName
         }
     }
 }

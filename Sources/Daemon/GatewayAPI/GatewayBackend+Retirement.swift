@@ -1,3 +1,4 @@
+import APIDocuments
 import Catalogue
 import ControlAPI
 import Environment
@@ -23,9 +24,7 @@ extension GatewayBackend {
             try parameters.finish()
             guard request.method == "GET" else { return .methodNotAllowed("GET, HEAD") }
             let all = parts.context.sharedCatalogue.retirements.all.sorted { $0.key < $1.key }
-            return .json {
-                $0.array { json in for (device, end) in all { json.object { Self.write(device, end, to: &$0) } } }
-            }
+            return .json(all.map { Self.document(of: $0.key, $0.value) })
         }
         guard request.method == "PUT" || request.method == "DELETE" else { return .methodNotAllowed("PUT, DELETE") }
         let device = try await knownDevice(request.path.dropFirst().joined(separator: "/"))
@@ -36,7 +35,7 @@ extension GatewayBackend {
             }
             try await set(nil, of: device)
             logger.notice("device \(device) is in service again, as requested")
-            return .json { $0.object { $0.member("device", device.rawValue) } }
+            return .json(["device": device.rawValue])
         }
         let name = parameters.text("successor")
         let time = try parameters.integer("t", in: 0...parts.clock.stamp.wall.rawValue + 60_000).map(UnixTime.init)
@@ -79,12 +78,7 @@ extension GatewayBackend {
         }
         try await set(end, of: device)
         logger.notice("device \(device) is \(successor.map { "replaced by \($0)" } ?? "retired"), as requested")
-        return .json { json in
-            json.object { json in
-                Self.write(device, end, to: &json)
-                json.list("notes", notes)
-            }
-        }
+        return .json(Self.document(of: device, end, notes: notes))
     }
 
     private func check(_ successor: DeviceID, replacing device: DeviceID) throws(ControlError) {
@@ -104,10 +98,15 @@ extension GatewayBackend {
         await CatalogueTask(parts: parts).readRetirements()
     }
 
-    private static func write(_ device: DeviceID, _ retirement: Retirement, to json: inout JSONWriter) {
-        json.member("device", device.rawValue)
-        json.member("t", retirement.time.rawValue)
-        json.member("successor", retirement.successor?.rawValue)
+    private static func document(of device: DeviceID, _ retirement: Retirement, notes: [String]? = nil)
+        -> RetirementDocument
+    {
+        RetirementDocument {
+            $0.device = device.rawValue
+            $0.time = retirement.time
+            $0.successor = retirement.successor?.rawValue
+            $0.notes = notes
+        }
     }
 
     /// Accepts an id, or a name that was given on the page.

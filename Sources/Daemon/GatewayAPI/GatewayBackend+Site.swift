@@ -28,20 +28,20 @@ extension GatewayBackend {
         return pollers
     }
 
-    func brokerDocument(_ name: String, _ status: LinkStatus, shared: SharedBrokerDocument?, stamps: StampsDocument)
-        -> BrokerDocument
+    func brokerSnapshot(_ name: String, _ status: LinkStatus, shared: SharedBrokerSnapshot?, stamps: StampsSnapshot)
+        -> BrokerSnapshot
     {
-        var document = BrokerDocument(
+        var snapshot = BrokerSnapshot(
             name, status, possibleDuplicates: parts.ingestLinks.possibleDuplicates(name), shared: shared, stamps: stamps
         )
         guard let broker = parts.live.current.brokers.first(where: { $0.name == name }), broker.siteAddress != nil
         else {
-            return document
+            return snapshot
         }
-        document.isStandby = status.filters.isEmpty || !parts.site.address.holds(broker: name)
-        document.isAway =
+        snapshot.isStandby = status.filters.isEmpty || !parts.site.address.holds(broker: name)
+        snapshot.isAway =
             broker.isOfPeer
             && !parts.site.members.contains { $0.isAlive && BrokerConfiguration.name(ofPeer: $0.name) == name }
-        return document
+        return snapshot
     }
 }

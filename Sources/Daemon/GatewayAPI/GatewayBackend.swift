@@ -1,3 +1,4 @@
+package import APIDocuments
 import BrokerIngest
 import Catalogue
 package import ControlAPI
@@ -44,42 +45,32 @@ package struct GatewayBackend: ControlBackend {
         self.web = web
     }
 
-    package func status() async throws -> [UInt8] {
-        let document = await document()
-        var json = JSONWriter(reserving: 8192)
-        document.write(to: &json)
-        return json.bytes
-    }
+    package func status() async throws -> [UInt8] { await snapshot().document().json }
 
-    package func uploads() async throws -> [UInt8] {
-        let document = await document()
-        var json = JSONWriter()
-        document.writeUploads(to: &json)
-        return json.bytes
-    }
+    package func uploads() async throws -> [UInt8] { await snapshot().uploadDocuments.json }
 
     package func peers() async throws -> [UInt8] {
-        let core = await parts.gateway.read { $0 }
-        var json = JSONWriter()
-        core.writePeers(to: &json, now: parts.clock.now)
-        return json.bytes
+        await parts.gateway.read { $0 }.peerDocuments(now: parts.clock.now).json
     }
 
     package func ring() async throws -> [UInt8] {
         let core = await parts.gateway.read { $0 }
         let owners = parts.context.owners(of: core, node: parts.node)
-        return RingDocument(
-            gateway: parts.name, node: parts.node.description, inventory: core.ring.inventory, recovery: parts.findings,
-            repair: RepairDocument(core: core), index: parts.history.status, hours: parts.hours.document
+        var ring = RingDocument(
+            gateway: parts.name, node: parts.node.description, inventory: core.ring.inventory, recovery: parts.findings
         ) { log in
             let owner = owners[log.log]
             return log.isOwn || log.node != nil ? (owner.node.description, owner.name) : ("", "")
-        }.json
+        }
+        ring.repair = RepairDocument(core: core)
+        ring.index = RingDocument.Index(parts.history.status)
+        ring.statistics = parts.hours.document
+        return ring.json
     }
 
-    package func health() async throws -> HealthReport {
-        let (health, reasons) = await document().verdict
-        return HealthReport(HealthReport.State(rawValue: health.rawValue) ?? .failed, reasons: reasons)
+    package func health() async throws -> HealthDocument {
+        let (health, reasons) = await snapshot().verdict
+        return HealthDocument(health, reasons: reasons)
     }
 
     package func metrics() async throws -> [UInt8] {
@@ -87,7 +78,7 @@ package struct GatewayBackend: ControlBackend {
         queues.append(("drivers", parts.intake.waiting))
         queues.append(("discovery", parts.discovery.finds.counts.waiting))
         return MetricsPage(
-            status: await document(), queues: queues, process: ProcessFacts.read(), instruments: parts.instruments,
+            status: await snapshot(), queues: queues, process: ProcessFacts.read(), instruments: parts.instruments,
             log: parts.log.counts
         ).bytes
     }
@@ -103,17 +94,15 @@ package struct GatewayBackend: ControlBackend {
         let retirements = parts.context.sharedCatalogue.retirements
         var documents: [DeviceDocument] = []
         for (id, entry) in parts.directory.all {
-            let owner = pollers[id.rawValue] ?? owners[id].flatMap { $0 == parts.node ? nil : core.name(of: $0) }
-            documents.append(
-                DeviceDocument(
-                    id, driver: entry.driver, status: await entry.device.status, child: tree?[id.rawValue],
-                    owner: owner, retirement: retirements[id]))
+            var device = DeviceDocument(
+                id, status: await entry.device.status, child: tree?[id.rawValue], ledger: core.ledger, now: now,
+                wall: wall)
+            device.driver = entry.driver
+            device.takenBy = pollers[id.rawValue] ?? owners[id].flatMap { $0 == parts.node ? nil : core.name(of: $0) }
+            if retirements.contains(id) { device.state = "retired" }
+            documents.append(device)
         }
-        var json = JSONWriter()
-        json.array { json in
-            for document in documents { document.write(to: &json, ledger: core.ledger, now: now, wall: wall) }
-        }
-        return json.bytes
+        return documents.json
     }
 
     package func latest(_ globs: [Glob], history: Int) async throws -> [UInt8] {
@@ -209,19 +198,19 @@ package struct GatewayBackend: ControlBackend {
     }
 
     /// The present state of all parts.
-    package func document() async -> StatusDocument {
+    package func snapshot() async -> StatusSnapshot {
         let links = parts.ingestLinks.all.map { (name: $0.name, status: $0.link.status) }
         let core = await parts.gateway.read { $0 }
         let age = await parts.gateway.commitAge
         let tree = await supervisor.tree()
-        var shared: [String: SharedBrokerDocument] = [:]
+        var shared: [String: SharedBrokerSnapshot] = [:]
         for (name, reader) in parts.ingestLinks.readers {
-            shared[name] = SharedBrokerDocument(await reader.status, core: core)
+            shared[name] = SharedBrokerSnapshot(await reader.status, core: core)
         }
-        var brokers: [BrokerDocument] = []
+        var brokers: [BrokerSnapshot] = []
         for (name, status) in links {
-            let stamps = StampsDocument(status.stamps, await parts.ingestLinks.stampStatus(name), core: core)
-            brokers.append(brokerDocument(name, status, shared: shared[name], stamps: stamps))
+            let stamps = StampsSnapshot(status.stamps, await parts.ingestLinks.stampStatus(name), core: core)
+            brokers.append(brokerSnapshot(name, status, shared: shared[name], stamps: stamps))
         }
         var devices = DeviceFaults()
         let entries = parts.directory.all
@@ -239,7 +228,7 @@ package struct GatewayBackend: ControlBackend {
             Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.entry.pattern) })
         }
         let now = parts.clock.now
-        let monitoring = await parts.rules.document
+        let monitoring = await parts.rules.snapshot
         let references =
             parts.conditions.references(
                 of: configuration, core, heard: monitoring.heardSeries,
@@ -248,23 +237,23 @@ package struct GatewayBackend: ControlBackend {
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
             + parts.hours.conditions + parts.crashes.conditions + ignoredAdjustments
-        let idle = StatusDocument.idleUploads(among: configuration.current.uploads, at: parts.clock.stamp)
+        let idle = StatusSnapshot.idleUploads(among: configuration.current.uploads, at: parts.clock.stamp)
         let certificates = parts.conditions.certificates.conditions(
             of: configuration, now: now, wall: parts.clock.stamp.wall)
-        return StatusDocument(
+        return StatusSnapshot(
             gateway: parts.name, node: core.identity?.node ?? parts.node, version: programVersion,
             uptime: uptime, process: parts.crashes.history, core: core,
             cardBytesPerDay: parts.card.bytesPerDay(uptime: uptime, once: core.ring.zeroBytes), commitAge: age,
             tree: tree,
             brokers: brokers,
-            devices: devices, uploads: parts.context.uploads.documents(of: configuration.current.uploads, now: now),
+            devices: devices, uploads: parts.context.uploads.figures(of: configuration.current.uploads, now: now),
             cluster: parts.peerLink.map { link in
-                ClusterDocument(
+                ClusterSnapshot(
                     core: core, address: link.address, link: link.counts,
                     linkFailure: tree["covey"]?["link"]?.lastFailure, departure: parts.departure.state,
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
-            control: parts.control.document, monitoring: monitoring, recovery: parts.findings,
+            control: parts.control.snapshot, monitoring: monitoring, recovery: parts.findings,
             configuration: configuration, references: references + idle + certificates, monitor: parts.conditions,
             now: parts.clock.now,
             wall: parts.clock.stamp.wall)

@@ -30,14 +30,14 @@ struct HealthReporter {
 
     init(parts: GatewayParts) { self.parts = parts }
 
-    mutating func report(_ document: StatusDocument) async {
+    mutating func report(_ status: StatusSnapshot) async {
         if exchange(&needsFlush, with: false) { await parts.gateway.handle(.flush) }
         let configuration = parts.live.current
         guard let interval = configuration.healthInterval, let site = configuration.site?.name else { return }
         let stamp = parts.clock.stamp
         let now = parts.clock.now
         let patience = interval * 2 + (configuration.uploads.map(\.linger).max() ?? .zero)
-        let report = HealthRecord(document, due: UnixTime(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
+        let report = HealthRecord(status, due: UnixTime(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
         if let last {
             let hasChanged = last.summary != report.summary || last.isClockTrusted != stamp.isTrusted
             guard last.time.duration(to: now) >= (hasChanged ? min(Self.shortestPause, interval) : interval) else {
@@ -54,7 +54,7 @@ struct HealthReporter {
             }
         }
         // The faults of a gateway without a card and an uplink must still be notified, so this does not wait.
-        guard !document.core.isFull else { return }
+        guard !status.core.isFull else { return }
         let window = needsFlush ? .zero : configuration.storage.commitWindow
         await parts.gateway.submit(Submission(entries: [Entry(report.readings(at: stamp))], window: window))
     }

@@ -1,3 +1,4 @@
+import APIDocuments
 package import ControlAPI
 import Environment
 import GatewayControl
@@ -20,12 +21,10 @@ package actor LiveUpdates {
     package init() {}
 
     package func next(_ backend: GatewayBackend) async -> EventFeed.Update {
-        let document = await backend.document()
-        var status = JSONWriter()
+        let snapshot = await backend.snapshot()
         var values = JSONWriter()
-        document.write(to: &status, isBrief: true)
-        let core = document.core
-        let all = backend.parts.context.newestValues(of: core, node: document.node)
+        let core = snapshot.core
+        let all = backend.parts.context.newestValues(of: core, node: snapshot.node)
         let changed = all.filter { sent?.contains(ReadingPosition($0)) == false }.shuffled()
         sent = Set(all.map(ReadingPosition.init)).subtracting(changed.dropFirst(Self.limit).map(ReadingPosition.init))
         values.array { json in
@@ -34,10 +33,13 @@ package actor LiveUpdates {
         }
         let parts = backend.parts
         let versions = [
-            "status": document.digest, "alarms": await parts.rules.revision, "rules": backend.rulesDocument.hashValue,
+            "status": snapshot.digest, "alarms": await parts.rules.revision,
+            "rules": backend.rulesDocument.json.hashValue,
             "page": parts.control.pageSettings.revision, "catalogue": parts.context.sharedCatalogue.revision,
         ]
-        return EventFeed.Update(status: status.bytes, latest: changed.isEmpty ? nil : values.bytes, versions: versions)
+        return EventFeed.Update(
+            status: snapshot.document(isBrief: true).json, latest: changed.isEmpty ? nil : values.bytes,
+            versions: versions)
     }
 }
 

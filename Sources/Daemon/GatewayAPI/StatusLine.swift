@@ -26,18 +26,18 @@ package struct StatusLine: Sendable {
         let clock = backend.parts.clock
         var written = ""
         var health = HealthReporter(parts: backend.parts)
-        var received = await backend.document().core.ledger.total.received
+        var received = await backend.snapshot().core.ledger.total.received
         while true {
             let began = clock.now
             try await clock.sleep(for: Self.interval)
-            let document = await backend.document()
-            if document.cluster != nil { await backend.parts.gateway.handle(.conditions(document.publishedConditions)) }
-            await backend.parts.rules.report(document.conditions)
-            await health.report(document)
-            let total = document.core.ledger.total.received
+            let status = await backend.snapshot()
+            if status.cluster != nil { await backend.parts.gateway.handle(.conditions(status.publishedConditions)) }
+            await backend.parts.rules.report(status.conditions)
+            await health.report(status)
+            let total = status.core.ledger.total.received
             let rate = Double(total &- received) / began.duration(to: clock.now).inSeconds
             received = total
-            let text = document.sentence(readingsPerSecond: rate)
+            let text = status.sentence(readingsPerSecond: rate)
             if text != written { manager.status(text) }
             written = text
         }

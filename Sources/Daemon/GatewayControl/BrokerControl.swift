@@ -1,3 +1,4 @@
+import APIDocuments
 import Commands
 import Devices
 import GatewayStatus
@@ -91,9 +92,8 @@ struct BrokerControl: Sendable {
                 case .protected(let reason): CommandOutcome(.failed, reason)
                 }
             if case .invalid(let reason) = refusal { reject(topic, reason) }
-            var json = JSONWriter()
-            json.outcome(outcome, of: Command(id: "", device: device, verb: words.first ?? ""))
-            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: json.bytes)
+            let result = OutcomeDocument(outcome, of: Command(id: "", device: device, verb: words.first ?? ""))
+            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: result.json)
         }
     }
 
@@ -105,9 +105,8 @@ struct BrokerControl: Sendable {
         }
         let answer = { @Sendable (command: Command, outcome: CommandOutcome) in
             if outcome.state == .invalid { reject(message.topic, outcome.reason ?? "") }
-            var json = JSONWriter()
-            json.outcome(outcome, of: command)
-            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: json.bytes)
+            let result = OutcomeDocument(outcome, of: command)
+            link.sendOnce(topic: "\(link.topicRoot)covey-result/\(gateway)/\(device)", payload: result.json)
         }
         do {
             let order = try CommandRequest(device: device, newID: .random(in: .min ... .max), payload: message.payload)

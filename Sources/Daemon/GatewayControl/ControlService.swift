@@ -1,3 +1,4 @@
+import APIDocuments
 import ClusterLink
 import Commands
 package import ControlAPI
@@ -189,7 +190,7 @@ package final class ControlService: Sendable {
         }
         let outcome = await outcomes.first { _ in true } ?? CommandOutcome(.unknown)
         if outcome.state == .invalid { return .error(400, outcome.reason ?? "", code: "invalid") }
-        return .json { $0.outcome(outcome, of: order.command) }
+        return .json(OutcomeDocument(outcome, of: order.command))
     }
 
     // MARK: Rules
@@ -246,7 +247,7 @@ package final class ControlService: Sendable {
 
     // MARK: Status
 
-    package var document: ControlDocument {
+    package var snapshot: ControlSnapshot {
         let problems =
             commands.notReadyReasons.map {
                 Condition(.commandsUnavailable, $0.key, "device \($0.key) accepts no commands: \($0.value)")
@@ -259,8 +260,8 @@ package final class ControlService: Sendable {
         let collisions = parts.withLock { $0.topics }.sorted { $0.key < $1.key }.compactMap {
             $0.value.collision(peers: link.names.known)
         }
-        return ControlDocument(
-            buckets: buckets.map(\.document), commands: commands.outcomes,
+        return ControlSnapshot(
+            buckets: buckets.map(\.snapshot), commands: commands.outcomes,
             rejectedOrders: rejections.load(ordering: .relaxed),
             ignoredMessages: buckets.reduce(link.ignoredFrames + commands.ignoredMessages) {
                 $0 + $1.bucket.ignoredMessages

@@ -1,60 +1,59 @@
+package import APIDocuments
 import Commands
 package import ControlAPI
-import GatewayStatus
-package import Model
 import SharedState
 
-// The JSON that HTTP and MQTT have in common.
+// The documents that HTTP and MQTT have in common.
 
-extension JSONWriter {
-    mutating func members(_ name: BucketKey, _ entry: StateEntry?) {
-        member("key", name.description)
-        key("value")
-        stateValue(entry?.value)
-        member("revision", entry?.revision)
-        list("conflicts", entry?.conflicts ?? [])
+extension EntryDocument {
+    init(_ name: BucketKey, _ entry: StateEntry?) {
+        self.init()
+        key = name.description
+        value = entry.map { Content($0.value) }
+        revision = entry?.revision
+        conflicts = entry?.conflicts ?? []
     }
+}
 
-    mutating func stateValue(_ value: StateValue?) {
-        switch value {
-        case .text(let text): string(text)
-        case .counter(let count): integer(count)
-        case .set(let elements): array { json in for element in elements { json.string(element) } }
-        case nil: null()
-        }
+extension EntryDocument.Content {
+    init(_ value: StateValue) {
+        self =
+            switch value {
+            case .text(let text): .text(text)
+            case .counter(let count): .counter(Int(clamping: count))
+            case .set(let elements): .set(elements)
+            }
     }
+}
 
-    mutating func outcome(_ outcome: CommandOutcome, of command: Command) {
-        object { json in
-            json.member("id", command.id)
-            json.member("device", command.device)
-            json.member("verb", command.verb)
-            json.member("argument", command.argument)
-            json.member("state", outcome.state.rawValue)
-            json.member("reason", outcome.reason)
-            json.member("gateway", outcome.gateway)
-        }
+extension OutcomeDocument {
+    init(_ outcome: CommandOutcome, of command: Command) {
+        self.init()
+        id = command.id
+        device = command.device
+        verb = command.verb
+        argument = command.argument
+        state = outcome.state.rawValue
+        reason = outcome.reason
+        gateway = outcome.gateway
     }
 }
 
 extension ResourceResponse {
-    package static func json(_ status: Int = 200, fields: [(String, String)] = [], _ write: (inout JSONWriter) -> Void)
+    package static func json(_ document: some DocumentValue, status: Int = 200, fields: [(String, String)] = [])
         -> ResourceResponse
     {
-        var json = JSONWriter(reserving: 256)
-        write(&json)
-        return .document(status: status, fields: fields, json: json.bytes)
+        .document(status: status, fields: fields, json: document.json)
     }
 
     static func error(_ status: Int, _ message: String, code: String, fields: [(String, String)] = [])
         -> ResourceResponse
     {
-        json(status, fields: fields) { json in
-            json.object { json in
-                json.member("error", message)
-                json.member("code", code)
-            }
+        let document = ErrorDocument {
+            $0.error = message
+            $0.code = code
         }
+        return json(document, status: status, fields: fields)
     }
 
     package static func methodNotAllowed(_ methods: String) -> ResourceResponse {

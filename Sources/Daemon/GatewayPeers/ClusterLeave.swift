@@ -1,6 +1,7 @@
+package import APIDocuments
 import Environment
 package import GatewayCore
-package import GatewayStatus
+import GatewayStatus
 import Logging
 import Posix
 import Supervision
@@ -9,7 +10,7 @@ import Synchronization
 /// The state of a gateway that leaves its cluster for good. It accepts no more readings, waits until other gateways hold all of its readings,
 /// announces its departure, and then stays idle. It does not exit, as systemd would start it again, and it would join again.
 package final class ClusterLeave: Sendable {
-    private let held = Mutex(ClusterDocument.Departure.staying)
+    private let held = Mutex(Departure.staying)
     private let abandoned = Mutex<(uploads: [OptionalBacklog], copies: UInt64)>(([], 0))
 
     package init() {}
@@ -18,7 +19,7 @@ package final class ClusterLeave: Sendable {
     package var notUploaded: [OptionalBacklog] { abandoned.withLock { $0.uploads } }
     /// Readings that had too few copies at that time.
     package var notCopied: UInt64 { abandoned.withLock { $0.copies } }
-    package var state: ClusterDocument.Departure { held.withLock(\.self) }
+    package var state: Departure { held.withLock(\.self) }
 
     /// Returns `false` if the gateway is leaving already.
     package func begin() -> Bool {
@@ -29,7 +30,7 @@ package final class ClusterLeave: Sendable {
         }
     }
 
-    package func enter(_ state: ClusterDocument.Departure) { held.withLock { $0 = state } }
+    package func enter(_ state: Departure) { held.withLock { $0 = state } }
 
     package func abandon(_ backlogs: [OptionalBacklog], uncopied: UInt64) {
         abandoned.withLock { $0 = (backlogs, uncopied) }

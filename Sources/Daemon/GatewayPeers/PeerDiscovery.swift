@@ -8,9 +8,9 @@ import Synchronization
 
 /// The state of mDNS discovery, for `covey status`.
 package final class DiscoveryStatus: Sendable {
-    private let held = Mutex(ClusterDocument.Discovery())
+    private let held = Mutex(ClusterSnapshot.Discovery())
 
-    package var state: ClusterDocument.Discovery { held.withLock(\.self) }
+    package var state: ClusterSnapshot.Discovery { held.withLock(\.self) }
 
     /// - Returns: `true` if the reason is a new one.
     func failed(_ reason: String) -> Bool {

@@ -1,3 +1,4 @@
+import APIDocuments
 import ConnectorKit
 import ControlAPI
 import Duties
@@ -91,9 +92,9 @@ actor RuleRunner {
 
     // MARK: For other parts
 
-    var document: MonitoringDocument {
+    var snapshot: MonitoringSnapshot {
         let alarms = engine.activeAlarms.map { AlarmDocument(name: $0.metric, gateway: $0.gateway, since: $0.since) }
-        return MonitoringDocument(
+        return MonitoringSnapshot(
             conditions: engine.conditions, skippedReadings: inbox.inputs.counts.dropped,
             lostNotifications: engine.lostNotifications, siteAlarms: isSite ? alarms : nil,
             heardSeries: engine.heardSeries)
@@ -309,11 +310,10 @@ actor RuleRunner {
         guard !links.isEmpty, published.revision != engine.revision || published.connects != connects,
             engine.hasAlarmRules, engine.isInformed(site.duties.machine)
         else { return }
-        var json = JSONWriter()
-        json.alarms(engine.activeAlarms.prefix(Self.publishedAlarms))
-        let earlier = exchange(&published, with: (engine.revision, json.bytes, connects))
-        guard earlier.json != json.bytes || earlier.connects != connects else { return }
+        let json = engine.activeAlarms.prefix(Self.publishedAlarms).map { AlarmsDocument.Alarm(view: $0) }.json
+        let earlier = exchange(&published, with: (engine.revision, json, connects))
+        guard earlier.json != json || earlier.connects != connects else { return }
         let topic = "covey/\((context.names.name ?? context.names.gateway).asTopicLevel)/alarms"
-        for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: json.bytes) }
+        for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: json) }
     }
 }

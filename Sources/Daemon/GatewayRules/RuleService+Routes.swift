@@ -1,3 +1,4 @@
+import APIDocuments
 import ConnectorKit
 package import ControlAPI
 import Environment
@@ -52,15 +53,11 @@ extension RuleService {
         }
         let engine = await runner.engine
         let takesPart = site.surroundings.context.configuration.needsRules
-        return .json { json in
-            json.object { json in
-                json.member("takes_part", takesPart)
-                switch route {
-                case "alarms/history": json.history(of: engine)
-                case "relays", "override": json.relays(of: engine, at: site.surroundings.clock.stamp)
-                default: json.state(of: engine)
-                }
-            }
+        switch route {
+        case "alarms/history": return .json(AlarmHistoryDocument(engine, takesPart: takesPart))
+        case "relays", "override":
+            return .json(RelaysDocument(engine, takesPart: takesPart, at: site.surroundings.clock.stamp))
+        default: return .json(AlarmsDocument(engine, takesPart: takesPart))
         }
     }
 
@@ -90,17 +87,14 @@ extension RuleService {
     }
 
     private var subscriptions: ResourceResponse {
-        .json { json in
-            json.array { json in
-                for notifier in notifiers.map(\.configuration) {
-                    json.object { json in
-                        json.member("name", notifier.name)
-                        json.member("kind", notifier.target.kind)
-                        json.member("subscription", notifier.target.subscription)
-                    }
+        .json(
+            notifiers.map(\.configuration).map { notifier in
+                NotifierDocument {
+                    $0.name = notifier.name
+                    $0.kind = notifier.target.kind
+                    $0.subscription = notifier.target.subscription
                 }
-            }
-        }
+            })
     }
 
     /// - Parameter name: Empty for all notifiers.
@@ -116,16 +110,13 @@ extension RuleService {
             for notifier in chosen { group.addTask { (notifier.configuration.name, await notifier.sendTest()) } }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }
         }
-        return .json { json in
-            json.array { json in
-                for (name, failure) in failures {
-                    json.object { json in
-                        json.member("name", name)
-                        json.member("failure", failure)
-                    }
+        return .json(
+            failures.map { name, failure in
+                NotifierTestDocument {
+                    $0.name = name
+                    $0.failure = failure
                 }
-            }
-        }
+            })
     }
 }
 
@@ -136,82 +127,5 @@ extension RelayState {
         guard obstacle == nil else { return false }
         guard protection == nil else { return true }
         return SwitchState(rawValue: verb).map { isOverridden && wanted == ($0 == .on) } ?? !isOverridden
-    }
-}
-
-extension JSONWriter {
-    mutating func alarms(_ alarms: ArraySlice<AlarmView>) {
-        array { json in
-            for alarm in alarms {
-                json.object { json in
-                    json.member("name", alarm.metric)
-                    for name in ["alarm", "series", "severity", "text", "unit", "measured"] {
-                        json.member(name, alarm.members[name])
-                    }
-                    for name in ["value", "limit"] {
-                        json.member(name, number: alarm.members[name].flatMap(Double.init))
-                    }
-                    json.member("gateway", alarm.gateway)
-                    json.member("since_t", alarm.since.rawValue)
-                    json.member("acknowledged_t", alarm.acknowledgedAt?.rawValue)
-                    json.member("silenced", alarm.isSilenced)
-                    json.member("escalated", alarm.isEscalated)
-                }
-            }
-        }
-    }
-
-    fileprivate mutating func state(of engine: RuleEngine) {
-        key("alarms")
-        alarms(engine.activeAlarms[...])
-        objects("silences", engine.silences) { json, silence in
-            json.member("pattern", silence.pattern)
-            json.member("until_t", silence.until.rawValue)
-        }
-    }
-
-    fileprivate mutating func history(of engine: RuleEngine) {
-        objects("events", engine.history) { json, line in
-            json.member("t", line.time.rawValue)
-            json.member("gateway", line.gateway)
-            json.member("state", line.event.state)
-            json.member("alarm", line.event.alarm)
-            json.member("series", line.event.series)
-            json.member("text", line.event.text)
-        }
-    }
-
-    fileprivate mutating func relays(of engine: RuleEngine, at stamp: Stamp) {
-        func word(_ isOn: Bool?) -> String? { isOn.map { $0 ? "on" : "off" } }
-        let overrides = engine.overrides
-        objects("relays", engine.relayStates.sorted { ($0.state.device, $0.gateway) < ($1.state.device, $1.gateway) }) {
-            json, relay in
-            json.member("device", relay.state.device)
-            json.member("gateway", relay.gateway)
-            json.member("reported", word(relay.state.reported))
-            json.member("wanted", word(relay.state.wanted))
-            json.member("reason", relay.state.reason)
-            json.member("obstacle", relay.state.obstacle)
-            json.member("protection", relay.state.protection)
-            json.member("failed", engine.hasFailed(relay.state.device, on: relay.gateway))
-            let mayBeHeld = relay.state.isOverridden || relay.state.protection != nil
-            json.member(
-                "override_until_t", mayBeHeld ? overrides.last { $0.device == relay.state.device }?.until.rawValue : nil
-            )
-            json.objects("inputs", engine.inputs(of: relay.state.device, on: relay.gateway, at: stamp)) { json, input in
-                json.member("rule", input.rule)
-                json.member("series", input.series.description)
-                json.member("value", number: input.value)
-                json.member("unit", input.series.unit)
-                json.member("t", input.time.rawValue)
-            }
-        }
-    }
-
-    private mutating func objects<Item>(_ name: String, _ items: [Item], members: (inout JSONWriter, Item) -> Void) {
-        key(name)
-        array { json in
-            for item in items { json.object { members(&$0, item) } }
-        }
     }
 }

@@ -43,12 +43,12 @@ package final class RuleService: Sendable {
     /// Increases with each change of the alarms and relays.
     package var revision: Int { get async { Int(truncatingIfNeeded: await runner.revision) } }
 
-    package var document: MonitoringDocument {
+    package var snapshot: MonitoringSnapshot {
         get async {
-            var document = await runner.document
-            document.conditions = notifiers.compactMap(\.problem) + document.conditions
-            document.lostNotifications += notifiers.reduce(state.withLock { $0.lostEarlier }) { $0 + $1.lost }
-            return document
+            var snapshot = await runner.snapshot
+            snapshot.conditions = notifiers.compactMap(\.problem) + snapshot.conditions
+            snapshot.lostNotifications += notifiers.reduce(state.withLock { $0.lostEarlier }) { $0 + $1.lost }
+            return snapshot
         }
     }
 

@@ -1,3 +1,4 @@
+package import APIDocuments
 import ConnectorKit
 package import Environment
 package import GatewayStatus
@@ -10,7 +11,7 @@ package final class UploadActivities: Sendable {
     private struct Activity {
         let meter = TrafficMeter()
         let since: MonotonicInstant
-        var resend: UploadDocument.Resend?
+        var resend: ResendDocument?
         var monthlyUse: MonthlyUse?
     }
 
@@ -30,12 +31,12 @@ package final class UploadActivities: Sendable {
     package func beginResend(to upload: String, now: MonotonicInstant) -> Bool {
         change(upload, now: now) { activity in
             guard activity.resend?.state != .running else { return false }
-            activity.resend = UploadDocument.Resend()
+            activity.resend = ResendDocument()
             return true
         }
     }
 
-    package func report(_ resend: UploadDocument.Resend, to upload: String) {
+    package func report(_ resend: ResendDocument, to upload: String) {
         activities.withLock { $0[upload]?.resend = resend }
     }
 
@@ -43,21 +44,21 @@ package final class UploadActivities: Sendable {
 
     package func monthlyUse(of upload: String) -> MonthlyUse? { activities.withLock { $0[upload]?.monthlyUse } }
 
-    package func documents(of uploads: [UploadConfiguration], now: MonotonicInstant) -> [String: UploadDocument] {
-        var documents: [String: UploadDocument] = [:]
+    package func figures(of uploads: [UploadConfiguration], now: MonotonicInstant) -> [String: UploadFigures] {
+        var all: [String: UploadFigures] = [:]
         for upload in uploads {
             let activity = change(upload.name, now: now) { $0 }
-            var document = UploadDocument()
-            document.resend = activity.resend
-            if upload.monthlyBudget != nil { document.monthlyUse = activity.monthlyUse }
+            var figures = UploadFigures()
+            figures.resend = activity.resend
+            if upload.monthlyBudget != nil { figures.monthlyUse = activity.monthlyUse }
             let age = activity.since.duration(to: now)
-            if upload.target.cost != nil { document.bytes = activity.meter.bytes }
+            if upload.target.cost != nil { figures.bytes = activity.meter.bytes }
             if age >= max(Self.shortestSample, upload.linger * 2) {
-                document.bytesPerMonth = document.bytes.map { UInt64(Double($0) * (Self.month / age)) }
+                figures.bytesPerMonth = figures.bytes.map { UInt64(Double($0) * (Self.month / age)) }
             }
-            documents[upload.name] = document
+            all[upload.name] = figures
         }
-        return documents
+        return all
     }
 
     private func change<Result: Sendable>(_ upload: String, now: MonotonicInstant, _ body: (inout Activity) -> Result)

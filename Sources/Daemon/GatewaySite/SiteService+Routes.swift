@@ -1,3 +1,4 @@
+import APIDocuments
 package import ControlAPI
 import Duties
 import GatewayControl
@@ -30,24 +31,24 @@ extension SiteService {
         case "rollback": return try await rollBack(to: name, isForced: isForced)
         case "invite":
             let code = try await invitations.issue()
-            return .object { json in
-                json.member("code", code.description)
-                json.member("valid_s", InvitationBook.validity.components.seconds)
-            }
-        default:
-            let needsSetup = await setup.isOutdated()
-            return .object { writeStatus(to: &$0, needsSetup: needsSetup) }
+            return .json(
+                InvitationDocument {
+                    $0.code = code.description
+                    $0.validity = Int(InvitationBook.validity.components.seconds)
+                })
+        default: return .json(await document)
         }
     }
 
     private func show(_ name: String?) async throws(ControlError) -> ResourceResponse {
         let status = files.machine.status
         let version = try await files.version(named: name ?? (status.applied ?? status.stored.first)?.description ?? "")
-        return .object { json in
-            json.member("version", version.header.key.description)
-            json.member("text", String(decoding: version.text, as: UTF8.self))
-            json.list("files", version.namedFiles.keys.sorted())
-        }
+        return .json(
+            SiteFileDocument {
+                $0.version = version.header.key.description
+                $0.text = String(decoding: version.text, as: UTF8.self)
+                $0.files = version.namedFiles.keys.sorted()
+            })
     }
 
     private func apply(_ body: [UInt8], isForced: Bool) async throws(ControlError) -> ResourceResponse {
@@ -83,84 +84,80 @@ extension SiteService {
             text, files: attachments, path: path, isForced: isForced, isHeld: origin == nil, upgrades: upgradeCheck)
         {
         case .success(let (key, notes)):
-            return .object { json in
-                json.member("version", key.description)
-                json.member("copy_of", origin?.description)
-                json.list("notes", notes)
-            }
+            return .json(
+                AppliedDocument {
+                    $0.version = key.description
+                    $0.copyOf = origin?.description
+                    $0.notes = notes
+                })
         case .failure(let faults):
-            return .object(status: 422) { json in
-                json.member("error", "the site file has faults, and nothing was changed")
-                json.list("faults", faults.lines)
+            let error = ErrorDocument {
+                $0.error = "the site file has faults, and nothing was changed"
+                $0.faults = faults.lines
             }
+            return .json(error, status: 422)
         }
     }
 
     // MARK: Status
 
-    private func writeStatus(to json: inout JSONWriter, needsSetup: Bool) {
-        let site = surroundings.context.configuration.site
-        let versions = files.machine
-        let machine = duties.machine
-        json.member("is_site", site != nil)
-        json.member("name", site?.name)
-        json.member("address", site?.address?.host)
-        json.list("address_holders", site?.address == nil ? [] : address.holders)
-        json.list(
-            "address_ready", site?.address == nil ? [] : machine.addressStates.filter(\.state.isReady).map(\.gateway))
-        json.member("address_awaits_packet", address.awaitsPacket)
-        json.member("needs_setup", needsSetup)
-        json.member("setting_up", setup.isPending)
+    private var document: SiteDocument {
+        get async {
+            var document = SiteDocument()
+            document.needsSetup = await setup.isOutdated()
+            document.isSettingUp = setup.isPending
+            let site = surroundings.context.configuration.site
+            let machine = duties.machine
+            document.isSite = site != nil
+            document.name = site?.name
+            document.address = site?.address?.host
+            document.addressHolders = site?.address == nil ? [] : address.holders
+            document.addressReady =
+                site?.address == nil ? [] : machine.addressStates.filter(\.state.isReady).map(\.gateway)
+            document.addressAwaitsPacket = address.awaitsPacket
+            document.addressMovedAt = address.movedAt
+            document.duties = machine.duties.map { duty in
+                SiteDocument.Duty {
+                    $0.name = duty.name
+                    $0.holders = machine.holders(of: duty.id)
+                }
+            }
+            addVersions(to: &document)
+            return document
+        }
+    }
+
+    private func addVersions(to document: inout SiteDocument) {
         let trial = files.trial
-        json.member("on_trial", trial.held.last?.description)
-        json.member("withdrawn", trial.withdrawal?.key.description)
-        json.member("withdrawn_because", trial.withdrawal?.reason)
-        json.member("address_moved_t", address.movedAt?.rawValue)
-        json.key("versions")
-        json.array { json in
-            for header in versions.versions {
-                json.object { json in
-                    json.member("version", header.key.description)
-                    json.member("author", header.author)
-                    json.member("t", header.time.rawValue)
-                    json.member("set_aside", versions.setAside.contains(header))
-                }
+        let versions = files.machine
+        document.onTrial = trial.held.last?.description
+        document.withdrawn = trial.withdrawal?.key.description
+        document.withdrawnBecause = trial.withdrawal?.reason
+        document.versions = versions.versions.map { header in
+            SiteDocument.Version {
+                $0.version = header.key.description
+                $0.author = header.author
+                $0.time = header.time
+                $0.isSetAside = versions.setAside.contains(header)
             }
         }
-        json.key("gateways")
-        json.array { json in
-            Self.write(surroundings.gateway, state: "alive", versions.status, to: &json)
-            for member in members {
-                let state = !member.isAlive ? "away" : member.takesPart ? "alive" : "outside"
-                Self.write(member.name, state: state, versions.status(of: member.name), to: &json)
-            }
-        }
-        json.key("duties")
-        json.array { json in
-            for duty in machine.duties {
-                json.object { json in
-                    json.member("name", duty.name)
-                    json.list("holders", machine.holders(of: duty.id))
-                }
-            }
+        document.gateways = [Self.gateway(surroundings.gateway, .alive, versions.status)]
+        for member in members {
+            let presence: SiteDocument.Gateway.State = member.takesPart ? .alive : .outside
+            document.gateways.append(
+                Self.gateway(member.name, member.isAlive ? presence : .away, versions.status(of: member.name)))
         }
     }
 
-    private static func write(_ gateway: String, state: String, _ status: VersionStatus?, to json: inout JSONWriter) {
-        json.object { json in
-            json.member("name", gateway)
-            json.member("state", state)
-            json.member("version", status?.applied?.description)
-            json.member("newest", status?.stored.first?.description)
-            json.member("fault", status?.fault)
+    private static func gateway(_ name: String, _ state: SiteDocument.Gateway.State, _ status: VersionStatus?)
+        -> SiteDocument.Gateway
+    {
+        SiteDocument.Gateway {
+            $0.name = name
+            $0.state = state
+            $0.version = status?.applied?.description
+            $0.newest = status?.stored.first?.description
+            $0.fault = status?.fault
         }
-    }
-}
-
-extension ResourceResponse {
-    fileprivate static func object(status: Int = 200, members: (inout JSONWriter) -> Void) -> ResourceResponse {
-        var json = JSONWriter()
-        json.object(members)
-        return .document(status: status, fields: [], json: json.bytes)
     }
 }

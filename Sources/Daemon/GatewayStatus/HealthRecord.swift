@@ -1,36 +1,37 @@
 // Pure.
+import APIDocuments
 import GatewayCore
 import Membership
 package import Model
 import Uploads
 
-/// How a gateway is, for somebody who looks after many sites. `Documentation/Guides/ManySites.md` has its series and its topic.
+/// How a gateway is, for somebody who looks after many sites. `Documentation/Reference/Sinks.md` has its series and its topic.
 package struct HealthRecord: Sendable {
     private static let listedReasons = 8
     private static let cardCodes = [ConditionKind.diskNotWritable, .diskHung, .segmentRetired, .ringDamaged].map(\.code)
 
-    private let document: StatusDocument
+    private let status: StatusSnapshot
     /// The conditions of this gateway that are more than warnings.
     private let faults: [Condition]
     /// Unix time by which the next report has arrived, unless the gateway is silent.
     private let due: UnixTime
 
-    package init(_ document: StatusDocument, due: UnixTime) {
-        self.document = document
+    package init(_ status: StatusSnapshot, due: UnixTime) {
+        self.status = status
         self.due = due
-        faults = document.conditions.filter { $0.severity > .warning }
+        faults = status.conditions.filter { $0.severity > .warning }
     }
 
     /// A report with another one is news.
     package var summary: [String] { (faults + faultsOfPeers).map { "\($0.code) \($0.subject)" } + ["\(alarms)"] }
 
-    private var faultsOfPeers: [Condition] { document.core.conditionsOfPeers.filter { $0.severity > .warning } }
-    private var alarms: Int { document.alarms.count }
-    private var backlog: UInt64 { document.core.sinks.map(\.machine.counts.pending).max() ?? 0 }
+    private var faultsOfPeers: [Condition] { status.core.conditionsOfPeers.filter { $0.severity > .warning } }
+    private var alarms: Int { status.alarms.count }
+    private var backlog: UInt64 { status.core.sinks.map(\.machine.counts.pending).max() ?? 0 }
 
     private var boards: (all: Int, alive: Int) {
-        let peers = document.core.peers.filter {
-            $0.identity.node != document.node && $0.state != .left && $0.state != .forgotten
+        let peers = status.core.peers.filter {
+            $0.identity.node != status.node && $0.state != .left && $0.state != .forgotten
         }
         return (peers.count + 1, peers.count(where: \.state.isPresent) + 1)
     }
@@ -49,9 +50,9 @@ package struct HealthRecord: Sendable {
             ("boards", nil, .number(Double(boards.all))),
             ("boards_alive", nil, .number(Double(boards.alive))),
             ("card_faults", nil, .number(Double(faults.count { Self.cardCodes.contains($0.code) }))),
-            ("version", nil, .text(document.version)),
+            ("version", nil, .text(status.version)),
         ]
-        if let bytes = document.cardBytesPerDay {
+        if let bytes = status.cardBytesPerDay {
             values.append(("card_writes", "MB/d", .number((bytes / 1e6).rounded())))
         }
         if stamp.isTrusted { values.append(("due", "s", .number(Double(due.rawValue / 1000)))) }
@@ -66,7 +67,7 @@ package struct HealthRecord: Sendable {
         var json = JSONWriter()
         json.object { json in
             json.member("site", site)
-            json.member("gateway", document.gateway)
+            json.member("gateway", status.gateway)
             json.member("health", Self.state(of: all).name)
             json.list("conditions", Set(all.map(\.code)).sorted())
             json.list(
@@ -78,7 +79,7 @@ package struct HealthRecord: Sendable {
             json.member("backlog", backlog)
             json.member("boards", boards.all)
             json.member("boards_alive", boards.alive)
-            json.member("version", document.version)
+            json.member("version", status.version)
             json.member("time", time.iso8601)
             json.member("due", due.iso8601)
         }

@@ -1,3 +1,4 @@
+import APIDocuments
 import BrokerIngest
 import Environment
 import GatewayCore

@@ -1,3 +1,4 @@
+import APIDocuments
 package import ControlAPI
 import Environment
 import GatewayCore
@@ -25,7 +26,7 @@ package struct ResendTask: Sendable {
     private let runner: SinkRunner
     private let order: ResendOrder
     private let number = UInt32.random(in: .min ... .max)
-    private var progress = UploadDocument.Resend()
+    private var progress = ResendDocument()
     private var resolution = RefusalResolution([])
     private var window: SendWindow
     /// `true` after a restart. Nobody waits for the result then, so only an outage of a day ends it.
@@ -63,7 +64,7 @@ package struct ResendTask: Sendable {
         Task {
             var task = ResendTask(order, to: runner, parts: parts)
             task.isResumed = true
-            task.progress.sent = UInt64(clamping: json["sent"]?.integer ?? 0)
+            task.progress.sent = Int(clamping: max(json["sent"]?.integer ?? 0, 0))
             await task.run()
         }
     }
@@ -92,9 +93,9 @@ package struct ResendTask: Sendable {
             if !order.discards { try await sendAll() }
             let wanted = resolution.groups.reduce(0) { $0 + $1.count }
             // The times of a group may include readings that the sink has had all along.
-            let found = min(wanted, progress.sent + progress.refused)
-            progress.missing = wanted - found
-            resolution.delivered = found - min(found, progress.refused)
+            let found = min(wanted, UInt64(progress.sent + progress.refused))
+            progress.missing = Int(clamping: wanted - found)
+            resolution.delivered = found - min(found, UInt64(progress.refused))
             if order.since == nil {
                 await parts.gateway.handle(sink: runner.key) { [resolution] in .refusalsResolved(sink: $0, resolution) }
             }
@@ -182,8 +183,8 @@ package struct ResendTask: Sendable {
             }
             if refused.count < part.count { refusalsInRow = 0 }
             for entry in refused { resolution.refusedAgain.add(entry.subject, reason: entry.reason) }
-            progress.sent += UInt64(part.count - refused.count)
-            progress.refused += UInt64(refused.count)
+            progress.sent += part.count - refused.count
+            progress.refused += refused.count
             progress.reason = refused.last?.reason ?? progress.reason
             parts.context.uploads.report(progress, to: name)
             if let rate = runner.upload.maximumRate { try await pause(.seconds(Double(part.count) / rate.perSecond)) }

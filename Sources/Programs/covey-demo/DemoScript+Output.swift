@@ -1,3 +1,4 @@
+import APIDocuments
 import TestKit
 
 /// Output with timestamps, the table, and waits that end with the demonstration.

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import Synchronization
 import TestKit
@@ -65,7 +66,7 @@ final class DemoScript {
         try await wait("the gateways to find each other") {
             for node in nodes {
                 let peers = await node.peers() ?? []
-                guard peers.filter({ $0.state == "alive" }).count == nodes.count - 1 else { return false }
+                guard peers.filter({ $0.state == .alive }).count == nodes.count - 1 else { return false }
             }
             return true
         }
@@ -137,7 +138,7 @@ final class DemoScript {
 
     /// Prints the successors of the dead gateway, and each change of its state that a survivor sees.
     private func watchDeath(of victim: Node, by survivors: [Node], since death: ContinuousClock.Instant) async throws {
-        var seen: [String: String] = [:]
+        var seen: [String: PeerState] = [:]
         var orphans = await survivors[0].duties().filter { $0.value == [victim.name] }.keys.sorted()
         try await wait("the others to notice", but: victim) {
             let duties = await survivors[0].duties()
@@ -146,17 +147,17 @@ final class DemoScript {
                 log("\(successor) takes over \(duty) (\(seconds(since: death)) after the kill)")
                 return true
             }
-            for node in survivors where seen[node.name] != "dead" {
+            for node in survivors where seen[node.name] != .dead {
                 guard let state = await node.peers()?.first(where: { $0.name == victim.name })?.state else { continue }
                 guard state != seen.updateValue(state, forKey: node.name) else { continue }
                 let time = "\(seconds(since: death)) after the kill"
                 switch state {
-                case "suspect": log("\(node.name): no answer from \(victim.name), suspect (\(time))")
-                case "dead": log("\(node.name): \(victim.name) did not refute that, so it is dead (\(time))")
+                case .suspect: log("\(node.name): no answer from \(victim.name), suspect (\(time))")
+                case .dead: log("\(node.name): \(victim.name) did not refute that, so it is dead (\(time))")
                 default: break
                 }
             }
-            return survivors.allSatisfy { seen[$0.name] == "dead" }
+            return survivors.allSatisfy { seen[$0.name] == .dead }
         }
     }
 
@@ -192,7 +193,7 @@ final class DemoScript {
         try await wait("the others to see \(victim.name)") {
             for node in survivors {
                 let peers = await node.peers() ?? []
-                guard peers.contains(where: { $0.name == victim.name && $0.state == "alive" }) else { return false }
+                guard peers.contains(where: { $0.name == victim.name && $0.state == .alive }) else { return false }
             }
             return true
         }

@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Glibc
 import Posix
@@ -5,12 +6,6 @@ import TestKit
 
 /// One of the gateways. Its process can be killed and started again.
 final class Node {
-    /// Another gateway as this one sees it.
-    struct Peer: Decodable, Sendable {
-        let name: String
-        let state: String
-    }
-
     let name: String
     let socket: String
     let pagePort: Int
@@ -58,28 +53,21 @@ final class Node {
     }
 
     /// The other gateways as this one sees them; `nil` if it does not answer.
-    func peers() async -> [Peer]? { await ask("/v1/peers") }
+    func peers() async -> [PeerDocument]? { await ask("/v1/peers") }
 
-    func status() async -> Status? { await ask("/v1/status") }
+    func status() async -> StatusDocument? { await ask("/v1/status") }
 
     /// The gateways that do each duty, as this one sees them; empty if it does not answer.
     func duties() async -> [String: [String]] {
-        struct Document: Decodable {
-            struct Duty: Decodable {
-                let name: String
-                let holders: [String]
-            }
-            let duties: [Duty]
-        }
-        let document: Document? = await ask("/v1/site")
+        let document: SiteDocument? = await ask("/v1/site")
         return Dictionary((document?.duties ?? []).map { ($0.name, $0.holders) }) { $1 }
     }
 
-    private func ask<Answer: Decodable & Sendable>(_ target: String) async -> Answer? {
+    private func ask<Answer: DocumentValue>(_ target: String) async -> Answer? {
         guard isRunning else { return nil }
         let socket = socket
         let body = await onThread { httpBody(of: target, at: socket) }
-        return body.flatMap { try? JSONDecoder().decode(Answer.self, from: Data($0)) }
+        return body.flatMap { try? Answer(parsing: $0) }
     }
 
     /// The output of `covey` with these arguments, by line.

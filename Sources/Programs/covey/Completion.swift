@@ -13,7 +13,7 @@ enum Completion {
     /// Completes `DEVICE`, and `DEVICE/METRIC` once the word has a slash.
     static let series = CompletionKind.custom { words, _, prefix in
         let client = DaemonClient(path: socket(words), timeout: timeout)
-        guard let readings = try? client.document("/v1/latest").elements.compactMap(ReadingRow.init) else { return [] }
+        guard let readings = try? client.json("/v1/latest").elements.compactMap(ReadingRow.init) else { return [] }
         let devices = Set(readings.map(\.device))
         let names = prefix.contains("/") ? Set(readings.map { "\($0.device)/\($0.metric)" }) : devices
         return Array(names.filter { $0.hasPrefix(prefix) && isPlain($0) }.sorted().prefix(maximumNames))

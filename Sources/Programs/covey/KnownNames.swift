@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import ControlClient
 import Model
@@ -19,18 +20,18 @@ struct KnownNames {
 
     /// Loads the names from the daemon.
     init(_ client: DaemonClient) throws {
-        let readings = try client.document("/v1/latest").elements
-        let devices = try client.document("/v1/devices").elements
+        let readings = try client.json("/v1/latest").elements
+        let devices = try client.devices()
         // Older gateways have neither.
-        let retired = (try? client.document("/v1/retired").elements) ?? []
-        let titles = (try? client.document("/v1/catalogue").elements) ?? []
+        let retired = (try? client.document("/v1/retired", as: [RetirementDocument].self)) ?? []
+        let titles = (try? client.document("/v1/catalogue", as: [MeaningDocument].self)) ?? []
         self.init(
-            devices: devices.compactMap { $0["id"]?.string } + retired.map { $0.text("device") },
+            devices: devices.map(\.id) + retired.map(\.device),
             series: readings.compactMap(ReadingRow.init).compactMap { row in
                 DeviceID(validating: row.device).map { Series(device: $0, metric: row.metric, unit: row.unit) }
             }
                 + titles.compactMap { entry in
-                    entry["device_name"]?.string.map { Series(device: DeviceID($0), metric: entry.text("metric")) }
+                    entry.deviceName.map { Series(device: DeviceID($0), metric: entry.metric) }
                 })
     }
 

@@ -1,9 +1,9 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
 import Devices
 import Model
-import Settings
 
 /// The options of all commands that print a list.
 struct ListOptions: ParsableArguments {
@@ -25,34 +25,32 @@ struct ListOptions: ParsableArguments {
         if json, let givenFormat, givenFormat != .json { throw ValidationError("use --json or --format, not both") }
     }
 
-    /// Fetches a list and prints it.
+    /// Fetches a list and prints it. The formats for scripts keep members that this version does not know.
     ///
-    /// - Parameters:
-    ///   - member: The member that has the list, if the document is an object. `json` prints the whole object.
-    ///   - select: Returns the elements to print.
-    ///   - text: Returns the lines for people, from the elements and the whole document.
-    func print(
-        _ path: String, member: String? = nil, select: ([JSONValue]) throws -> [JSONValue] = { $0 },
-        text: ([JSONValue], JSONValue) -> [String]
+    /// - Parameter text: Returns the lines for people, from the selected items and the whole document.
+    func print<List: Listing>(
+        _ path: String, as type: List.Type, filter: ListFilter<List.Item> = ListFilter(),
+        text: ([List.Item], List) -> [String]
     ) throws {
         Progress.begin("waiting for the daemon")
         let bytes = try daemon.client.get(path)
         Progress.end()
-        guard let document = JSONValue(bytes) else {
-            throw Failure(.noDaemon, "the program at this socket is not a covey daemon")
-        }
-        RuleOptions.remarkIfUninvolved(document)
-        let all = (member.map { document[$0] } ?? document)?.elements ?? []
-        let elements = try select(all)
+        let json = JSONValue(bytes) ?? .null
+        let list = try List(answer: json)
+        RuleOptions.remarkIfUninvolved(list)
+        try filter.check(list.items)
+        let all = (List.member.map { json[$0] } ?? json)?.elements ?? []
+        let selected = zip(list.items, all).filter { item, _ in filter.isWanted(item) }
+        let elements = selected.map(\.1)
         let output = Output()
         switch format {
-        case .table: for line in text(elements, document) { try output.line(line) }
+        case .table: for line in text(selected.map(\.0), list) { try output.line(line) }
         case .json where elements.count == all.count: try output.write(bytes + [0x0A])
         case .json:
-            let members = document.members.map {
-                $0.name == member ? .init(name: $0.name, value: .array(elements)) : $0
+            let members = json.members.map {
+                $0.name == List.member ? .init(name: $0.name, value: .array(elements)) : $0
             }
-            try output.write((member == nil ? JSONValue.array(elements) : .object(members)).payload + [0x0A])
+            try output.write((List.member == nil ? JSONValue.array(elements) : .object(members)).payload + [0x0A])
         case .jsonl: for element in elements { try output.write(element.payload + [0x0A]) }
         case .csv: for record in Self.csv(of: elements) { try output.record(record) }
         }
@@ -60,19 +58,19 @@ struct ListOptions: ParsableArguments {
     }
 
     /// Prints one of the daemon's arrays, as a table unless another format is chosen.
-    func print(
-        _ path: String, empty: String, select: ([JSONValue]) throws -> [JSONValue] = { $0 },
-        table: ([JSONValue]) -> Table
+    func print<Item: Document>(
+        _ path: String, of type: Item.Type, empty: String, filter: ListFilter<Item> = ListFilter(),
+        table: ([Item]) -> Table
     ) throws {
-        try print(path, select: select) { elements, _ in
-            if elements.isEmpty { printMessage(empty) }
-            return elements.isEmpty ? [] : table(elements).lines(.current)
+        try print(path, as: [Item].self, filter: filter) { items, _ in
+            if items.isEmpty { printMessage(empty) }
+            return items.isEmpty ? [] : table(items).lines(.current)
         }
     }
 
     /// Tells people that a list does not cover the other gateways, if there are any.
     func remarkOnScope(_ text: String) {
-        guard format == .table, (try? daemon.client.document("/v1/peers"))?.elements.isEmpty == false else { return }
+        guard format == .table, (try? daemon.client.peers())?.isEmpty == false else { return }
         printMessage(text)
     }
 
@@ -89,30 +87,5 @@ struct ListOptions: ParsableArguments {
         }
         let rows = elements.map { element in names.map { field(element[$0]) } }
         return (names.isEmpty ? [] : [names] + rows).map { $0.map(ReadingRow.quotedForCSV).joined(separator: ",") }
-    }
-}
-
-/// The names that a list is narrowed to.
-struct ListNames: ParsableArguments {
-    @Argument(help: ArgumentHelp("Only these names. * matches any text. Default: all.", valueName: "name"))
-    var patterns: [String] = []
-
-    /// The elements whose `member` matches.
-    func matching(_ elements: [JSONValue], by member: String) -> [JSONValue] {
-        let globs = patterns.map(Glob.init)
-        return elements.filter { element in globs.isEmpty || globs.contains { $0.matches(element.text(member)) } }
-    }
-
-    /// As ``matching(_:by:)``, for a list that has all that exist. Throws if nothing matches.
-    func existing(in elements: [JSONValue], by member: String) throws -> [JSONValue] {
-        let names = elements.map { $0.text(member) }
-        let complaints = patterns.filter { !names.contains(where: Glob($0).matches) }.map { pattern in
-            "nothing matches \"\(cut(pattern, to: 60))\""
-                + (Suggestion.nearest(to: pattern, among: names).map { "; did you mean \($0)?" } ?? "")
-        }
-        let found = matching(elements, by: member)
-        if found.isEmpty, !complaints.isEmpty { throw Failure(.usage, complaints.joined(separator: "; ")) }
-        complaints.forEach(printMessage)
-        return found
     }
 }

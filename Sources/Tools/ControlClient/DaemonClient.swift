@@ -1,3 +1,4 @@
+package import APIDocuments
 package import Console
 import Glibc
 package import Model
@@ -32,22 +33,30 @@ package struct DaemonClient {
         package let bytes: [UInt8]
         package let json: JSONValue
 
+        /// `nil` after a success.
+        package var error: ErrorDocument? { status == 200 ? nil : try? ErrorDocument(reading: json) }
+
         /// The daemon's error, if this is one.
         package var failure: Failure? {
-            guard status != 200, let error = json["error"]?.string else { return nil }
-            let hint = json["hint"]?.string.map { "; \($0)" } ?? ""
-            return Failure((400..<500).contains(status) ? .usage : .unhealthy, error + hint)
+            guard let error else { return nil }
+            let hint = error.hint.map { "; \($0)" } ?? ""
+            return Failure((400..<500).contains(status) ? .usage : .unhealthy, error.error + hint)
+        }
+
+        /// Throws the daemon's error, if this is one.
+        package func document<Content: DocumentValue>(as type: Content.Type = Content.self) throws -> Content {
+            if let failure { throw failure }
+            return try Content(answer: json)
         }
     }
 
     /// Returns the body of the answer to a GET request.
     package func get(_ target: String) throws -> [UInt8] { try body(of: open(target)) }
 
-    /// Sends a POST request. Returns its answer, which must be JSON.
-    package func post(_ target: String) throws -> JSONValue {
-        let answer = try exchange("POST", target)
-        if let failure = answer.failure { throw failure }
-        return answer.json
+    /// Sends a POST request, and returns its answer.
+    package func post<Content: DocumentValue>(_ target: String, as type: Content.Type = Content.self) throws -> Content
+    {
+        try exchange("POST", target).document()
     }
 
     /// Sends any request. Fields without a value are left out.
@@ -60,8 +69,15 @@ package struct DaemonClient {
         return try answer(status, response)
     }
 
-    /// Returns the answer to a GET request, which must be JSON.
-    package func document(_ target: String) throws -> JSONValue {
+    /// Returns the answer to a GET request.
+    package func document<Content: DocumentValue>(_ target: String, as type: Content.Type = Content.self) throws
+        -> Content
+    {
+        try Content(answer: json(target))
+    }
+
+    /// Returns the answer to a GET request, which may be any JSON.
+    package func json(_ target: String) throws -> JSONValue {
         guard let value = JSONValue(try get(target)) else { throw broken("the answer is not JSON") }
         return value
     }
@@ -121,7 +137,7 @@ package struct DaemonClient {
 
     private func answer(_ status: Int, _ response: HTTPResponse) throws -> Answer {
         let bytes = try body(of: response)
-        guard let json = JSONValue(bytes), status == 200 || json["error"]?.string != nil else {
+        guard let json = JSONValue(bytes), status == 200 || (try? ErrorDocument(reading: json)) != nil else {
             throw broken(
                 status == 200
                     ? "the answer is not JSON"

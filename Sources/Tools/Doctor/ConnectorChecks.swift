@@ -1,3 +1,4 @@
+import APIDocuments
 import Commissioning
 import ConnectorKit
 import MQTTLink
@@ -50,8 +51,8 @@ extension RunningGateway {
         case .stopped: return .stopped
         case .unknown: return nil
         case .running(let report):
-            guard let part = report.devices.first(where: { $0.name == device }) else { return .absent }
-            return part.state == "running" ? .running : .failing(part.error ?? part.state)
+            guard let part = report.devices.first(where: { $0.id == device }) else { return .absent }
+            return part.state == "running" ? .running : .failing(part.lastError ?? part.state)
         }
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Commissioning
 import ConnectorKit
 import Glibc
@@ -65,16 +66,16 @@ struct PeerCheck: Sendable {
         return (first as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(first)"
     }
 
-    private func findings(_ peers: [RunningGateway.Part], seeds: [HostPort]) -> [Finding] {
+    private func findings(_ peers: [PeerDocument], seeds: [HostPort]) -> [Finding] {
         guard !peers.isEmpty else {
             let text = seeds.isEmpty ? "no other gateway is known" : "none of the seeds has answered"
             return [Finding("peers", .warning, text, remedy: "covey join HOST:PORT names the cause")]
         }
         return peers.map { peer in
-            ["alive", "left"].contains(peer.state)
-                ? Finding("peer \(peer.name)", .ok, peer.state)
+            peer.state == .alive || peer.state == .left
+                ? Finding("peer \(peer.name)", .ok, peer.state.rawValue)
                 : Finding(
-                    "peer \(peer.name)", .warning, peer.state,
+                    "peer \(peer.name)", .warning, peer.state.rawValue,
                     remedy: "start it, or covey forget \(peer.name) if it does not return")
         }
     }

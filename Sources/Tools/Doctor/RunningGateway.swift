@@ -1,3 +1,4 @@
+import APIDocuments
 import Commissioning
 import ConnectorKit
 import Console
@@ -8,26 +9,13 @@ import Model
 
 /// The gateway that uses a configuration.
 enum RunningGateway: Sendable {
-    /// A device or a peer.
-    struct Part: Sendable {
-        let name: String
-        let state: String
-        let error: String?
-
-        init(_ json: JSONValue) {
-            name = json["id"]?.string ?? json["name"]?.string ?? json["node"]?.string ?? "–"
-            state = json["state"]?.string ?? "–"
-            error = json["last_error"]?.string
-        }
-    }
-
     struct Report: Sendable {
         let version: String
         let conditions: [Condition]
-        let devices: [Part]
-        let peers: [Part]
-        /// The answer of `/v1/site`.
-        let site: JSONValue
+        let devices: [DeviceDocument]
+        let peers: [PeerDocument]
+        /// Empty for a version without sites.
+        let site: SiteDocument
     }
 
     case running(Report)
@@ -40,14 +28,14 @@ enum RunningGateway: Sendable {
         let answer = await bounded(limit) { () -> RunningGateway in
             let client = DaemonClient(path: socket, timeout: limit)
             do {
-                let status = try client.document("/v1/status")
+                let status = try client.status()
                 return .running(
                     Report(
-                        version: status["version"]?.string ?? programVersion,
+                        version: status.version,
                         conditions: status.conditions,
-                        devices: try client.document("/v1/devices").elements.map(Part.init),
-                        peers: try client.document("/v1/peers").elements.map(Part.init),
-                        site: (try? client.document("/v1/site")) ?? .null))
+                        devices: try client.devices(),
+                        peers: try client.peers(),
+                        site: (try? client.site()) ?? SiteDocument()))
             } catch {
                 return isUnused(socket) ? .stopped : .unknown((error as? Failure)?.message ?? "\(error)")
             }

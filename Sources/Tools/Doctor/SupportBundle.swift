@@ -44,7 +44,7 @@ package struct SupportBundle {
             sections += texts.prefix(1)
         }
         let client = DaemonClient(path: local.api.socket, timeout: .seconds(5))
-        documents = Self.targets.map { ($0, (try? client.document($0)) ?? .text("no answer")) }
+        documents = Self.targets.map { ($0, (try? client.json($0)) ?? .text("no answer")) }
         if path == ServiceCommand.configuration {
             sections += Self.commands.map { ($0, Self.output(of: $0)) }
         } else {

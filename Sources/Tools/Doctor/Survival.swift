@@ -1,3 +1,4 @@
+package import APIDocuments
 package import ConnectorKit
 package import Model
 
@@ -5,30 +6,27 @@ package import Model
 package struct Survival {
     private static let name = "survival"
 
-    /// The answer of `/v1/site`.
-    private let site: JSONValue
+    private let site: SiteDocument
     /// Those of all gateways.
     private let conditions: [Condition]
 
-    package init(site: JSONValue, conditions: [Condition]) {
+    package init(site: SiteDocument, conditions: [Condition]) {
         self.site = site
         self.conditions = conditions
     }
 
     package var findings: [Finding] {
-        guard let address = site["address"]?.string, let ready = site["address_ready"]?.elements.map(\.plain) else {
-            return []
-        }
-        let holders = site["address_holders"]?.elements.map(\.plain) ?? []
-        let standbys = (site["gateways"]?.elements ?? []).filter { !holders.contains($0.text("name")) }
-        let able = standbys.map { $0.text("name") }.filter { ready.contains($0) && fault(of: $0) == nil }
-        var findings = standbys.filter { !able.contains($0.text("name")) }.map { gateway in
-            let name = gateway.text("name")
+        guard let address = site.address, let ready = site.addressReady else { return [] }
+        let holders = site.addressHolders
+        let standbys = site.gateways.filter { !holders.contains($0.name) }
+        let able = standbys.map(\.name).filter { ready.contains($0) && fault(of: $0) == nil }
+        var findings = standbys.filter { !able.contains($0.name) }.map { gateway in
+            let name = gateway.name
             let reason =
-                switch gateway.text("state") {
-                case "away": "it is away"
-                case "outside": "its version is too old"
-                default: fault(of: name) ?? "its broker, card or keepalived does not work"
+                switch gateway.state {
+                case .away: "it is away"
+                case .outside: "its version is too old"
+                case .alive: fault(of: name) ?? "its broker, card or keepalived does not work"
                 }
             return Finding(
                 Self.name, able.isEmpty ? .problem : .warning, "\(name) cannot take over \(address): \(reason)",
@@ -50,7 +48,7 @@ package struct Survival {
         return findings
     }
 
-    private var own: String? { site["gateways"]?.elements.first?.text("name") }
+    private var own: String? { site.gateways.first?.name }
 
     private func fault(of gateway: String) -> String? {
         let codes = [ConditionKind.siteAddressUnguarded, .siteSetupNeeded].map(\.code)

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Model
 import Synchronization
@@ -9,10 +10,10 @@ final class FakeBackend: ControlBackend {
     private let onStatus: Call
     private let onQuery: @Sendable (QueryRequest) async throws -> LineStream
     private let onTail: @Sendable ([Glob]) async throws -> LineStream
-    private let report: HealthReport
+    private let report: HealthDocument
 
     init(
-        health: HealthReport = HealthReport(.ok), status: @escaping Call = { Array(#"{"health":"ok"}"#.utf8) },
+        health: HealthDocument = HealthDocument(.ok), status: @escaping Call = { Array(#"{"health":"ok"}"#.utf8) },
         query: @escaping @Sendable (QueryRequest) async throws -> LineStream = { _ in lines([]) },
         tail: @escaping @Sendable ([Glob]) async throws -> LineStream = { _ in lines([]) }
     ) {
@@ -39,7 +40,7 @@ final class FakeBackend: ControlBackend {
     func tail(_ globs: [Glob]) async throws -> LineStream { try await onTail(globs) }
     func events(after id: UInt64?, detail: EventFeed.Detail) -> LineStream { LineStream { nil } }
 
-    func health() async throws -> HealthReport { report }
+    func health() async throws -> HealthDocument { report }
     func perform(_ order: ControlCommand) async throws -> [UInt8] {
         if case .forget("alive") = order { throw ControlError(.conflict, "it is alive") }
         return Array(#"{"did":"\#(order)"}"#.utf8)

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Model
 import Synchronization
@@ -42,13 +43,13 @@ import Testing
     }
 
     @Test func `a failed gateway is a 503, so that load balancers notice it`() async throws {
-        try await withServer(FakeBackend(health: HealthReport(.failed, reasons: ["the disk is gone"]))) { path in
+        try await withServer(FakeBackend(health: HealthDocument(.failed, reasons: ["the disk is gone"]))) { path in
             let answer = try await get(path, "/healthz")
             #expect(try await get(path, "/readyz") == answer)
             #expect(answer.hasPrefix("HTTP/1.1 503 "))
             #expect(answer.hasSuffix(#"{"health":"failed","reasons":["the disk is gone"]}"#))
         }
-        try await withServer(FakeBackend(health: HealthReport(.degraded))) { path in
+        try await withServer(FakeBackend(health: HealthDocument(.degraded))) { path in
             let reply = try await get(path, "/readyz")
             #expect(reply.hasPrefix("HTTP/1.1 200 "))
         }

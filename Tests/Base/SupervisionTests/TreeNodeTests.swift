@@ -51,18 +51,4 @@ struct TreeNodeTests {
             #expect(lines.allSatisfy { $0.count <= width && !$0.contains("\n") })
         }
     }
-
-    @Test func aTreeIsWrittenAsJSON() {
-        var json = JSONWriter()
-        TreeNode(
-            id: "root", kind: .supervisor, strategy: .oneForAll, state: .running, since: tree.since,
-            children: [tree.children[1].children[0]]
-        ).write(to: &json, now: now)
-        #expect(
-            String(decoding: json.bytes, as: UTF8.self)
-                == #"{"id":"root","kind":"supervisor","strategy":"one_for_all","state":"running","state_ms":60000,"#
-                + #""restarts":0,"stuck":0,"abandoned":0,"last_failure":null,"children":[{"id":"soil-3","kind":"worker","#
-                + #""state":"backing-off","state_ms":60000,"restarts":3,"stuck":0,"abandoned":0,"#
-                + #""last_failure":"connection \"refused\""}]}"#)
-    }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Model
 import TestKit
 import Testing

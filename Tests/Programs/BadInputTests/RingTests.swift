@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing

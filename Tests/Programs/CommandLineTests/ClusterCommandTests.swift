@@ -65,7 +65,7 @@ import Testing
     }
 
     private func status(_ change: String) -> String {
-        #"{"covey":{"key":{"id":"0a0b","known":2,"error":null,"change":\#(change)}}}"#
+        #"{"health":"ok","covey":{"key":{"id":"0a0b","known":2,"error":null,"change":\#(change)}}}"#
     }
 
     @Test func `key rotate waits until one key is left, and prints once which gateway it waits for`() async throws {
@@ -88,9 +88,9 @@ import Testing
         let never = try await ask(daemon, ["key", "rotate", "--status"])
         #expect(never.output == "the key is 0a0b; it has never been changed\n")
         #expect(never.code == 0)
-        daemon.statusText = #"{"covey":null}"#
+        daemon.statusText = #"{"health":"ok","covey":null}"#
         #expect(try await ask(daemon, ["key", "rotate", "--status"]).code == 2)
-        daemon.statusText = #"{"covey":{"key":null}}"#
+        daemon.statusText = #"{"health":"ok","covey":{"key":null}}"#
         #expect(try await ask(daemon, ["key", "rotate", "--status"]).code == 2)
         #expect(try await ask(daemon, ["key", "rotate", "--status", "--abort"]).code != 0)
     }

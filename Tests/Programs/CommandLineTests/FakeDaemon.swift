@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Glibc
 import Model
@@ -7,7 +8,7 @@ import Testing
 
 /// A daemon on a real socket that gives the answers that a test sets.
 struct FakeDaemon: ControlBackend {
-    var statusText = "{}"
+    var statusText = #"{"health":"ok"}"#
     var devicesText = "[]"
     var uploadsText = "[]"
     var peersText = "[]"
@@ -42,7 +43,7 @@ struct FakeDaemon: ControlBackend {
     }
     func events(after id: UInt64?, detail: EventFeed.Detail) -> LineStream { LineStream { nil } }
 
-    func health() async throws -> HealthReport { HealthReport(.ok) }
+    func health() async throws -> HealthDocument { HealthDocument(.ok) }
     func respond(to request: ResourceRequest) -> ResourceResponse {
         .document(status: 200, fields: [], json: Array("[]".utf8))
     }

@@ -83,9 +83,9 @@ import Testing
                 """)
         #expect(
             try await ask(FakeDaemon(uploadsText: Samples.uploads), ["uploads"]).output == """
-                UPLOAD   STATE  PENDING  BACK-FILL  RETRY IN  REFUSED
-                cloud    ok           0          0         –        –
-                archive  –            –          –         –        –
+                UPLOAD   STATE    PENDING  BACK-FILL  RETRY IN  REFUSED
+                cloud    ok             0          0         –        0
+                archive  probing        7          0         –        0
 
                 """)
         #expect(
@@ -102,7 +102,7 @@ import Testing
         #expect(
             try await ask(FakeDaemon(uploadsText: uploads), ["uploads"]).output == """
                 UPLOAD  STATE  PENDING  BACK-FILL  RETRY IN  REFUSED
-                cloud   ok           3          3         –        –
+                cloud   ok           3          3         –        0
                   ! waits for its turn
                   for shed: 12 readings of log a1
                   by 00ff: log b2 of this gateway
@@ -153,12 +153,12 @@ import Testing
 
                 Uploads
                   UPLOAD  STATE  PENDING  BACK-FILL  RETRY IN  REFUSED
-                  cloud   down       990        900    12.5 s        –
+                  cloud   down       990        900    12.5 s        0
                     ! https://ingest.example/v1/readings answered 503
 
                 Brokers
                   BROKER  STATE     RECEIVED  ERROR
-                  local   retrying         –  connection refused
+                  local   retrying         0  connection refused
 
                 Ring
                   256 segments, 200 free, 12000 readings, oldest 2001-09-08, 1.2 GiB written,
@@ -178,7 +178,8 @@ import Testing
     }
 
     @Test func `status shows for how long a broker keeps messages if that is less than requested`() async throws {
-        let status = #"{"brokers":[{"name":"site","session_expiry_s":28800},{"name":"local","session_expiry_s":null}]}"#
+        let status =
+            #"{"health":"ok","brokers":[{"name":"site","session_expiry_s":28800},{"name":"local","session_expiry_s":null}]}"#
         let outcome = try await ask(FakeDaemon(statusText: status), ["status"])
         let words = outcome.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         #expect(
@@ -187,15 +188,17 @@ import Testing
     }
 
     @Test func `status names the gateways for which stamps wait`() async throws {
-        let status = #"{"brokers":[{"name":"site","stamps":{"state":"waiting","waiting_for":["east","south"]}}]}"#
+        let status =
+            #"{"health":"ok","brokers":[{"name":"site","stamps":{"state":"waiting","waiting_for":["east","south"]}}]}"#
         let outcome = try await ask(FakeDaemon(statusText: status), ["status"])
         #expect(outcome.output.contains("STAMPS") && outcome.output.contains("waiting for east, south"))
     }
 
-    @Test func `missing members of a status are shown as unknown`() async throws {
-        let outcome = try await ask(FakeDaemon(statusText: "{}"), ["status"])
-        #expect(outcome.code == 0)
-        #expect(outcome.output.hasPrefix("–  –\nup –, covey –, node –\n"), "\(outcome)")
+    @Test(arguments: ["{}", #"{"health":"ok","ledger":{"stored":"many"}}"#])
+    func `an answer that is no status shows no figures`(answer: String) async throws {
+        let outcome = try await ask(FakeDaemon(statusText: answer), ["status"])
+        #expect(outcome.code == 3 && outcome.output == "")
+        #expect(outcome.errors.contains("is not a covey daemon"), "\(outcome)")
     }
 
     @Test func `status begins with the health, and with next steps or all reasons`() async throws {

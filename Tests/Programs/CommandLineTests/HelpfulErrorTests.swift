@@ -39,7 +39,7 @@ import Testing
     @Test func `an unknown name is an error only if all gateways were searched over all of time`()
         async throws
     {
-        var daemon = FakeDaemon(peersText: #"[{"name":"shed"}]"#, latestReadings: Samples.readings)
+        var daemon = FakeDaemon(peersText: #"[{"name":"shed","state":"alive"}]"#, latestReadings: Samples.readings)
         daemon.filtersLatest = true
         let remark = "covey: nothing matches \"sol-3\"; did you mean soil-3?\n"
         let all = try await ask(daemon, ["query", "sol-3"])
@@ -68,7 +68,7 @@ import Testing
 
     @Test func `invalid ranges are reported in local time`() async throws {
         let now = UnixTime.now
-        let daemon = FakeDaemon(statusText: #"{"ring":{"oldest_t":\#(now.rawValue - 60_000)}}"#)
+        let daemon = FakeDaemon(statusText: #"{"health":"ok","ring":{"oldest_t":\#(now.rawValue - 60_000)}}"#)
         for (options, message) in [
             (
                 ["--since", "2001-09-09T08:00", "--until", "2001-09-09T07:00"],

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlClient
 import Model
 import Simulator
@@ -100,13 +101,13 @@ import Testing
     }
 
     @Test func `a tree with a thousand healthy children shows only those with problems`() {
-        let children = (0..<1000).map {
-            #"{"id":"d\#($0)","kind":"worker","state":"\#($0 == 7 ? "quarantined" : "running")","restarts":0}"#
+        var tree = TreeDocument { $0.id = "devices" }
+        tree.children = (0..<1000).map { number in
+            TreeDocument {
+                $0.id = "d\(number)"
+                $0.state = number == 7 ? "quarantined" : "running"
+            }
         }
-        let tree = JSONValue(
-            Array(
-                #"{"id":"devices","state":"running","restarts":0,"children":[\#(children.joined(separator: ","))]}"#
-                    .utf8))!
         let rows = TreeText(tree).table.rows.map { $0[0].text }
         #expect(rows == ["devices", "├─ d7", "└─ … 999 more"])
     }

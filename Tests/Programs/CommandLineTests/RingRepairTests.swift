@@ -160,7 +160,7 @@ import Testing
     @Test func `the repair of a running gateway is watched until all readings are restored`() async throws {
         let orders = CommandAnswers([pass("reading", read: 0)])
         var daemon = FakeDaemon(commands: orders)
-        daemon.statusText = #"{"covey":{}}"#
+        daemon.statusText = #"{"health":"ok","covey":{}}"#
         daemon.peersText = #"[{"name":"shed","state":"alive"}]"#
         daemon.ringTexts = Texts([
             document(pass("reading", read: 4, damaged: 7, missing: 7), missing: 7),
@@ -182,7 +182,7 @@ import Testing
     }
 
     @Test func `readings that no peer restores are listed, at once if there is no cluster`() async throws {
-        var daemon = FakeDaemon(statusText: #"{"covey":null}"#)
+        var daemon = FakeDaemon(statusText: #"{"health":"ok","covey":null}"#)
         daemon.ringTexts = Texts([document(pass("done", read: 8, damaged: 7, missing: 7), missing: 7)])
         daemon.commands = CommandAnswers([pass("done", read: 8, damaged: 7, missing: 7)])
         let alone = try await ask(daemon, ["ring", "repair"])
@@ -193,7 +193,7 @@ import Testing
                 "missing: 7 readings of log 0a, from offset 50 on\n7 readings are missing because of damage\n"),
             "\(alone)")
 
-        daemon.statusText = #"{"covey":{}}"#
+        daemon.statusText = #"{"health":"ok","covey":{}}"#
         for (state, said) in [
             ("alive", ""), ("dead", "covey: no other gateway is alive that could restore readings\n"),
         ] {

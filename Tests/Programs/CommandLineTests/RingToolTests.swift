@@ -76,26 +76,6 @@ import Testing
         }
     }
 
-    @Test func `info fits a terminal of any width, whatever the names`() throws {
-        let info = try #require(
-            JSONValue(
-                #"""
-                {"gateway":"a gateway with a name that is long\u001b[31m","bytes":1073741824,"readings":123456789,
-                "copies":23456789,"bytes_per_reading":6.54321,"oldest_t":1000000000000,"newest_t":1763700000000,
-                "segments":[{"kind":"hot","state":"sealed","count":200,"readings":123456789},
-                {"kind":null,"state":"set-aside","count":1,"readings":0}],
-                "logs":[{"log":"45e01ee65d6094c9","gateway":"温室温室温室温室温室温室温室温室","node":"9f","own":true,
-                "readings":123456789,"end":9223372036854775807,"oldest_t":1000000000000,"newest_t":null,
-                "gaps":[{"first":0,"end":1234567,"reason":"evicted"},{"first":1234567,"end":1234569,"reason":"uploaded"}]}],
-                "recovery":["segment 3: neither header nor blocks can be read, which is a sentence of some length"]}
-                """#.utf8))
-        for width in [40, 80, 200] {
-            let lines = RingText.lines(
-                info, Terminal(width: width, hasColour: false), now: UnixTime(1_763_700_000_000))
-            for line in lines { #expect(columns(line) <= width && !line.contains("\u{1B}"), "\(line)") }
-        }
-    }
-
     @Test func `an incomplete last write is no damage; a spoiled header is, but loses nothing`()
         async throws
     {

@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import Glibc
 import Model
@@ -16,15 +17,17 @@ import Testing
     }
 
     @Test(arguments: 0..<12)
-    func `no table and no status is too wide or contains control sequences`(seed: UInt64) {
+    func `no table and no status is too wide or contains control sequences`(seed: UInt64) throws {
         var document = RandomDocument(random: SplitMix(state: seed))
         for _ in 0..<5 {
             let terminal = Terminal(width: Int.random(in: 40...200, using: &document.random), hasColour: false)
             var table = ReadingTable(terminal, now: Self.now)
-            var lines = StatusText.lines(document.status(), terminal, now: Self.now)
-            lines += ListText.devices(document.devices().elements, now: Self.now).lines(terminal)
-            lines += ListText.uploads(document.uploads().elements).lines(terminal)
-            lines += ListText.peers(document.peers().elements).lines(terminal)
+            var lines = StatusText.lines(try document.make(), terminal, now: Self.now)
+            lines += StatusText.lines(try document.make(), terminal, now: Self.now, isBrief: true)
+            lines += RingText.lines(try document.make(), terminal, now: Self.now)
+            lines += ListText.devices(try document.make(), now: Self.now).lines(terminal)
+            lines += ListText.uploads(try document.make(), isDetailed: true).lines(terminal)
+            lines += ListText.peers(try document.make()).lines(terminal)
             lines += ListText.latest(document.readings(), now: Self.now).lines(terminal)
             for _ in 0..<3 { lines += table.lines(document.readings().compactMap(ReadingRow.init)) }
             for line in lines { check(line, terminal.width, seed) }
@@ -42,10 +45,10 @@ import Testing
         }
     }
 
-    @Test func `80 columns have room for five-digit counts and usual names`() {
+    @Test func `80 columns have room for five-digit counts and usual names`() throws {
         let device =
             #"[{"id":"greenhouse-a-soil-moisture-bed-14","driver":"simulated","state":"quarantined","last_t":0,"stored":99999,"rejected":{"malformed":12345},"dropped":{"quota":54321}}]"#
-        let lines = ListText.devices(JSONValue(device.utf8)!.elements, now: Self.now)
+        let lines = ListText.devices(try [DeviceDocument](parsing: device.utf8), now: Self.now)
             .lines(Terminal(width: 80, hasColour: false))
         for word in ["greenhouse-a-so…", "quarantined", "1970-01-01", "99999", "12345", "54321"] {
             #expect(lines[1].contains(word), "\(lines)")
@@ -53,16 +56,16 @@ import Testing
     }
 
     @Test func `counts without enough room are shortened and never rounded up`() {
-        let counts: [(Int64, String)] = [
+        let counts: [(Int, String)] = [
             (9999, "9999"), (10_000, "10k"), (12_399, "12.3k"), (999_999, "999k"), (1_250_000, "1.25M"),
             (-45_678, "-45.6k"), (.max, "9.22E"), (.min, "-9.22E"),
         ]
         for (count, text) in counts { #expect(Cell.short(count) == text) }
     }
 
-    @Test func `coloured lines are as wide as plain ones`() {
+    @Test func `coloured lines are as wide as plain ones`() throws {
         var document = RandomDocument(random: SplitMix(state: 5))
-        let status = document.status()
+        let status = try document.make(StatusDocument.self)
         let plain = StatusText.lines(status, Terminal(width: 80, hasColour: false), now: Self.now)
         let coloured = StatusText.lines(status, Terminal(width: 80, hasColour: true), now: Self.now)
         #expect(coloured != plain)

@@ -1,15 +1,10 @@
-import FoundationEssentials
+import APIDocuments
 import Glibc
 import Model
 import TestKit
 import Testing
 
 @Suite struct RelayTests {
-    private struct Outcome: Decodable {
-        let id, state: String
-        let gateway: String?
-    }
-
     /// `COVEY_COMMANDS` sets their number.
     @Test func twoGatewaysThatCannotReachEachOtherRunNoCommandTwice() async throws {
         let count = getenv("COVEY_COMMANDS").flatMap { Int(String(cString: $0)) } ?? 100
@@ -55,13 +50,13 @@ import Testing
         try await fleet.waitForBuckets()
         try await lab.cut(0, 1)
 
-        var outcomes: [Outcome] = []
+        var outcomes: [OutcomeDocument] = []
         for number in 0..<count {
             // Each command goes to two gateways at once, as from a client that repeats it too early.
             let target = "/v1/command?device=relay&verb=set&argument=\(number)&id=\(number)"
             async let one = fleet.members[number % 3].request("POST", target)
             async let other = fleet.members[(number + 1) % 3].request("POST", target)
-            outcomes += try await [one, other].map { try JSONDecoder().decode(Outcome.self, from: $0.body) }
+            outcomes += try await [one, other].map { try OutcomeDocument(parsing: $0.body) }
         }
         await subscriber.kill()
         ordered.finish()

@@ -1,18 +1,9 @@
-import FoundationEssentials
+import APIDocuments
 import TestKit
 import Testing
 
 @Suite("A machine that gets its address late", .serialized)
 struct LateAddressTests {
-    private struct Status: Decodable {
-        struct Broker: Decodable { let shared: Sharing? }
-        struct Sharing: Decodable {
-            let state: String
-            let others: [String]
-        }
-        let brokers: [Broker]
-    }
-
     /// Starts the gateway of `place`, with the broker at `broker`.
     private func start(_ place: LabNetwork.Place, in lab: LabNetwork, broker: String, folder: String) async throws
         -> ChildProcess
@@ -49,9 +40,9 @@ struct LateAddressTests {
         return gateway
     }
 
-    private func sharing(_ number: Int, _ folder: String) async throws -> Status.Sharing? {
+    private func sharing(_ number: Int, _ folder: String) async throws -> BrokerDocument.Sharing? {
         let document = try await controlDocument("/v1/status", socket: "\(folder)/gw\(number).sock")
-        return try JSONDecoder().decode(Status.self, from: document).brokers.first?.shared
+        return try StatusDocument(parsing: document).brokers.first?.shared
     }
 
     @Test("A gateway shares the broker on its loopback interface as soon as its machine gets an address")

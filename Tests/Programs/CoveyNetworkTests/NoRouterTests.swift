@@ -1,20 +1,10 @@
+import APIDocuments
 import FoundationEssentials
 import TestKit
 import Testing
 
 @Suite("Gateways that listen on all addresses, on a network without a router", .serialized)
 struct NoRouterTests {
-    private struct Status: Decodable {
-        struct Cluster: Decodable { let address: String }
-        struct Peer: Decodable, Equatable {
-            let address: String
-            let state: String
-        }
-        let health: String
-        let covey: Cluster
-        let peers: [Peer]
-    }
-
     private struct Pair {
         let lab: LabNetwork
         let folder = FileManager.default.temporaryDirectory.path + "/covey-\(UUID().uuidString.prefix(8))"
@@ -55,16 +45,16 @@ struct NoRouterTests {
             return gateway
         }
 
-        func status(_ place: LabNetwork.Place) async throws -> Status {
+        func status(_ place: LabNetwork.Place) async throws -> StatusDocument {
             let document = try await controlDocument("/v1/status", socket: "\(folder)/gw\(place.number).sock")
-            return try JSONDecoder().decode(Status.self, from: document)
+            return try StatusDocument(parsing: document)
         }
 
         /// Waits until each gateway has the other as alive at its real address.
         func waitUntilJoined() async throws {
             for (place, other): (LabNetwork.Place, LabNetwork.Place) in [(0, 1), (1, 0)] {
                 try await until("\(place) has its peer") {
-                    try await status(place).peers == [Status.Peer(address: address(other), state: "alive")]
+                    try await status(place).alivePeers.map(\.address) == [address(other)]
                 }
             }
         }
@@ -76,7 +66,9 @@ struct NoRouterTests {
             let one = try await pair.start(0)
             // Debian resolves a machine's own name to 127.0.1.1.
             let other = try await pair.start(1, seeds: ["127.0.1.1:8472", pair.address(0)])
-            for place in pair.lab.places { try #require(await pair.status(place).covey.address == pair.address(place)) }
+            for place in pair.lab.places {
+                try #require(await pair.status(place).cluster?.address == pair.address(place))
+            }
             try await pair.waitUntilJoined()
             for gateway in [one, other] {
                 #expect(await gateway.terminate() == .exited(0))
@@ -93,8 +85,8 @@ struct NoRouterTests {
             for gateway in first { #expect(await gateway.terminate() == .exited(0)) }
             let one = try await pair.start(0)
             let status = try await pair.status(0)
-            try #require(status.peers == [Status.Peer(address: pair.address(1), state: "suspect")])
-            #expect(status.health == "degraded")
+            try #require(status.peers.map(\.address) == [pair.address(1)] && status.peers[0].state == .suspect)
+            #expect(status.health == .degraded)
             let other = try await pair.start(1)
             try await pair.waitUntilJoined()
             for gateway in [one, other] { #expect(await gateway.terminate() == .exited(0)) }

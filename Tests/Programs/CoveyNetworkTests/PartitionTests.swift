@@ -1,3 +1,4 @@
+import APIDocuments
 import Model
 import TestKit
 import Testing
@@ -19,7 +20,7 @@ struct PartitionTests {
         for (member, others) in zip(fleet.members, [[2, 3], [2, 3], [0, 1], [0, 1]]) {
             let names = Set(others.map { fleet.members[$0].name })
             try await until("\(member.name) declares the other half dead") {
-                Set(try await member.peers().filter { $0.state == "dead" }.map(\.name)) == names
+                Set(try await member.peers().filter { $0.state == .dead }.map(\.name)) == names
             }
         }
         fleet.receiver.mode = .accept

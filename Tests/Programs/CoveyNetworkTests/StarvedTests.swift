@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Glibc
 import Model
@@ -22,7 +23,7 @@ struct StarvedTests {
         victim.process?.send(SIGCONT)
         try await fleet.waitUntilSettled()
         let stood = watch.troubles
-        #expect(stood.allSatisfy { $0.subject == victim.name || $0.state == "suspect" }, "\(stood)")
+        #expect(stood.allSatisfy { $0.subject == victim.name || $0.state == .suspect }, "\(stood)")
 
         let group = try ControlGroup()
         try group.limit(toPercent: 10)

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -57,7 +58,7 @@ struct UpkeepTests {
         let longest = .seconds(10) + (pauses.max() ?? .zero) * 2
         for silence in silences { #expect(silence < longest) }
         for member in fleet.members {
-            let refused = try await member.status().covey?.link?.refused.filter { $0.key != "streams that broke" }
+            let refused = try await member.status().cluster?.link?.refused.filter { $0.key != "streams that broke" }
             #expect(refused == [:], "\(member.name)")
         }
         print("upkeep: \(snapshot.readings) readings, \(snapshot.duplicates) came again; restarts took \(pauses),")

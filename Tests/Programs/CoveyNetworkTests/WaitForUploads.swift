@@ -1,3 +1,4 @@
+import APIDocuments
 import TestKit
 import Testing
 
@@ -35,7 +36,7 @@ extension Fleet {
         for member in members {
             let ledger = try await member.status().ledger
             #expect(ledger.balances, "\(member.name): \(ledger)")
-            #expect(ledger.balanced, "\(member.name)")
+            #expect(ledger.isBalanced, "\(member.name)")
         }
         return snapshot
     }

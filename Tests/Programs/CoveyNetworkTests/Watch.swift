@@ -1,3 +1,4 @@
+import APIDocuments
 import Synchronization
 import TestKit
 
@@ -6,7 +7,7 @@ final class Watch: Sendable {
     struct Observation: Hashable, Comparable, CustomStringConvertible {
         let observer: String
         let subject: String
-        let state: String
+        let state: PeerState
 
         var description: String { "\(observer) saw \(subject) \(state)" }
         static func < (one: Observation, other: Observation) -> Bool { one.description < other.description }
@@ -44,10 +45,10 @@ final class Watch: Sendable {
     }
 
     /// Member states other than `alive`, once for each observer, subject and state.
-    var troubles: [Observation] { state.withLock { $0.sights.filter { $0.state != "alive" } }.sorted() }
+    var troubles: [Observation] { state.withLock { $0.sights.filter { $0.state != .alive } }.sorted() }
 
     /// Gateways that were seen dead, with their observers.
-    var deaths: [Observation] { troubles.filter { $0.state == "dead" || $0.state == "left" } }
+    var deaths: [Observation] { troubles.filter { $0.state == .dead || $0.state == .left } }
 
     /// Number of answers from each gateway.
     var looks: [String: Int] { state.withLock(\.looks) }

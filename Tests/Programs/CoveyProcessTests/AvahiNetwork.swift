@@ -1,4 +1,4 @@
-import FoundationEssentials
+import APIDocuments
 import Glibc
 import Synchronization
 import TestKit
@@ -133,8 +133,8 @@ final class Machine: Sendable {
 
     func stopGateway() async { _ = await gateway?.terminate() }
 
-    func status() async throws -> Status {
-        try JSONDecoder().decode(Status.self, from: try await controlDocument("/v1/status", socket: socket))
+    func status() async throws -> StatusDocument {
+        try StatusDocument(parsing: try await controlDocument("/v1/status", socket: socket))
     }
 
     func end() {

@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Glibc
 import TestKit
@@ -72,8 +73,7 @@ private final class InstalledTree {
     }
 
     func alivePeers() async throws -> Int {
-        let status = try JSONDecoder().decode(
-            Status.self, from: try await controlDocument("/v1/status", socket: socket))
+        let status = try StatusDocument(parsing: try await controlDocument("/v1/status", socket: socket))
         return status.alivePeers.count
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -16,7 +17,7 @@ struct KeylessTests {
         let advice = isMissing ? "make it with: covey key generate \(path)" : "make it private: chmod 600 \(path)"
         try await within(hangLimit, "the log says what to do") { await late.process?.waitForLog(containing: advice) }
         #expect(late.process?.log.contains { $0.contains(advice) } == true)
-        #expect(try await late.status().covey?.linked == false)
+        #expect(try await late.status().cluster?.isLinked == false)
         try await late.publish(50)
         try await fleet.waitForReadings(50)
 
@@ -26,7 +27,7 @@ struct KeylessTests {
         try await late.publish(50)
         try await fleet.waitForReadings(100)
         #expect(fleet.compare() == (0, 0))
-        #expect(try await late.status().covey?.linked == true)
+        #expect(try await late.status().cluster?.isLinked == true)
         await fleet.end()
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 import Glibc
 import Model
@@ -54,9 +55,9 @@ extension SurvivorTests {
         for member in fleet.members {
             let status = try await member.status()
             #expect(status.ledger.balances)
-            #expect(status.ledger.balanced)
+            #expect(status.ledger.isBalanced)
             // The death of a peer breaks streams.
-            let refused = status.covey?.link?.refused.filter { $0.key != "streams that broke" }
+            let refused = status.cluster?.link?.refused.filter { $0.key != "streams that broke" }
             #expect(refused == [:], "\(member.name)")
         }
         try await fleet.waitUntilSettled()

@@ -1,3 +1,4 @@
+import APIDocuments
 import TestKit
 import Testing
 
@@ -16,16 +17,16 @@ struct MDNSDiscoveryTests {
         }
         // The other may have found it first.
         try await until("it is announced, and has found the other") {
-            let mdns = try await one.status().covey?.mdns
-            return mdns?.announced == true && mdns?.found == 1
+            let mdns = try await one.status().cluster?.mdns
+            return mdns?.isAnnounced == true && mdns?.found == 1
         }
-        let mdns = try await one.status().covey?.mdns
+        let mdns = try await one.status().cluster?.mdns
         #expect(mdns?.foreign == 0)
         #expect(mdns?.error == nil)
 
         // A gateway that stops removes its announcement.
         await two.stopGateway()
-        try await until("the announcement is gone") { try await one.status().covey?.mdns?.found == 0 }
+        try await until("the announcement is gone") { try await one.status().cluster?.mdns?.found == 0 }
         await one.stopGateway()
     }
 
@@ -39,12 +40,14 @@ struct MDNSDiscoveryTests {
             try await machine.startGateway(key: key)
         }
         for machine in network.machines {
-            try await until("\(machine.name) sees a stranger") { try await machine.status().covey?.mdns?.foreign == 1 }
+            try await until("\(machine.name) sees a stranger") {
+                try await machine.status().cluster?.mdns?.foreign == 1
+            }
             let status = try await machine.status()
-            #expect(status.covey?.mdns?.found == 0)
+            #expect(status.cluster?.mdns?.found == 0)
             #expect(status.peers.isEmpty)
             // No gateway has contacted the other, so there is nothing to refuse.
-            #expect(status.covey?.link?.refused == [:])
+            #expect(status.cluster?.link?.refused == [:])
         }
         for machine in network.machines { await machine.stopGateway() }
     }
@@ -63,9 +66,9 @@ struct MDNSDiscoveryTests {
             await one.gateway?.waitForLog(containing: warning)
         }
         let status = try await one.status()
-        #expect(status.health == "degraded")
+        #expect(status.health == .degraded)
         #expect(status.reasons.contains { $0.hasPrefix(warning) })
-        #expect(status.covey?.mdns?.announced == false)
+        #expect(status.cluster?.mdns?.isAnnounced == false)
 
         try await one.startAvahi()
         try await until("they have met") { try await one.status().alivePeers.count == 1 }
@@ -73,11 +76,11 @@ struct MDNSDiscoveryTests {
         #expect(try await one.status().reasons.contains { $0.hasPrefix(warning) } == false)
 
         await one.stopAvahi()
-        try await until("it notices") { try await one.status().covey?.mdns?.error != nil }
+        try await until("it notices") { try await one.status().cluster?.mdns?.error != nil }
         // On a busy machine the other may be suspected for a moment.
         try await until("they still see each other") { try await one.status().alivePeers.count == 1 }
         try await one.startAvahi()
-        try await until("it announces itself again") { try await one.status().covey?.mdns?.announced == true }
+        try await until("it announces itself again") { try await one.status().cluster?.mdns?.isAnnounced == true }
         for machine in network.machines { await machine.stopGateway() }
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 import Glibc
 import Synchronization
@@ -23,7 +24,7 @@ struct PortFloodTests {
         try await one.publish(3000, rate: 300)
         let during = try await two.status()
         try await until("enough noise was sent and refused") {
-            let refused = try await one.status().covey?.link?.refused.values.reduce(0, +) ?? 0
+            let refused = try await one.status().cluster?.link?.refused.values.reduce(0, +) ?? 0
             return flood.sent > 100_000 && refused > 10_000
         }
         await flood.end()
@@ -59,7 +60,7 @@ struct PortFloodTests {
         try await until("the other has copies") { try await two.status().ring.readings >= 600 }
         try await fleet.waitForReadings(600)
         #expect(fleet.compare() == (0, 0))
-        let refused = try await one.status().covey?.link?.refused ?? [:]
+        let refused = try await one.status().cluster?.link?.refused ?? [:]
         #expect(refused.contains { $0.key.hasPrefix("streams beyond") && $0.value > 9000 }, "\(refused)")
         withExtendedLifetime(calls) {}
         try await expectHealth(of: fleet)
@@ -70,7 +71,7 @@ struct PortFloodTests {
         for member in fleet.members {
             try await until("\(member.name) is healthy") {
                 let status = try await member.status()
-                return status.health == "ok" && status.alivePeers.count == fleet.members.count - 1
+                return status.health == .ok && status.alivePeers.count == fleet.members.count - 1
             }
             let status = try await member.status()
             #expect(status.tree["covey", "link"]?.restarts == 0)

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -45,7 +46,7 @@ struct RestoringTests {
         try await fleet.waitForReadings(3000 - lost)
         try await until("all is uploaded") { try await first.status().pendingUploads == 0 }
         let ledger = try await first.status().ledger
-        #expect(ledger.balances && ledger.balanced)
+        #expect(ledger.balances && ledger.isBalanced)
         #expect(ledger.sinks["cloud"]?.damaged == lost && ledger.sinks["cloud"]?.uploaded == 3000 - lost)
         #expect(fleet.compare() == (lost, 0))
     }
@@ -153,7 +154,7 @@ struct RestoringTests {
         #expect(info.log.contains { $0.contains("damaged") }, "\(info.log)")
         try await expectTheRestUploaded(first, of: fleet, lost: lost)
         let status = try await first.status()
-        #expect(status.health == "degraded" || status.health == "ok", "\(status.reasons)")
+        #expect(status.health == .degraded || status.health == .ok, "\(status.reasons)")
         await fleet.end()
     }
 }

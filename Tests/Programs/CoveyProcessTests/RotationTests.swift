@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -12,12 +13,12 @@ struct RotationTests {
     private func waitForOneKey(_ members: [Member], besides old: String) async throws {
         for member in members {
             try await until("\(member.name) has one key, a new one") {
-                let key = try await member.status().covey?.key
-                return key?.known == 1 && key?.change?.stage == "done" && key?.id != old
+                let key = try await member.status().cluster?.key
+                return key?.known == 1 && key?.change?.stage == .done && key?.id != old
             }
         }
         var ids: Set<String> = []
-        for member in members { ids.insert(try await member.status().covey?.key?.id ?? "") }
+        for member in members { ids.insert(try await member.status().cluster?.key?.id ?? "") }
         #expect(ids.count == 1)
     }
 
@@ -32,8 +33,8 @@ struct RotationTests {
         try await fleet.waitUntilSettled(cluster)
         // While gateways meet, a message may overtake the news of its sender, and is ignored.
         var ignored: [String: [String: Int]] = [:]
-        for member in cluster { ignored[member.name] = try #require(try await member.status().covey).ignored }
-        let old = try #require(try await cluster[0].status().covey?.key?.id)
+        for member in cluster { ignored[member.name] = try #require(try await member.status().cluster).ignored }
+        let old = try #require(try await cluster[0].status().cluster?.key?.id)
         let begun = ContinuousClock.now
         let loading = Task {
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -52,8 +53,8 @@ struct RotationTests {
             let status = try await member.status()
             // A member that was suspected for a moment would have been alive for a shorter time.
             #expect(status.alivePeers.count == 2 && status.alivePeers.allSatisfy { $0.since >= seconds - 1 })
-            #expect(status.covey?.link?.refused == [:], "\(member.name)")
-            #expect(status.covey?.ignored == ignored[member.name])
+            #expect(status.cluster?.link?.refused == [:], "\(member.name)")
+            #expect(status.cluster?.ignored == ignored[member.name])
             #expect(mode(member.keyCopy) == 0o600)
         }
         try await loading.value
@@ -66,7 +67,7 @@ struct RotationTests {
         try await stranger.start()
         try await fleet.waitUntilSettled(cluster)
         try await until("the stranger is refused") {
-            let refused = try await cluster[1].status().covey?.link?.refused ?? [:]
+            let refused = try await cluster[1].status().cluster?.link?.refused ?? [:]
             return refused.contains { $0.key.contains("has not the key") && $0.value > 0 }
         }
         #expect(try await stranger.status().peers.isEmpty)
@@ -80,13 +81,13 @@ struct RotationTests {
         try await fleet.openSink()
         try await fleet.start()
         let (one, two, away) = (fleet.members[0], fleet.members[1], fleet.members[2])
-        let old = try #require(try await one.status().covey?.key?.id)
+        let old = try #require(try await one.status().cluster?.key?.id)
         let refusal = try one.runCommand(["key", "rotate", "--without", away.name])
         #expect(await refusal.waitForExit() == .exited(2), "\(refusal.log)")
         await away.kill()
         for member in [one, two] {
             try await until("\(member.name) knows that it is away") {
-                try await member.status().peers.contains { $0.name == away.name && $0.state == "dead" }
+                try await member.status().peers.contains { $0.name == away.name && $0.state == .dead }
             }
         }
 
@@ -94,14 +95,14 @@ struct RotationTests {
         try await within(hangLimit, "it says for whom it waits") {
             _ = await waiting.waitForLog(containing: "--without \(away.name)")
         }
-        #expect(try await one.status().covey?.key?.id == old)
+        #expect(try await one.status().cluster?.key?.id == old)
         #expect(try await one.status().reasons.contains { $0.contains("new key waits for \(away.name)") })
         // Any gateway accepts this command.
         let going = try two.runCommand(["key", "rotate", "--without", away.name])
         for member in [one, two] {
             try await until("\(member.name) uses the new key, and accepts the old one") {
-                let key = try await member.status().covey?.key
-                return key?.change?.stage == "using" && key?.known == 2 && key?.id != old
+                let key = try await member.status().cluster?.key
+                return key?.change?.stage == .using && key?.known == 2 && key?.id != old
             }
         }
         // A crash in between must not matter.
@@ -124,12 +125,12 @@ struct RotationTests {
         try await fleet.openSink()
         try await fleet.start()
         let (one, two, away) = (fleet.members[0], fleet.members[1], fleet.members[2])
-        let old = try #require(try await one.status().covey?.key?.id)
+        let old = try #require(try await one.status().cluster?.key?.id)
         #expect(await (try one.runCommand(["key", "rotate", "--abort"])).waitForExit() == .exited(2))
         await away.kill()
         let waiting = try one.runCommand(["key", "rotate"])
         for member in [one, two] {
-            try await until("\(member.name) has the new key") { try await member.status().covey?.key?.known == 2 }
+            try await until("\(member.name) has the new key") { try await member.status().cluster?.key?.known == 2 }
         }
         let aborting = try two.runCommand(["key", "rotate", "--abort"])
         try await away.start()
@@ -137,8 +138,8 @@ struct RotationTests {
         #expect(await waiting.waitForExit() == .exited(0), "\(waiting.log)")
         for member in fleet.members {
             try await until("\(member.name) has only the old key") {
-                let key = try await member.status().covey?.key
-                return key?.known == 1 && key?.id == old && key?.change?.stage == "done"
+                let key = try await member.status().cluster?.key
+                return key?.known == 1 && key?.id == old && key?.change?.stage == .done
             }
         }
         try await fleet.waitUntilSettled()

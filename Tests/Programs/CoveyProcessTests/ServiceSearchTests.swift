@@ -1,3 +1,4 @@
+import APIDocuments
 import TestKit
 import Testing
 

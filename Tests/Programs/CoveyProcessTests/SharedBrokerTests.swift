@@ -1,4 +1,4 @@
-import FoundationEssentials
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -28,10 +28,9 @@ struct SharedBrokerTests {
         let process = try #require(clone.process)
         #expect(await process.waitForLog(containing: "former client id"))
         #expect(process.log.first { $0.contains("former client id") }?.contains("another gateway uses it") == true)
-        struct Identity: Decodable { let node: String }
         var nodes: Set<String> = []
         for member in site.members {
-            nodes.insert(try JSONDecoder().decode(Identity.self, from: try await member.statusDocument()).node)
+            nodes.insert(try await member.status().node)
         }
         #expect(nodes.count == 2)
         await site.end()
@@ -79,7 +78,7 @@ struct SharedBrokerTests {
         for member in site.members {
             let status = try await member.status()
             #expect(status.ledger.balances)
-            #expect(status.ledger.balanced)
+            #expect(status.ledger.isBalanced)
             #expect(try await member.sharing()?.dropped == 0)
         }
         print("8400 published: 0 missing, \(doubled.count) doubled by 2 deaths, \(unexpected.count) by 2 returns")

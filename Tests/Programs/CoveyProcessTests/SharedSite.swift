@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Glibc
 import Model
@@ -170,35 +171,10 @@ final class SharedMember: Sendable {
         try await until("\(name) has reloaded") { reloads() > before }
     }
 
-    struct Sharing: Decodable {
-        private enum CodingKeys: String, CodingKey {
-            case state, others, waiting, dropped, rescued
-            case stoodBy = "stood_by"
-            case takenOver = "taken_over"
-            case confirmed
-        }
-
-        let state: String
-        let others: [String]
-        let waiting: Int
-        let stoodBy: Int
-        let confirmed: Int
-        let takenOver: Int
-        let rescued: Int
-        let dropped: Int
-    }
-
-    private struct Document: Decodable {
-        struct Broker: Decodable { let shared: Sharing? }
-        let brokers: [Broker]
-    }
-
     /// The state of the gateway's share of the broker.
-    func sharing() async throws -> Sharing? {
-        try JSONDecoder().decode(Document.self, from: try await statusDocument()).brokers.first?.shared
-    }
+    func sharing() async throws -> BrokerDocument.Sharing? { try await status().brokers.first?.shared }
 
-    func status() async throws -> Status { try JSONDecoder().decode(Status.self, from: try await statusDocument()) }
+    func status() async throws -> StatusDocument { try StatusDocument(parsing: try await statusDocument()) }
 
     func statusDocument() async throws -> Data {
         try await controlDocument("/v1/status", socket: "\(directory)/\(name).sock")

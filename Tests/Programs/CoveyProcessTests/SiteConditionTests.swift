@@ -1,29 +1,19 @@
-import FoundationEssentials
+import APIDocuments
 import Model
 import TestKit
 import Testing
 
 @Suite("The status of any gateway speaks for the site")
 struct SiteConditionTests {
-    private struct Document: Decodable {
-        struct Entry: Decodable {
-            let code: String
-            let peer: String?
-        }
-
-        let health: String
-        let conditions: [Entry]
-    }
-
     /// Waits until the gateway has exactly these conditions, each as `CODE` or `CODE@PEER`. Returns its health.
     @discardableResult
     private func waitForConditions(_ expected: [String], at member: SharedMember) async throws -> String {
         var (found, health) = ([String](), "")
         do {
             try await until("the conditions are there", every: .milliseconds(200)) {
-                let document = try JSONDecoder().decode(Document.self, from: try await member.statusDocument())
+                let document = try await member.status()
                 found = document.conditions.map { [$0.code, $0.peer].compactMap(\.self).joined(separator: "@") }
-                health = document.health
+                health = document.health.rawValue
                 return found == expected
             }
         } catch is WaitTimeout {

@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 import TestKit
 import Testing
@@ -36,13 +37,13 @@ struct StrangerTests {
         #expect(caught.count > 3)
         for packet in caught { RawSocket.sendDatagram(Array(packet.payload), from: socket, to: two.port) }
         try await until("every one is refused") {
-            let link = try await two.status().covey?.link
+            let link = try await two.status().cluster?.link
             return link?.refused["datagrams seen before, or too old"] ?? 0 >= caught.count
         }
         let after = try await two.status()
         #expect(after.alivePeers.count == 1)
         #expect(after.ring.readings == before.ring.readings)
-        #expect(after.covey?.ignored == before.covey?.ignored)
+        #expect(after.cluster?.ignored == before.cluster?.ignored)
         await fleet.end()
     }
 
@@ -54,7 +55,7 @@ struct StrangerTests {
         let (one, two) = (fleet.members[0], fleet.members[1])
         // While gateways meet, a message may overtake the news of its sender, and is ignored.
         var ignored: [String: [String: Int]] = [:]
-        for member in fleet.members { ignored[member.name] = try #require(try await member.status().covey).ignored }
+        for member in fleet.members { ignored[member.name] = try #require(try await member.status().cluster).ignored }
         let loading = Task { try await one.publish(900, rate: 300) }
         let socket = RawSocket.datagramSocket()
         var random = SeededRandom(seed: 9)
@@ -74,12 +75,12 @@ struct StrangerTests {
         #expect(fleet.receiver.snapshot().duplicates == 0)
         for member in fleet.members {
             let status = try await member.status()
-            let refused = status.covey?.link?.refused ?? [:]
+            let refused = status.cluster?.link?.refused ?? [:]
             // Fewer than were sent, as the kernel drops some when the socket's buffer is full.
             #expect(refused.values.reduce(0, +) > 200, "\(refused)")
-            #expect(status.covey?.ignored == ignored[member.name])
+            #expect(status.cluster?.ignored == ignored[member.name])
             #expect(status.alivePeers.count == 1)
-            #expect(status.health == "ok", "\(status.reasons)")
+            #expect(status.health == .ok, "\(status.reasons)")
             #expect(status.ledger.balances)
             #expect(status.tree["covey", "link"]?.restarts == 0)
             #expect(member.process?.isRunning == true)
@@ -98,7 +99,7 @@ struct StrangerTests {
         try await fleet.waitForReadings(40)
         for member in fleet.members {
             try await until("\(member.name) refuses the other") {
-                let refused = try await member.status().covey?.link?.refused ?? [:]
+                let refused = try await member.status().cluster?.link?.refused ?? [:]
                 return refused.contains { $0.key.contains("has not the key") && $0.value > 0 }
             }
             #expect(try await member.status().peers.isEmpty)

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import TestKit
 import Testing
@@ -23,7 +24,7 @@ struct SurvivorTests {
         }
         try await until("the first gateway has confirmed that") {
             let status = try await first.status()
-            return status.ledger.stored == Self.backlog && status.covey?.underReplicated.readings == 0
+            return status.ledger.stored == Self.backlog && status.cluster?.underReplicated.readings == 0
         }
         let origin = try await first.status().node
 

@@ -1,3 +1,4 @@
+import APIDocuments
 import ClusterLink
 import Model
 import TestKit
@@ -26,7 +27,7 @@ struct UpgradeTests {
         later.send(datagram: [0x21, 1, 2, 3], to: target)
         later.send(frame: [0x1F, 1, 2, 3], to: target)
         try await until("both are counted") {
-            let ignored = try await one.status().covey?.ignored ?? [:]
+            let ignored = try await one.status().cluster?.ignored ?? [:]
             return ignored["of another major version"] == 1
                 && ignored["of a kind that this version does not know"] == 1
         }
@@ -60,9 +61,9 @@ struct UpgradeTests {
                 try await member.status().alivePeers.contains { $0.name != late.name }
             }
             try await until("\(member.name) has refused the third") {
-                let link = try await member.status().covey?.link
+                let link = try await member.status().cluster?.link
                 return link?.refused["streams with a certificate that has expired"] ?? 0 > 0
-                    && link?.certificates.contains { $0.contains("CN=expired: expired on") } ?? false
+                    && link?.refusedCertificates.contains { $0.contains("CN=expired: expired on") } ?? false
             }
         }
         #expect(try await late.status().reasons.contains { $0.contains("this gateway's certificate has expired on") })

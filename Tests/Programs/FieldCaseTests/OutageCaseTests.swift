@@ -1,3 +1,4 @@
+import APIDocuments
 import Foundation
 import Glibc
 import TestKit
@@ -91,7 +92,7 @@ struct OutageCaseTests {
             brokerAlarm: "1 s", more: FieldCase.device("{device}", "tele/{device}/SENSOR", "tasmota"))
         try await site.start()
         try await publish(1, to: site) { _ in ("gas/tele/SENSOR", Array(#"{"COUNTER":{"C1":1156}}"#.utf8)) }
-        while try await site.status().health == "ok" { try await Task.sleep(for: .milliseconds(50)) }
+        while try await site.status().health == .ok { try await Task.sleep(for: .milliseconds(50)) }
         let reasons = try await site.status().reasons
         #expect(reasons.contains { $0.contains("no message for") && $0.contains("tele/+/SENSOR") }, "\(reasons)")
         await site.end()
@@ -102,10 +103,10 @@ struct OutageCaseTests {
         let site = try await Site()
         try await site.start()
         try await publish(3, to: site) { _ in ("load/scale", Array("heavy".utf8)) }
-        while try await site.status().health == "ok" { try await Task.sleep(for: .milliseconds(50)) }
+        while try await site.status().health == .ok { try await Task.sleep(for: .milliseconds(50)) }
         #expect(try await site.status().reasons.first?.hasPrefix("no message of device scale can be read") == true)
         try await publish(1, to: site) { _ in ("load/scale", Array("12".utf8)) }
-        while try await site.status().health != "ok" { try await Task.sleep(for: .milliseconds(50)) }
+        while try await site.status().health != .ok { try await Task.sleep(for: .milliseconds(50)) }
         await site.end()
     }
 
@@ -126,7 +127,7 @@ struct OutageCaseTests {
         }
         try Data(whole).write(to: URL(fileURLWithPath: site.configuration))
         try await site.start()
-        #expect(try await site.status().health == "ok")
+        #expect(try await site.status().health == .ok)
         await site.end()
     }
 

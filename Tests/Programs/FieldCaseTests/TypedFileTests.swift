@@ -1,3 +1,4 @@
+import APIDocuments
 import Foundation
 import TestKit
 import Testing
@@ -75,7 +76,7 @@ struct TypedFileTests {
             try write(bytes, to: "password")
             // This returns when the broker has confirmed the subscriptions.
             try await site.start()
-            #expect(try await site.status().health == "ok")
+            #expect(try await site.status().health == .ok)
             #expect(await site.terminate() == .exited(0))
         }
         await site.end()

@@ -1,4 +1,4 @@
-import FoundationEssentials
+import APIDocuments
 import Glibc
 import Model
 import TestKit

@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Glibc
 import Model
@@ -9,7 +10,7 @@ extension Site {
         var found: [Condition] = []
         do {
             try await until("the conditions are there", every: .milliseconds(50)) {
-                found = try await document("/v1/status")["conditions"]?.elements.compactMap(Condition.init) ?? []
+                found = try await status().conditions
                 return Set(found.map(\.code)) == codes
             }
         } catch is WaitTimeout {
@@ -97,6 +98,13 @@ extension Site {
 @Suite struct ReferenceTests {
     private func reference(_ page: String) async throws -> String {
         try await output(of: [Site.program, "reference", page])
+    }
+
+    @Test func `openapi.yaml ends with the schemas of the program's documents`() async throws {
+        let shipped = try String(contentsOfFile: checkout + "/Documentation/Reference/openapi.yaml", encoding: .utf8)
+        let schemas = try await reference("api").split(separator: "\n")
+        let isCurrent = schemas.count > 500 && shipped.split(separator: "\n").suffix(schemas.count) == schemas[...]
+        #expect(isCurrent, "make reference writes it anew")
     }
 
     @Test(arguments: ["Configuration", "Conditions"]) func `the page in the manual is the one that the program makes`(

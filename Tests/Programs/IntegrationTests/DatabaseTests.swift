@@ -1,3 +1,4 @@
+import APIDocuments
 import Sinks
 import Glibc
 import HTTPClient

@@ -1,5 +1,5 @@
+import APIDocuments
 import Devices
-import FoundationEssentials
 import Glibc
 import Model
 import TestKit

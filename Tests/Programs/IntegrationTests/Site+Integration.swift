@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import Model
 import TestKit

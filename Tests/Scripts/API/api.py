@@ -9,6 +9,9 @@ import yaml
 from gateways import CONTROL, READ, SECURE, Broker, Gateway, checkout, free_port, until, wait_until_settled
 
 description = yaml.safe_load((checkout / "Documentation/Reference/openapi.yaml").read_text())
+# Clients must accept further members, but this version must describe all that it writes. Windows and steps have one for each aggregate.
+for name, schema in description["components"]["schemas"].items():
+    schema["additionalProperties"] = name in ("Step", "Window")
 resolver = jsonschema.RefResolver.from_schema(description)
 seed = f"127.0.0.1:{free_port()}"
 peer = Gateway("south", f'[cluster]\nlisten = "{seed}"')

@@ -45,34 +45,6 @@ package struct Condition: Hashable, Sendable {
         self.remedy = remedy
         self.since = since
     }
-
-    /// Reads what ``write(to:)`` has written. A severity of a later version counts as a warning.
-    package init?(_ json: JSONValue) {
-        guard let code = json["code"]?.string, let text = json["text"]?.string else { return nil }
-        self.code = code
-        self.text = text
-        severity = Severity(rawValue: json.text("severity")) ?? .warning
-        subject = json.text("subject")
-        remedy = json.text("remedy")
-        since = json["since_t"]?.integer.map { UnixTime($0) }
-        peer = json["peer"]?.string
-    }
-
-    package func write(to json: inout JSONWriter) {
-        json.object { json in
-            for (name, text) in [
-                ("code", code), ("severity", severity.rawValue), ("subject", subject), ("text", text),
-                ("remedy", remedy),
-            ] {
-                json.key(name)
-                json.string(text)
-            }
-            json.key("since_t")
-            if let since { json.integer(since.rawValue) } else { json.null() }
-            json.key("peer")
-            if let peer { json.string(peer) } else { json.null() }
-        }
-    }
 }
 
 extension Collection {

@@ -1,3 +1,4 @@
+import APIDocuments
 import Catalogue
 import ControlAPI
 import Environment
@@ -62,15 +63,13 @@ extension GatewayBackend {
         for subject in subjects.prefix(Self.reportedSeries) {
             tables.append(try await table(of: subject, month, zoneName: zoneName, notes: &notes))
         }
-        return .json { json in
-            json.object { json in
-                json.member("title", "\(parts.context.names.name ?? parts.name): report for \(month.name)")
-                json.member("month", month.name)
-                json.list("notes", notes)
-                json.key("tables")
-                json.array { json in for table in tables { table.write(to: &json) } }
-            }
-        }
+        return .json(
+            ReportDocument {
+                $0.title = "\(parts.context.names.name ?? parts.name): report for \(month.name)"
+                $0.month = month.name
+                $0.notes = notes
+                $0.tables = tables.map(\.document)
+            })
     }
 
     /// Without patterns: the main values, the counters, the relays, and all that alarms watch, which come first.

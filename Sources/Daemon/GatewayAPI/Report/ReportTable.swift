@@ -1,4 +1,5 @@
 // Pure.
+import APIDocuments
 import GatewayRules
 import Model
 
@@ -86,28 +87,22 @@ struct ReportTable {
         }
     }
 
-    func write(to json: inout JSONWriter) {
-        json.object { json in
-            json.member("title", title)
-            json.list("columns", columns)
-            json.key("rows")
-            json.array { json in for row in rows { Self.write(row, to: &json) } }
-            json.key("total")
-            Self.write(total, to: &json)
+    var document: ReportDocument.Table {
+        ReportDocument.Table {
+            $0.title = title
+            $0.columns = columns
+            $0.rows = rows.map { $0.map(Self.value) }
+            $0.total = total.map(Self.value)
         }
     }
 
-    private static func write(_ row: [Cell], to json: inout JSONWriter) {
-        json.array { json in
-            for cell in row {
-                switch cell {
-                case .text(let text): json.string(text)
-                case .number(nil): json.null()
-                case .number(let number?):
-                    let scale = abs(number) < 1 ? 1000.0 : 100
-                    json.number((number * scale).rounded() / scale)
-                }
-            }
+    private static func value(of cell: Cell) -> Value? {
+        switch cell {
+        case .text(let text): return .text(text)
+        case .number(nil): return nil
+        case .number(let number?):
+            let scale = abs(number) < 1 ? 1000.0 : 100
+            return .number((number * scale).rounded() / scale)
         }
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Environment
 import GatewayControl
@@ -86,8 +87,8 @@ extension GatewayBackend {
             throw ControlError(.conflict, "several gateways share an alarm only in a site", hint: "add [site]")
         }
         for peer in names.alive {
-            let summary = (try? await parts.control.calls.ask(peer, .summary).get()).flatMap { JSONValue($0) }
-            guard summary?["adjusts_rules"] != nil else {
+            let summary = try? await GatewaySummary(parsing: parts.control.calls.ask(peer, .summary).get())
+            guard summary?.adjustsRules == true else {
                 throw ControlError(
                     .unavailable, "nothing was saved, as gateway \(peer) has not confirmed that it would follow",
                     hint: "try again, or upgrade it if it has an earlier version")

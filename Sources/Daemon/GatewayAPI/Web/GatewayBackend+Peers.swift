@@ -1,3 +1,4 @@
+import APIDocuments
 import Catalogue
 import ClusterLink
 import ControlAPI
@@ -23,7 +24,7 @@ extension GatewayBackend {
     /// Answers a question of this or another gateway.
     package func answer(_ question: PeerCalls.Question) async -> PeerCalls.Answer {
         switch question {
-        case .summary: .success(await summary())
+        case .summary: .success(await summary().json)
         case .devices: .success(await devices())
         case .messages(let device, let after): await messages(of: DeviceID(device), after: after)
         case .declarations(let hash):
@@ -62,62 +63,69 @@ extension GatewayBackend {
         try request.parameters.finish()
         let members = await parts.gateway.read { $0.cluster?.membership.members ?? [] }
             .filter { $0.state != .left && $0.state != .forgotten }
-        let summaries = await withTaskGroup(of: (NodeID, JSONValue?).self) { group in
+        let summaries = await withTaskGroup(of: (NodeID, GatewaySummary?).self) { group in
             for member in members where member.state.isPresent {
                 group.addTask {
                     let answer = await parts.control.calls.ask(member.identity.name, .summary)
-                    return (member.node, (try? answer.get()).flatMap { JSONValue($0) })
+                    return (member.node, try? GatewaySummary(parsing: answer.get()))
                 }
             }
-            return await group.reduce(into: [NodeID: JSONValue]()) { $0[$1.0] = $1.1 }
+            return await group.reduce(into: [NodeID: GatewaySummary]()) { $0[$1.0] = $1.1 }
         }
-        let own = JSONValue(await summary())
-        return .json { json in
-            json.array { json in
-                write(parts.name, isSelf: true, state: "alive", at: parts.peerLink?.address, own, to: &json)
-                for member in members {
-                    write(
-                        Self.name(member), isSelf: false, state: member.state.word, at: member.address,
-                        summaries[member.node], to: &json)
-                }
-            }
+        var own = document(of: parts.name, state: .alive, at: parts.peerLink?.address, await summary())
+        own.isSelf = true
+        let others = members.map { member in
+            document(of: Self.name(member), state: PeerState(member.state), at: member.address, summaries[member.node])
+        }
+        return .json([own] + others)
+    }
+
+    private func document(of name: String, state: PeerState, at address: PeerAddress?, _ summary: GatewaySummary?)
+        -> GatewayDocument
+    {
+        GatewayDocument {
+            $0.name = name
+            $0.state = state
+            $0.host = summary?.webHost ?? address?.parts?.host
+            $0.publicURL = parts.live.current.site?.publicURL
+            $0.hasAnswered = summary != nil
+            $0.webPort = summary?.webPort
+            $0.days = summary?.days ?? RingDaysDocument()
         }
     }
 
-    private func write(
-        _ name: String, isSelf: Bool, state: String, at address: PeerAddress?, _ summary: JSONValue?,
-        to json: inout JSONWriter
-    ) {
-        json.object { json in
-            json.member("name", name)
-            json.member("is_self", isSelf)
-            json.member("state", state)
-            json.member("host", summary?["web_host"]?.string ?? address?.parts?.host)
-            json.member("public_url", parts.live.current.site?.publicURL)
-            json.member("answered", summary != nil)
-            for key in ["web_port", "history_days", "capacity_days", "outage_days"] {
-                json.member(key, number: summary?[key]?.double)
-            }
-        }
-    }
-
-    private func summary() async -> [UInt8] {
+    private func summary() async -> GatewaySummary {
         let core = await parts.gateway.read { $0 }
         let configuration = parts.live.current
         let days = RingDays(
             core.ring.inventory, uptime: parts.startedAt.duration(to: parts.clock.now), now: parts.clock.stamp.wall,
             keep: configuration.storage.keep, pendingPercent: core.maintenance.pendingPercent)
-        var json = JSONWriter()
-        json.object { json in
+        return GatewaySummary {
             if let web, case .open = web.state {
-                json.member("web_host", web.boundHost)
-                json.member("web_port", web.address.port)
+                $0.webHost = web.boundHost
+                $0.webPort = Int(web.address.port)
             }
-            json.member("adjusts_rules", true)
-            json.member("history_days", number: days.history)
-            json.member("capacity_days", number: days.capacity)
-            json.member("outage_days", number: configuration.uploads.isEmpty ? nil : days.outage)
+            $0.adjustsRules = true
+            $0.days.history = days.history
+            $0.days.capacity = days.capacity
+            $0.days.outage = configuration.uploads.isEmpty ? nil : days.outage
         }
-        return json.bytes
+    }
+}
+
+/// What a gateway tells the others about its page and its ring.
+struct GatewaySummary: Document {
+    var webHost: String?
+    /// `nil` while the page is closed.
+    var webPort: Int?
+    /// `false` for an earlier version, which would ignore what is changed on the page.
+    var adjustsRules = false
+    var days = RingDaysDocument()
+
+    mutating func declare(_ member: inout Members) {
+        member.ifPresent("web_host", &webHost)
+        member.ifPresent("web_port", &webPort)
+        member("adjusts_rules", &adjustsRules)
+        days.declare(&member)
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Environment
 import GatewayControl
@@ -20,104 +21,88 @@ extension GatewayBackend {
         case (_, "DELETE"): try await undoAdjustment(request)
         default: return .methodNotAllowed("PUT, DELETE")
         }
-        return .document(status: 200, fields: [], json: rulesDocument)
+        return .json(rulesDocument)
     }
 
-    var rulesDocument: [UInt8] {
+    var rulesDocument: RulesDocument {
         let configuration = parts.live.current
         let rules = parts.live.adjustedRules
-        var json = JSONWriter()
-        json.object { json in
-            json.key("alarms")
-            json.array { json in for alarm in rules.alarms { write(alarm, to: &json) } }
-            json.key("controls")
-            json.array { json in for control in rules.controls { write(control, to: &json) } }
-            json.list("commands", configuration.devices.filter(\.acceptsCommands).map(\.id))
-            json.list("notifiers", configuration.monitoring.notifiers.map(\.name))
-            json.key("adjustments")
-            json.array { json in for entry in rules.entries { write(entry, to: &json) } }
+        return RulesDocument {
+            $0.alarms = rules.alarms.map { document(of: $0) }
+            $0.controls = rules.controls.map { document(of: $0) }
+            $0.commands = configuration.devices.filter(\.acceptsCommands).map(\.id)
+            $0.notifiers = configuration.monitoring.notifiers.map(\.name)
+            $0.adjustments = rules.entries.map { document(of: $0) }
         }
-        return json.bytes
     }
 
-    private func write(_ entry: AdjustedRules.Entry, to json: inout JSONWriter) {
+    private func document(of entry: AdjustedRules.Entry) -> RulesDocument.Adjustment {
         let rule = configuredRule(entry.key)
-        json.object { json in
-            json.member("key", entry.key)
-            json.member("by", entry.adjustment.author)
-            json.member("t", entry.adjustment.time.rawValue)
-            json.member("is_new_alarm", entry.adjustment.newAlarm != nil)
-            json.member("fault", entry.fault)
-            json.member("text", entry.text)
-            json.key("file")
-            json.object {
-                Adjustment.Values(limits: rule?.numbers ?? [:], schedule: rule?.schedule?.texts ?? []).write(to: &$0)
-            }
+        return RulesDocument.Adjustment {
+            $0.key = entry.key
+            $0.author = entry.adjustment.author
+            $0.time = entry.adjustment.time
+            $0.isNewAlarm = entry.adjustment.newAlarm != nil
+            $0.fault = entry.fault
+            $0.text = entry.text
+            $0.file.limits = rule?.numbers ?? [:]
+            $0.file.schedule = rule?.schedule?.texts ?? []
         }
     }
 
-    /// The members that alarms and controls have in common.
-    private func writeLeeway(of rule: some AdjustableRule, to json: inout JSONWriter) {
-        json.list("schedule", rule.schedule?.texts ?? [])
-        json.member("next_t", rule.schedule?.nextStart(after: parts.clock.stamp.wall)?.rawValue)
-        json.key("adjustable")
-        json.object { json in
-            json.list("limits", rule.hasAdjustableLimits ? rule.numbers.keys.sorted() : [])
-            json.member("lowest", number: rule.leeway.range?.lowerBound)
-            json.member("highest", number: rule.leeway.range?.upperBound)
-            json.member("schedule", rule.hasAdjustableSchedule)
-            json.member("shortest_s", rule.leeway.daily?.lowerBound.components.seconds)
-            json.member("longest_s", rule.leeway.daily?.upperBound.components.seconds)
+    private func commonMembers(of rule: some AdjustableRule) -> RulesDocument.Common {
+        RulesDocument.Common {
+            $0.schedule = rule.schedule?.texts ?? []
+            $0.nextStart = rule.schedule?.nextStart(after: parts.clock.stamp.wall)
+            $0.adjustable.limits = rule.hasAdjustableLimits ? rule.numbers.keys.sorted() : []
+            $0.adjustable.lowest = rule.leeway.range?.lowerBound
+            $0.adjustable.highest = rule.leeway.range?.upperBound
+            $0.adjustable.hasSchedule = rule.hasAdjustableSchedule
+            $0.adjustable.shortest = rule.leeway.daily.map { Int($0.lowerBound.components.seconds) }
+            $0.adjustable.longest = rule.leeway.daily.map { Int($0.upperBound.components.seconds) }
         }
     }
 
-    private func write(_ alarm: AlarmRule, to json: inout JSONWriter) {
-        json.object { json in
-            json.member("name", alarm.name)
-            json.member("series", alarm.series.pattern)
-            json.member("above", number: alarm.above ?? value(at: alarm.aboveKey))
-            json.member("below", number: alarm.below ?? value(at: alarm.belowKey))
-            json.list("except", alarm.except.map(\.pattern))
-            json.member("silent_s", alarm.silence?.components.seconds)
-            json.member("aggregate", alarm.window == nil ? nil : alarm.aggregate.rawValue)
-            json.member("severity", alarm.severity.rawValue)
-            writeLeeway(of: alarm, to: &json)
+    private func document(of alarm: AlarmRule) -> RulesDocument.Alarm {
+        RulesDocument.Alarm {
+            $0.name = alarm.name
+            $0.series = alarm.series.pattern
+            $0.above = alarm.above ?? value(at: alarm.aboveKey)
+            $0.below = alarm.below ?? value(at: alarm.belowKey)
+            $0.except = alarm.except.map(\.pattern)
+            $0.silence = alarm.silence.map { Int($0.components.seconds) }
+            $0.aggregate = alarm.window == nil ? nil : alarm.aggregate.rawValue
+            $0.severity = alarm.severity.rawValue
+            $0.common = commonMembers(of: alarm)
         }
     }
 
-    private func write(_ control: ControlRule, to json: inout JSONWriter) {
-        json.object { json in
-            json.member("name", control.name)
-            json.member("device", control.devices.first)
-            json.list("devices", control.devices)
-            json.member("series", control.series)
-            json.member("scheduled", control.schedule != nil)
-            writeLeeway(of: control, to: &json)
-            json.key("limits")
-            json.array { json in
-                guard let limits = control.limits else { return }
-                write(limits.on, named: limits.onKey, to: &json)
-                write(limits.off, named: limits.offKey, to: &json)
-            }
+    private func document(of control: ControlRule) -> RulesDocument.Control {
+        RulesDocument.Control {
+            $0.name = control.name
+            $0.device = control.devices.first
+            $0.devices = control.devices
+            $0.series = control.series
+            $0.isScheduled = control.schedule != nil
+            $0.common = commonMembers(of: control)
+            guard let limits = control.limits else { return }
+            $0.limits = [document(of: limits.on, named: limits.onKey), document(of: limits.off, named: limits.offKey)]
         }
     }
 
     private func value(at key: String?) -> Double? { key.flatMap(parts.control.text).flatMap(Threshold.number) }
 
-    private func write(_ limit: Threshold, named name: String, to json: inout JSONWriter) {
-        var value: Double?
-        var place: [String] = []
-        switch limit {
-        case .number(let number): value = number
+    private func document(of threshold: Threshold, named name: String) -> RulesDocument.Limit {
+        var limit = RulesDocument.Limit()
+        limit.name = name
+        switch threshold {
+        case .number(let number): limit.value = number
         case .state(let path):
-            place = path.split(separator: "/", maxSplits: 1).map(String.init)
-            value = self.value(at: path)
+            let place = path.split(separator: "/", maxSplits: 1).map(String.init)
+            limit.value = value(at: path)
+            limit.bucket = place.first
+            limit.key = place.last
         }
-        json.object { json in
-            json.member("name", name)
-            json.member("value", number: value)
-            json.member("bucket", place.first)
-            json.member("key", place.last)
-        }
+        return limit
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import Environment
 import GatewayControl
@@ -28,7 +29,7 @@ extension GatewayBackend {
         default: return .methodNotAllowed("GET, HEAD, POST, DELETE")
         }
         let grants = request.method == "GET" ? try await web.grants() : try await web.waitUntilCurrent()
-        return .json { $0.object { write(grants, to: &$0) } }
+        return .json(document(of: grants))
     }
 
     /// - Parameter phone: `nil` for all tokens.
@@ -69,22 +70,19 @@ extension GatewayBackend {
             throw ControlError(.conflict, "another gateway has just closed the page", hint: "try again")
         }
         let site = parts.live.current.site
-        return .json { json in
-            json.object { json in
-                write(grants, to: &json)
-                json.member("is_new", isNew)
-                json.member("host", host)
-                json.member("port", web.address.port)
-                json.member("is_site_address", host == site?.address?.host)
-                json.member("public_url", site?.publicURL)
-                json.member("read_token", credentials.readToken)
-                json.member("control_token", credentials.controlToken)
-                json.member(
-                    "phone_token", grants.phones.first { $0.isNamed(name) && $0.mayControl == mayControl }?.token)
-                json.member("fingerprint", credentials.certificate.fingerprint.hexText)
-                json.member("expires_t", credentials.certificate.validity.to * 1000)
-            }
-        }
+        var tokens = WebTokensDocument()
+        tokens.page = document(of: grants)
+        tokens.isNew = isNew
+        tokens.host = host
+        tokens.port = Int(web.address.port)
+        tokens.isSiteAddress = host == site?.address?.host
+        tokens.publicURL = site?.publicURL
+        tokens.readToken = credentials.readToken
+        tokens.controlToken = credentials.controlToken
+        tokens.phoneToken = grants.phones.first { $0.isNamed(name) && $0.mayControl == mayControl }?.token
+        tokens.fingerprint = credentials.certificate.fingerprint.hexText
+        tokens.expiry = UnixTime(Int64(credentials.certificate.validity.to) * 1000)
+        return .json(tokens)
     }
 
     private func newCredentials(for hosts: [String]) throws(ControlError) -> WebCredentials {
@@ -110,18 +108,17 @@ extension GatewayBackend {
         logger.notice("\(phone.name) has a token for the web page")
     }
 
-    private func write(_ grants: WebListener.Grants, to json: inout JSONWriter) {
-        json.member("open", !grants.credentials.isEmpty)
-        json.member("certificate", grants.credentials.first?.certificate.bytes.hexText)
-        json.key("phones")
-        json.array { json in
-            for phone in grants.phones {
-                json.object { json in
-                    json.member("name", phone.name)
-                    json.member("role", phone.role)
-                }
+    private func document(of grants: WebListener.Grants) -> WebDocument {
+        var page = WebDocument()
+        page.isOpen = !grants.credentials.isEmpty
+        page.certificate = grants.credentials.first?.certificate.bytes.hexText
+        page.phones = grants.phones.map { phone in
+            WebDocument.Phone {
+                $0.name = phone.name
+                $0.role = phone.role
             }
         }
+        return page
     }
 
     /// The service's sandbox hides the network interfaces, so the command offers the address of the board.
@@ -140,14 +137,14 @@ extension GatewayBackend {
         guard request.path.count > 1 else {
             guard request.method == "GET" else { return .methodNotAllowed("GET, HEAD") }
             let entries = try await bucket.entries()
-            return .json { $0.object { json in for entry in entries { json.member(entry.key, entry.text) } } }
+            return .json(Dictionary(entries.map { ($0.key, $0.text) }) { $1 })
         }
         guard request.method == "PUT" || request.method == "DELETE" else { return .methodNotAllowed("PUT, DELETE") }
         guard let text = String(validating: request.body, as: UTF8.self) else {
             throw ControlError(.badRequest, "the value is not UTF-8 text")
         }
         try await bucket.set(request.path.dropFirst().joined(separator: "/"), to: request.method == "PUT" ? text : nil)
-        return .json { $0.object { _ in } }
+        return .json([String: String]())
     }
 }
 

@@ -89,13 +89,13 @@ final class HostedBucket: Sendable {
         if model == configuration.model.rawValue { bucket.receive(message, from: peer) }
     }
 
-    var document: BucketDocument {
+    var snapshot: BucketSnapshot {
         let (count, latest) = losses.state.withLock { $0 }
         var status = bucket.status
         status.warnings += replicas.sortedByKey.filter { $0.value != configuration.model.rawValue }.map {
             "\($0.key) has it with model = \"\($0.value)\", so the two share nothing"
         }
-        return BucketDocument(
+        return BucketSnapshot(
             configuration, status: status, keys: view.entries.count, losses: count,
             requests: results.withLock { $0 },
             recentLoss: latest.flatMap { TickTimer.now - $0.at < Self.lossTime ? $0.reason : nil })

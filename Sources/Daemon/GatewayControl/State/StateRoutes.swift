@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlAPI
 import GatewayStatus
 import Model
@@ -5,7 +6,7 @@ import SharedState
 import StateRuntime
 import Supervision
 
-/// `/v1/state`, as described in Documentation/Guides/State.md.
+/// `/v1/state`, as described in Documentation/Reference/State.md.
 struct StateRoutes {
     let buckets: [HostedBucket]
 
@@ -14,7 +15,7 @@ struct StateRoutes {
         guard http.path.count > 1 else {
             guard http.method == "GET" else { return .methodNotAllowed("GET, HEAD") }
             try http.parameters.finish()
-            return .json { $0.array { json in for bucket in buckets { bucket.document.write(to: &json) } } }
+            return .json(buckets.map(\.snapshot.document))
         }
         let bucket = try bucket(named: http.path[1])
         let isKey = http.path.count > 2
@@ -94,11 +95,8 @@ struct StateRoutes {
     ) -> ResourceResponse {
         var fields = response.session.map { [("covey-session", $0)] } ?? []
         switch request.operation {
-        case .addVoter, .removeVoter: return .json { bucket.document.write(to: &$0) }
-        case .list:
-            return .json(fields: fields) {
-                $0.array { json in for entry in response.entries { json.object { $0.members(entry.key, entry) } } }
-            }
+        case .addVoter, .removeVoter: return .json(bucket.snapshot.document)
+        case .list: return .json(response.entries.map { EntryDocument($0.key, $0) }, fields: fields)
         default: break
         }
         let tag = response.entry.map { "\"\($0.revision)\"" }
@@ -106,19 +104,17 @@ struct StateRoutes {
         if !request.isWrite, let tag, http.field("if-none-match") == tag {
             return .document(status: 304, fields: fields, json: [])
         }
-        let isMissing = !request.isWrite && tag == nil
-        return .json(isMissing ? 404 : 200, fields: fields) { json in
-            json.object { json in
-                json.members(request.key, response.entry)
-                json.member("session", response.session)
-                if let entry = response.entry, !request.isWrite {
-                    json.member("age_ms", bucket.bucket.age(of: entry).nanoseconds / 1_000_000)
-                }
-                guard isMissing else { return }
-                json.member("error", "bucket \(bucket.name) has no key \"\(request.key)\"")
-                json.member("code", "absent")
-            }
+        var answer = KeyAnswerDocument()
+        answer.entry = EntryDocument(request.key, response.entry)
+        answer.session = response.session
+        guard !request.isWrite else { return .json(answer, fields: fields) }
+        guard let entry = response.entry else {
+            answer.error = "bucket \(bucket.name) has no key \"\(request.key)\""
+            answer.code = "absent"
+            return .json(answer, status: 404, fields: fields)
         }
+        answer.age = Int(bucket.bucket.age(of: entry).nanoseconds / 1_000_000)
+        return .json(answer, fields: fields)
     }
 
     private func watch(_ bucket: HostedBucket, prefix: BucketKey) throws(ControlError) -> LineStream {
@@ -129,9 +125,7 @@ struct StateRoutes {
         }
         return LineStream {
             try await watch.changes.next(upTo: 64)?.flatMap { change in
-                var json = JSONWriter()
-                json.object { $0.members(change.key, change.entry) }
-                return Array("data: ".utf8) + json.bytes + Array("\n\n".utf8)
+                Array("data: ".utf8) + EntryDocument(change.key, change.entry).json + Array("\n\n".utf8)
             }
         }
     }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Devices
 import MQTTLink
 import Model
@@ -138,8 +139,6 @@ final class StateTopics: Sendable {
 
     private static func payload(_ entry: StateEntry) -> [UInt8] {
         if let text = entry.text { return Array(text.utf8) }
-        var json = JSONWriter()
-        json.stateValue(entry.value)
-        return json.bytes
+        return EntryDocument.Content(entry.value).json
     }
 }

@@ -37,7 +37,7 @@ package final class DifferenceMonitor: Sendable {
 
     /// - Parameter sharing: The state of each broker that others may read.
     package func conditions(
-        of configuration: RunningConfiguration, _ core: GatewayCore, sharing: [String: SharedBrokerDocument],
+        of configuration: RunningConfiguration, _ core: GatewayCore, sharing: [String: SharedBrokerSnapshot],
         now: MonotonicInstant, elements: () -> [DeviceID: String]
     ) -> [Condition] {
         var known = state.withLock(\.self)

@@ -9,7 +9,7 @@ import Uploads
 extension ConditionHistory {
     /// - Parameter lastRejections: The last fault of each device that has one.
     mutating func losses(
-        of core: GatewayCore, brokers: [BrokerDocument] = [], monitoring: MonitoringDocument,
+        of core: GatewayCore, brokers: [BrokerSnapshot] = [], monitoring: MonitoringSnapshot,
         lastRejections: [DeviceID: Rejection],
         reported: Set<DeviceID>, now: MonotonicInstant
     ) -> [Condition] {

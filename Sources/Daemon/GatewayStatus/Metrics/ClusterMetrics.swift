@@ -1,3 +1,4 @@
+import APIDocuments
 import ClusterLink
 import Environment
 import GatewayCore
@@ -7,7 +8,7 @@ import PrometheusMetrics
 import Replication
 
 // The metrics of the cluster. A gateway alone has none.
-extension ClusterDocument {
+extension ClusterSnapshot {
     func write(_ text: inout PrometheusText) {
         guard let cluster = core.cluster else { return }
         for (state, count) in members {

@@ -1,3 +1,4 @@
+import APIDocuments
 import Devices
 import Environment
 import GatewayCore
@@ -11,9 +12,9 @@ import Uploads
 import Supervision
 import SupervisionCore
 
-/// The page for Prometheus: the numbers of ``StatusDocument``, and those of ``Instruments``.
+/// The page for Prometheus: the numbers of ``StatusSnapshot``, and those of ``Instruments``.
 package struct MetricsPage: Sendable {
-    let status: StatusDocument
+    let status: StatusSnapshot
     /// The elements that wait in each queue between the parts of the gateway.
     let queues: [(name: String, waiting: UInt64)]
     let process: ProcessFacts
@@ -21,7 +22,7 @@ package struct MetricsPage: Sendable {
     let log: (written: [Logger.Level: UInt64], bySource: UInt64, byCeiling: UInt64)
 
     package init(
-        status: StatusDocument, queues: [(name: String, waiting: UInt64)], process: ProcessFacts,
+        status: StatusSnapshot, queues: [(name: String, waiting: UInt64)], process: ProcessFacts,
         instruments: Instruments, log: (written: [Logger.Level: UInt64], bySource: UInt64, byCeiling: UInt64)
     ) {
         self.status = status
@@ -352,7 +353,7 @@ extension ReasonCounts {
     }
 }
 
-extension StatusDocument.Health {
+extension HealthState {
     /// The value of `covey_health`.
     fileprivate var number: Int {
         switch self {

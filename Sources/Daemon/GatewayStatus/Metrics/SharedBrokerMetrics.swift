@@ -2,7 +2,7 @@ import Model
 import PrometheusMetrics
 import SharedFeeds
 
-extension SharedBrokerDocument {
+extension SharedBrokerSnapshot {
     /// The metrics of the broker with these labels.
     func write(_ labels: [(name: String, value: String)], to text: inout PrometheusText) {
         let counts = status.counts

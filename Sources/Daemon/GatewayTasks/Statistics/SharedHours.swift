@@ -1,5 +1,6 @@
+package import APIDocuments
 package import GatewayRuntime
-package import GatewayStatus
+import GatewayStatus
 package import Model
 package import Statistics
 import Synchronization

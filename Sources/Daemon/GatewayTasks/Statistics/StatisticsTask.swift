@@ -1,3 +1,4 @@
+import APIDocuments
 import Catalogue
 import Environment
 import GatewayControl
@@ -90,8 +91,8 @@ package struct StatisticsTask {
         document.series = summarizer.hours.series.count
         document.bytes = summarizer.hours.bytes
         document.oldest = summarizer.hours.oldest
-        document.backlog = schedule.backlogReadings
-        document.missed = schedule.missedReadings
+        document.backlog = Int(clamping: schedule.backlogReadings)
+        document.missed = Int(clamping: schedule.missedReadings)
         document.writtenBytes = writtenBytes
         shared.set(document, fault: failure?.text ?? loss.flatMap { now - $0.at < Self.lossTime ? $0.text : nil })
         return isBusy
@@ -101,7 +102,7 @@ package struct StatisticsTask {
         try await loadIfNeeded()
         let (logs, clock) = await parts.gateway.read { ($0.ring.heldLogs, $0.ring.clock) }
         let backlog = summarizer.backlog(of: logs, clock: clock)
-        let missed = schedule.missedReadings
+        let missed = Int(clamping: schedule.missedReadings)
         schedule.observe(
             logs, backlog: backlog, hours: summarizer.hours, alive: parts.control.link.names.alive, now: now)
         if schedule.missedReadings > missed {

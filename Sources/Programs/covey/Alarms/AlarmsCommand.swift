@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -18,9 +19,8 @@ struct AlarmsCommand: ParsableCommand {
         @OptionGroup var options: ListOptions
 
         func run() throws {
-            try options.print("/v1/alarms", member: "alarms") {
-                names.matching($0, by: "alarm")
-            } text: { alarms, answer in
+            try options.print("/v1/alarms", as: AlarmsDocument.self, filter: names.matching { $0.alarm ?? "" }) {
+                alarms, answer in
                 AlarmsCommand.lines(of: alarms, in: answer, .current)
             }
         }
@@ -76,14 +76,13 @@ struct AlarmsCommand: ParsableCommand {
         var since: String?
 
         func run() throws {
-            let start = try since.map { try UnixTime.moment($0, now: .now).rawValue } ?? .min
+            let start = try since.map { try UnixTime.moment($0, now: .now) } ?? UnixTime(.min)
             let terminal = Terminal.current
-            try options.print("/v1/alarms/history", member: "events") { events in
-                names.matching(events, by: "alarm").filter { $0["t"]?.integer ?? 0 >= start }
-            } text: { events, _ in
+            let named = names.matching(\AlarmHistoryDocument.Event.alarm)
+            let filter = ListFilter(isWanted: { named.isWanted($0) && $0.time >= start })
+            try options.print("/v1/alarms/history", as: AlarmHistoryDocument.self, filter: filter) { events, _ in
                 let lines = events.flatMap { event in
-                    let time = LocalTime(UnixTime(event["t"]?.integer ?? 0)).full
-                    return hanging(time + "  ", printable(event.text("text")), to: terminal.width)
+                    hanging(LocalTime(event.time).full + "  ", printable(event.text), to: terminal.width)
                 }
                 return lines.isEmpty
                     ? [since == nil && names.patterns.isEmpty ? "Nothing has happened yet." : "No event matches."]
@@ -92,35 +91,43 @@ struct AlarmsCommand: ParsableCommand {
         }
     }
 
-    private static func lines(_ answer: JSONValue, _ terminal: Terminal) -> [String] {
-        lines(of: answer["alarms"]?.elements ?? [], in: answer, terminal)
+    private static func lines(_ answer: AlarmsDocument, _ terminal: Terminal) -> [String] {
+        lines(of: answer.alarms, in: answer, terminal)
     }
 
-    private static func lines(of alarms: [JSONValue], in answer: JSONValue, _ terminal: Terminal) -> [String] {
+    private static func lines(of alarms: [AlarmsDocument.Alarm], in answer: AlarmsDocument, _ terminal: Terminal)
+        -> [String]
+    {
         var table = Table([
             .left("ALARM", least: 8), .left("SERIES", least: 12), .left("SEVERITY"), .left("SINCE"), .left("STATE"),
         ])
         for alarm in alarms {
-            let marks = [
-                (alarm["acknowledged_t"]?.integer != nil, "acknowledged"),
-                (alarm["silenced"] == .flag(true), "silenced"),
-                (alarm["escalated"] == .flag(true), "escalated"),
-            ]
-            let since = LocalTime.ago(UnixTime(alarm["since_t"]?.integer ?? 0), now: .now)
+            let name = alarm.alarm ?? ""
+            let since = LocalTime.ago(alarm.since, now: .now)
             table.rows.append(
-                [
-                    alarm.text("alarm"), alarm.text("series"), alarm.text("severity"), since,
-                    marks.first(where: \.0)?.1 ?? "open",
-                ].map { Cell($0) })
-            table.note("began with: " + alarm.text("text").dropFirst("ALARM \(alarm.text("alarm")): ".count), .dim)
+                [name, alarm.series ?? "", alarm.severity ?? "", since, state(of: alarm)].map { Cell($0) })
+            table.note("began with: " + (alarm.text ?? "").dropFirst("ALARM \(name): ".count), .dim)
         }
-        let silences = (answer["silences"]?.elements ?? []).map { silence in
-            "\(printable(silence.text("pattern"))) is silenced until \(LocalTime(UnixTime(silence["until_t"]?.integer ?? 0)).full)"
-        }
-        let none = answer["alarms"]?.elements.isEmpty == false ? "No active alarm matches." : "No alarm is active."
+        let silences = answer.silences.map { "\(printable($0.pattern)) is silenced until \(LocalTime($0.until).full)" }
+        let none = answer.alarms.isEmpty ? "No alarm is active." : "No active alarm matches."
         return (table.rows.isEmpty ? [none] : table.lines(terminal)) + silences
     }
+
+    private static func state(of alarm: AlarmsDocument.Alarm) -> String {
+        if alarm.acknowledgedAt != nil { return "acknowledged" }
+        if alarm.isSilenced { return "silenced" }
+        return alarm.isEscalated ? "escalated" : "open"
+    }
 }
+
+/// An answer about the rules of all gateways.
+private protocol RulesAnswer {
+    var takesPart: Bool { get }
+}
+
+extension AlarmsDocument: RulesAnswer {}
+extension AlarmHistoryDocument: RulesAnswer {}
+extension RelaysDocument: RulesAnswer {}
 
 /// The options of the commands for alarms and relays.
 struct RuleOptions: ParsableArguments {
@@ -129,25 +136,27 @@ struct RuleOptions: ParsableArguments {
 
     @OptionGroup var daemon: DaemonOptions
 
-    static func remarkIfUninvolved(_ answer: JSONValue) {
-        guard answer["takes_part"] == .flag(false) else { return }
+    static func remarkIfUninvolved(_ answer: some DocumentValue) {
+        guard (answer as? any RulesAnswer)?.takesPart == false else { return }
         printMessage("this gateway has no alarms, notifiers or relays, and does not follow those of others")
     }
 
     /// Prints the answer to a request, and returns it.
     @discardableResult
-    func show(_ method: String, _ target: String, _ lines: (JSONValue, Terminal) -> [String]) throws -> JSONValue {
+    func show<Content: DocumentValue>(_ method: String, _ target: String, _ lines: (Content, Terminal) -> [String])
+        throws -> Content
+    {
         var client = daemon.client
         // A notifier may take its `timeout`.
         if method == "POST" { client.timeout = .seconds(660) }
         let answer = try client.exchange(method, target)
-        if let failure = answer.failure { throw failure }
-        Self.remarkIfUninvolved(answer.json)
+        let document = try answer.document(as: Content.self)
+        Self.remarkIfUninvolved(document)
         let output = Output()
-        for line in json ? [String(decoding: answer.bytes, as: UTF8.self)] : lines(answer.json, Terminal.current) {
+        for line in json ? [String(decoding: answer.bytes, as: UTF8.self)] : lines(document, Terminal.current) {
             try output.line(line)
         }
         try output.flush()
-        return answer.json
+        return document
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -19,14 +20,14 @@ struct NotifyCommand: ParsableCommand {
 
         func run() throws {
             let answer = try options.show("POST", target("/v1/notify/test", globs: [], [("name", name ?? "")])) {
-                answer, terminal in
-                answer.elements.flatMap { result in
+                (answer: [NotifierTestDocument], terminal) in
+                answer.flatMap { result in
                     hanging(
-                        result.text("name") + ": ", printable(result["failure"]?.string ?? "accepted"),
+                        result.name + ": ", printable(result.failure ?? "accepted"),
                         to: terminal.width)
                 }
             }
-            if answer.elements.contains(where: { $0["failure"]?.string != nil }) {
+            if answer.contains(where: { $0.failure != nil }) {
                 throw ExitCode(Failure.Code.unhealthy.rawValue)
             }
         }

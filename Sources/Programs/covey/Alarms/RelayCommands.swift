@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -11,37 +12,35 @@ struct RelaysCommand: ParsableCommand {
     @OptionGroup var options: ListOptions
 
     func run() throws {
-        try options.print("/v1/relays", member: "relays") {
-            try names.existing(in: $0, by: "device")
-        } text: { relays, _ in
+        try options.print("/v1/relays", as: RelaysDocument.self, filter: names.existing(\.device)) { relays, _ in
             Self.lines(relays, .current)
         }
     }
 
-    static func lines(_ relays: [JSONValue], _ terminal: Terminal) -> [String] {
+    static func lines(_ relays: [RelaysDocument.Relay], _ terminal: Terminal) -> [String] {
         var table = Table([
             .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("FOR", least: 16),
         ])
         for relay in relays {
-            let protection = relay["protection"]?.string
+            let protection = relay.protection
             let preposition = protection == nil ? ", until " : "; an override lasts until "
-            let until = relay["override_until_t"]?.integer.map { preposition + LocalTime(UnixTime($0)).full } ?? ""
-            let cells = ["device", "gateway", "reported", "wanted"].map { relay[$0]?.string ?? "–" }
+            let until = relay.overrideEnd.map { preposition + LocalTime($0).full } ?? ""
+            let cells = [relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–"]
             table.rows.append(
-                (cells + [(protection == nil ? relay.text("reason") : "a protection") + until]).map { Cell($0) })
+                (cells + [(protection == nil ? relay.reason ?? "" : "a protection") + until]).map { Cell($0) })
             table.note(protection)
-            table.note(relay["obstacle"]?.string)
-            for input in relay["inputs"]?.elements ?? [] { table.note(text(ofInput: input), .dim) }
+            table.note(relay.obstacle)
+            for input in relay.inputs { table.note(text(ofInput: input), .dim) }
         }
         return relays.isEmpty ? ["No living gateway has a relay."] : table.lines(terminal)
     }
 
     /// `control heating: air/temperature is 15.2 °C (12 s ago)`.
-    private static func text(ofInput input: JSONValue) -> String {
-        let unit = input["unit"]?.string.map { " " + $0 } ?? ""
-        let value = input["value"].flatMap { $0.double == nil ? nil : "is " + ReadingRow.text(of: $0) + unit }
-        let age = LocalTime.ago(UnixTime(input["t"]?.integer ?? 0), now: .now)
-        return "\(input.text("rule")): \(input.text("series")) \(value ?? "has no usable value") (\(age))"
+    private static func text(ofInput input: RelaysDocument.Input) -> String {
+        let unit = input.unit.map { " " + $0 } ?? ""
+        let value = input.value.map { "is " + ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
+        let age = LocalTime.ago(input.time, now: .now)
+        return "\(input.rule): \(input.series) \(value ?? "has no usable value") (\(age))"
     }
 }
 
@@ -76,17 +75,17 @@ struct OverrideCommand: ParsableCommand {
     }
 
     func run() throws {
-        func own(_ answer: JSONValue) -> [JSONValue] {
-            (answer["relays"]?.elements ?? []).filter { $0.text("device") == device }
+        func own(_ answer: RelaysDocument) -> [RelaysDocument.Relay] {
+            answer.relays.filter { $0.device == device }
         }
         let parameters = [("device", device), ("verb", verb.rawValue), ("for", length ?? "")]
-        let answer = try options.show("POST", target("/v1/override", globs: [], parameters)) {
+        let answer: RelaysDocument = try options.show("POST", target("/v1/override", globs: [], parameters)) {
             own($0).isEmpty ? [] : RelaysCommand.lines(own($0), $1)
         }
         guard verb != .reset else { return }
         let isConfirmed = own(answer).contains { relay in
-            relay["obstacle"]?.string == nil
-                && (verb == .end || relay.text("wanted") == verb.rawValue && relay["override_until_t"]?.integer != nil)
+            relay.obstacle == nil
+                && (verb == .end || relay.wanted?.rawValue == verb.rawValue && relay.overrideEnd != nil)
         }
         guard isConfirmed || verb == .end && own(answer).isEmpty else {
             throw Failure(.unhealthy, "the relay has not confirmed it yet, and is tried again: covey relays")

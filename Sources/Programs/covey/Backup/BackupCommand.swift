@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Backup
 import Commissioning
@@ -30,9 +31,7 @@ struct BackupCommand: ParsableCommand {
         guard case .success(let local) = GatewayConfiguration.load(path: config, files: .note) else {
             throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
         }
-        let peers = (try? DaemonClient(path: local.api.socket).document("/v1/peers"))?.elements.map {
-            $0.text("address")
-        }
+        let peers = (try? DaemonClient(path: local.api.socket).peers())?.map(\.address)
         Progress.begin("writing the backup")
         defer { Progress.end() }
         func write(to descriptor: Int32, name: String) throws {

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -24,39 +25,39 @@ struct LeaveCommand: ParsableCommand {
         Progress.begin("waiting for the daemon")
         var reported: String?
         while true {
-            let answer = try daemon.client.post("/v1/leave")
-            let left = answer["readings"]?.integer ?? 0
-            let backlogs = (answer["not_uploaded"]?.members ?? []).map {
-                "upload \(printable($0.name)) lacks \(grouped(Int($0.value.integer ?? 0))) readings"
+            let answer = try daemon.client.post("/v1/leave", as: LeaveDocument.self)
+            let left = answer.readings
+            let backlogs = answer.notUploaded.sorted(by: <).map {
+                "upload \(printable($0.key)) lacks \(grouped($0.value)) readings"
             }
-            switch answer["state"]?.string {
-            case "left":
+            switch answer.state {
+            case .left:
                 Progress.end()
                 for backlog in backlogs {
                     printMessage(
                         "\(backlog) that only this gateway can send. It is not required, and made no progress. "
                             + "To send them, repair it and restart this gateway")
                 }
-                if let uncopied = answer["not_copied"]?.integer, uncopied > 0 {
+                if answer.notCopied > 0 {
                     printMessage(
-                        "\(grouped(Int(uncopied))) readings have too few copies, as they have expired at other gateways or do not fit there. "
+                        "\(grouped(answer.notCopied)) readings have too few copies, as they have expired at other gateways or do not fit there. "
                             + "No upload requires them. To keep them, run covey ring export")
                 }
                 let output = Output()
                 for line in Self.instructions { try output.line(line) }
                 return try output.flush()
-            case "emptying":
+            case .emptying:
                 Progress.update {
                     left == 0 && !backlogs.isEmpty
-                        ? backlogs.joined(separator: ", ") : "\(grouped(Int(left))) readings are stored only here"
+                        ? backlogs.joined(separator: ", ") : "\(grouped(left)) readings are stored only here"
                 }
                 // A reason why the leave cannot proceed is printed once, on a terminal or not.
-                if let reason = answer["reason"]?.string, reason != reported {
+                if let reason = answer.reason, reason != reported {
                     reported = reason
                     printMessage(reason)
                 }
-            case "leaving": Progress.update { "leaving the cluster" }
-            default: throw Failure(.noDaemon, "the daemon does not support this command; is it an older version?")
+            case .leaving: Progress.update { "leaving the cluster" }
+            case .staying: throw Failure(.unhealthy, "the gateway has not begun to leave: run this command again")
             }
             usleep(Self.pause)
         }
@@ -84,10 +85,9 @@ struct ForgetCommand: ParsableCommand {
     @OptionGroup var daemon: DaemonOptions
 
     func run() throws {
-        let answer = try daemon.client.post("/v1/forget?node=" + percentEncoded(node))
+        let answer = try daemon.client.post("/v1/forget?node=" + percentEncoded(node), as: ForgottenDocument.self)
         let output = Output()
-        let name = answer["forgotten"]?.string ?? node
-        try output.line("forgotten: \(printable(name)), node \(printable(answer["node"]?.string ?? "–"))")
+        try output.line("forgotten: \(printable(answer.name)), node \(printable(answer.node))")
         try output.flush()
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -51,11 +52,11 @@ struct DeviceCommand: ParsableCommand {
                 failure.code,
                 "unknown: the command may have run; repeat it with --id \(id) to find out. \(failure.message)")
         }
-        if let failure = answer.failure { throw failure }
+        let outcome = try answer.document(as: OutcomeDocument.self)
         Progress.end()
-        let (state, output) = (answer.json.text("state"), Output())
-        let reason = answer.json["reason"]?.string.map { ": \($0)" } ?? ""
-        let gateway = answer.json["gateway"]?.string.map { ", gateway \($0)" } ?? ""
+        let (state, output) = (outcome.state, Output())
+        let reason = outcome.reason.map { ": \($0)" } ?? ""
+        let gateway = outcome.gateway.map { ", gateway \($0)" } ?? ""
         try output.line(
             json ? String(decoding: answer.bytes, as: UTF8.self) : printable("\(state)\(reason) (id \(id)\(gateway))"))
         try output.flush()
@@ -64,12 +65,14 @@ struct DeviceCommand: ParsableCommand {
     }
 
     private func remarkOnRules() {
-        guard let opposite = ["on": "off", "off": "on"][verb],
-            let relays = try? daemon.client.document("/v1/relays")["relays"],
-            let relay = relays.elements.first(where: { $0.text("device") == device && $0.text("wanted") == opposite })
+        guard let state = RelaysDocument.State(rawValue: verb),
+            let relay = try? daemon.client.relays().relays.first(where: {
+                $0.device == device && $0.wanted != nil && $0.wanted != state
+            }),
+            let opposite = relay.wanted?.rawValue
         else { return }
         printMessage(
-            "it will be switched \(opposite) again (\(relay.text("reason"))); to hold it, use covey override \(device) \(verb) --for 1h"
+            "it will be switched \(opposite) again (\(relay.reason ?? "")); to hold it, use covey override \(device) \(verb) --for 1h"
         )
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -23,10 +24,11 @@ struct RetireCommand: ParsableCommand {
 
     func run() throws {
         guard let device else {
-            return try parent.options.print("/v1/retired", empty: "no device is retired") { retired -> Table in
+            return try parent.options.print("/v1/retired", of: RetirementDocument.self, empty: "no device is retired") {
+                retired -> Table in
                 var table = Table([.left("DEVICE", least: 16), .left("RETIRED"), .left("SUCCESSOR")])
                 table.rows = retired.map {
-                    [Cell($0.text("device")), Cell(RetirementOptions.time(of: $0)), Cell($0.text("successor"))]
+                    [Cell($0.device), Cell(LocalTime($0.time).full), Cell($0.successor ?? "")]
                 }
                 return table
             }
@@ -70,8 +72,6 @@ struct RetirementOptions: ParsableArguments {
         if undo, at != nil { throw ValidationError("--undo has no --at") }
     }
 
-    static func time(of retirement: JSONValue) -> String { LocalTime(UnixTime(retirement["t"]?.integer ?? 0)).full }
-
     func send(_ device: String, successor: String?, _ parent: DevicesCommand) throws {
         let time = try at.map { try UnixTime.moment($0, now: .now) }
         if let time, time > .now { throw Failure(.usage, "--at (\(LocalTime(time).full)) is in the future") }
@@ -89,22 +89,21 @@ struct RetirementOptions: ParsableArguments {
         if answer.status == 405 {
             throw Failure(.unhealthy, "this gateway has an earlier version that cannot retire devices: upgrade it")
         }
-        if let failure = answer.failure { throw failure }
-        let json = answer.json
+        let retirement = try answer.document(as: RetirementDocument.self)
         let output = Output()
-        let name = printable(json.text("device"))
+        let name = printable(retirement.device)
         if parent.options.format != .table {
             try output.write(answer.bytes)
             try output.write("\n")
         } else if undo {
             try output.line("\(name) is in service again")
-        } else if let successor = json["successor"]?.string {
-            try output.line("\(printable(successor)) continues \(name) from \(Self.time(of: json))")
+        } else if let successor = retirement.successor {
+            try output.line("\(printable(successor)) continues \(name) from \(LocalTime(retirement.time).full)")
         } else {
             try output.line("\(name) is retired")
         }
         try output.flush()
-        for note in json["notes"]?.elements ?? [] { printMessage(printable(note.plain)) }
+        for note in retirement.notes ?? [] { printMessage(printable(note)) }
     }
 }
 
@@ -120,7 +119,9 @@ struct SeriesCommand: ParsableCommand {
 
     func run() throws {
         let path = target("/v1/catalogue", globs: globs)
-        try parent.options.print(path, empty: globs.isEmpty ? "no readings yet" : "no series matches") {
+        try parent.options.print(
+            path, of: MeaningDocument.self, empty: globs.isEmpty ? "no readings yet" : "no series matches"
+        ) {
             entries -> Table in
             var table = Table([
                 .left("DEVICE", least: 8), .left("METRIC", least: 24), .left("KIND"),
@@ -128,10 +129,11 @@ struct SeriesCommand: ParsableCommand {
                 .left("UNIT"), .left("ROLE", isOptional: true), .left("NAME", isOptional: true),
             ])
             table.rows = entries.map { entry in
-                let name = ["device_name", "name"].compactMap { entry[$0]?.string }.joined(separator: ", ")
-                return ["device", "metric", "kind", "quantity", "unit", "role"].map { Cell(entry.text($0)) } + [
-                    Cell(name)
+                let name = [entry.deviceName, entry.name].compactMap(\.self).joined(separator: ", ")
+                return [
+                    entry.device, entry.metric, entry.kind, entry.quantity ?? "", entry.unit ?? "", entry.role, name,
                 ]
+                .map { Cell($0) }
             }
             return table
         }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -32,7 +33,7 @@ struct JoinCommand: ParsableCommand {
         Progress.begin("waiting for the daemon")
         let order = "/v1/join?" + addresses.map { "address=" + percentEncoded($0) }.joined(separator: "&")
         let end = ContinuousClock.now.advanced(by: limit)
-        var answer = try daemon.client.post(order)
+        var answer = try daemon.client.post(order, as: JoinDocument.self)
         while Self.joined(answer).isEmpty, ContinuousClock.now < end {
             let count = addresses.count
             Progress.update { "waiting for \(count == 1 ? "an answer" : "one of \(count) addresses to answer")" }
@@ -43,26 +44,21 @@ struct JoinCommand: ParsableCommand {
         let joined = Self.joined(answer)
         guard !joined.isEmpty else { throw Failure(.unhealthy, Self.complaint(answer, timeout)) }
         let output = Output()
-        let alive = answer["alive"]?.integer ?? 0
+        let alive = answer.alive
         try output.line(
             "joined: \(joined.joined(separator: ", ")); \(alive) other gateway\(alive == 1 ? " is" : "s are") alive")
         try output.flush()
     }
 
-    private static func joined(_ answer: JSONValue) -> [String] {
-        (answer["addresses"]?.elements ?? []).compactMap { entry in
-            guard let name = entry["member"]?.string else { return nil }
-            return "\(printable(name)) at \(entry["address"]?.string ?? "–")"
-        }
+    private static func joined(_ answer: JoinDocument) -> [String] {
+        answer.addresses.compactMap { entry in entry.gateway.map { "\(printable($0)) at \(entry.address)" } }
     }
 
-    private static func complaint(_ answer: JSONValue, _ timeout: String) -> String {
-        if let error = answer["link_error"]?.string {
+    private static func complaint(_ answer: JoinDocument, _ timeout: String) -> String {
+        if let error = answer.linkError {
             return "this gateway's own link to the cluster is down: \(error)"
         }
-        let reasons = (answer["addresses"]?.elements ?? []).map { entry in
-            "\(entry["address"]?.string ?? "–"): \(entry["error"]?.string ?? "no answer")"
-        }
+        let reasons = answer.addresses.map { "\($0.address): \($0.error ?? "no answer")" }
         return "no gateway answered within \(timeout); still trying. " + reasons.joined(separator: "; ")
     }
 }

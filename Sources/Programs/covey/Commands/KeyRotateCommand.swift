@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -45,7 +46,7 @@ extension KeyCommand {
             Progress.begin("waiting for the daemon")
             let names = without.map { "without=" + percentEncoded($0) }.joined(separator: "&")
             let order = abort ? "/v1/key/abort" : "/v1/key/rotate" + (names.isEmpty ? "" : "?" + names)
-            var state = KeyProgress(try daemon.client.post(order))
+            var state = try daemon.client.post(order, as: KeyDocument.self)
             var reported: [String] = []
             while !state.isDone {
                 let line = state.line
@@ -75,66 +76,49 @@ extension KeyCommand {
             if !state.remarks.isEmpty { throw ExitCode(Failure.Code.unhealthy.rawValue) }
         }
 
-        private func ask() throws -> KeyProgress {
-            let document = try daemon.client.document("/v1/status")
-            guard let covey = document["covey"], covey != .null else {
+        private func ask() throws -> KeyDocument {
+            guard let cluster = try daemon.client.status().cluster else {
                 throw Failure(.usage, "this gateway is not in a cluster; add [cluster] to its configuration")
             }
-            guard let key = covey["key"], key != .null else {
+            guard let key = cluster.key else {
                 throw Failure(.usage, "this cluster has no shared key; cluster.key_file sets one")
             }
-            return KeyProgress(key)
+            return key
         }
     }
 }
 
-/// Progress of a change of the cluster's key, from the daemon's status.
-private struct KeyProgress {
-    let id: String
-    private let stage: String?
-    private let number: Int64
-    private let error: String?
-    private let awaited: [(name: String, state: String, stage: String)]
+// The progress of a change in words.
+extension KeyDocument {
+    fileprivate var isDone: Bool { change == nil || change?.stage == .done }
 
-    init(_ key: JSONValue) {
-        id = key["id"]?.string ?? "–"
-        error = key["error"]?.string
-        let change = key["change"]
-        stage = change?["stage"]?.string
-        number = change?["number"]?.integer ?? 0
-        awaited = (change?["waits_for"]?.elements ?? []).map { other in
-            let name = other["name"]?.string ?? ""
-            return (
-                name.isEmpty ? other["node"]?.string ?? "–" : name, other["state"]?.string ?? "unknown",
-                other["stage"]?.string ?? "unaware"
-            )
+    fileprivate var line: String {
+        guard let change else { return "the key is \(id); it has never been changed" }
+        let prefix = "change \(change.number): "
+        return switch change.stage {
+        case .done: "the key is \(id), set by change \(change.number); all other keys are deleted"
+        case .using: prefix + "all gateways use the new key and still accept the old one" + awaitedNames
+        case .installed: prefix + "the new key is stored here, but not yet used" + awaitedNames
+        case .unaware, .lacking: prefix + "the new key has not arrived here yet"
         }
     }
 
-    var isDone: Bool { stage == nil || stage == "done" }
-
-    var line: String {
-        switch stage {
-        case nil: "the key is \(id); it has never been changed"
-        case "done": "the key is \(id), set by change \(number); all other keys are deleted"
-        case "using": "change \(number): all gateways use the new key and still accept the old one" + names
-        case "installed": "change \(number): the new key is stored here, but not yet used" + names
-        default: "change \(number): the new key has not arrived here yet"
-        }
+    private var awaited: [(name: String, state: String)] {
+        (change?.waitsFor ?? []).map { ($0.name.isEmpty ? $0.node : $0.name, $0.state) }
     }
 
-    private var names: String {
+    private var awaitedNames: String {
+        guard !awaited.isEmpty else { return "" }
         let names = awaited.prefix(4).map(\.name).joined(separator: ", ")
-        return awaited.isEmpty
-            ? "" : "; waiting for \(names)" + (awaited.count > 4 ? " and \(awaited.count - 4) more" : "")
+        return "; waiting for \(names)" + (awaited.count > 4 ? " and \(awaited.count - 4) more" : "")
     }
 
     /// Problems that may need an action.
-    var remarks: [String] {
+    fileprivate var remarks: [String] {
         var remarks = error.map { ["cannot store the keys: \($0)"] } ?? []
         for other in awaited where other.state != "alive" && other.state != "suspect" {
             remarks.append(
-                stage == "using"
+                change?.stage == .using
                     ? "\(other.name) is \(other.state): the old key stays valid until it returns; "
                         + "if it will not return: covey forget \(other.name)"
                     : "\(other.name) is \(other.state): start it, or use the new key without it: "

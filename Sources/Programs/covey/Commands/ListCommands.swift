@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -33,9 +34,7 @@ struct DevicesCommand: ParsableCommand {
             options.remarkOnScope("these are only the devices of this gateway; covey latest has the values of all")
             let empty =
                 "no devices: none is configured, or none has sent anything; add a [[device]] to the configuration"
-            try options.print("/v1/devices", empty: empty) {
-                try names.existing(in: $0, by: "id")
-            } table: {
+            try options.print("/v1/devices", of: DeviceDocument.self, empty: empty, filter: names.existing(\.id)) {
                 ListText.devices($0, now: .now)
             }
         }
@@ -50,9 +49,10 @@ struct PeersCommand: ParsableCommand {
     @OptionGroup var options: ListOptions
 
     func run() throws {
-        try options.print("/v1/peers", empty: "no peers: no other gateway is known") {
-            try names.existing(in: $0, by: "name")
-        } table: {
+        try options.print(
+            "/v1/peers", of: PeerDocument.self, empty: "no peers: no other gateway is known",
+            filter: names.existing(\.name)
+        ) {
             ListText.peers($0)
         }
     }

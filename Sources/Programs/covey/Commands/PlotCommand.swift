@@ -22,9 +22,8 @@ struct PlotCommand: ParsableCommand {
         let request = try range.request(now: .now)
         let until = request.until ?? .now
         let since = max(0, request.since?.rawValue ?? until.rawValue - 3_600_000)
-        let all = try daemon.client.document(target("/v1/latest", globs: range.globs)).elements.filter {
-            $0["value"]?.string == nil
-        }
+        let all = try daemon.client.json(target("/v1/latest", globs: range.globs)).elements.compactMap(ReadingRow.init)
+            .filter { $0.value.string == nil }
         guard (1...Self.limit).contains(all.count) else {
             throw Failure(
                 .usage,
@@ -36,7 +35,9 @@ struct PlotCommand: ParsableCommand {
         let step = max(1, (until.rawValue - since + Int64(width) - 1) / Int64(width))
         for series in all {
             let parameters =
-                ["device", "metric", "gateway"].map { ($0, series.text($0)) }.filter { !$0.1.isEmpty }
+                [("device", series.device), ("metric", series.metric), ("gateway", series.gateway)].filter {
+                    !$0.1.isEmpty
+                }
                 + [("since", "\(since)"), ("until", "\(until.rawValue)"), ("points", "\(width)")]
             var columns: [Int: ClosedRange<Double>] = [:]
             try daemon.client.lines(
@@ -48,9 +49,9 @@ struct PlotCommand: ParsableCommand {
                     else { return }
                     columns[Int((time - since) / step)] = low...max(low, high)
                 })
-            let unit = series["unit"]?.string.map { " in " + $0 } ?? ""
+            let unit = series.unit.map { " in " + $0 } ?? ""
             try output.line(
-                printable("\(series.text("device"))/\(series.text("metric"))\(unit) (\(series.text("gateway")))"))
+                printable("\(series.device)/\(series.metric)\(unit) (\(series.gateway))"))
             for line in Self.chart(columns, width: width) { try output.line(line) }
             try output.line(
                 String(repeating: " ", count: Self.margin + 2)

@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import ControlAPI
 import ControlClient
@@ -110,11 +111,9 @@ extension DaemonClient: ReadingSource {
 
     func names() throws -> KnownNames { try KnownNames(self) }
 
-    func isAlone() throws -> Bool { try document("/v1/peers").elements.isEmpty }
+    func isAlone() throws -> Bool { try peers().isEmpty }
 
-    func oldest() throws -> UnixTime? {
-        try document("/v1/status")["ring"]?["oldest_t"]?.integer.map(UnixTime.init)
-    }
+    func oldest() throws -> UnixTime? { try status().ring.oldest }
 
     func progress(_ printer: any ReadingConsumer, _ request: QueryRequest, now: UnixTime) -> String {
         var text = "\(grouped(printer.count)) readings"

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -32,12 +33,12 @@ struct ReportCommand: ParsableCommand {
         let options = [("month", month), ("time_zone", timeZone)].compactMap { name, value in value.map { (name, $0) } }
         let client = DaemonClient(path: daemon.client.path, timeout: .seconds(180))
         let answer = try client.exchange("GET", target("/v1/report", globs: patterns, options))
-        if let failure = answer.failure { throw failure }
+        let report = try answer.document(as: ReportDocument.self)
         let output = Output()
         let lines =
             switch format {
-            case .html: Self.html(answer.json)
-            case .csv: Self.csv(answer.json)
+            case .html: Self.html(report)
+            case .csv: Self.csv(report)
             case .json: [String(decoding: answer.bytes, as: UTF8.self)]
             }
         for line in lines { try output.write(line + "\n") }
@@ -45,45 +46,44 @@ struct ReportCommand: ParsableCommand {
     }
 
     /// The titles of the columns, the rows, and the total.
-    private static func rows(of table: JSONValue) -> [[JSONValue]] {
-        ([table["columns"]].compactMap(\.self) + (table["rows"]?.elements ?? []) + [table["total"]].compactMap(\.self))
-            .map(\.elements).filter { !$0.isEmpty }
+    private static func rows(of table: ReportDocument.Table) -> [[Value?]] {
+        ([table.columns.map(Value.text)] + table.rows + [table.total]).filter { !$0.isEmpty }
     }
 
-    private static func csv(_ report: JSONValue) -> [String] {
-        func field(_ cell: JSONValue) -> String {
-            guard let text = cell.string else { return cell == .null ? "" : cell.plain }
+    private static func csv(_ report: ReportDocument) -> [String] {
+        func field(_ cell: Value?) -> String {
+            guard case .text(let text) = cell else { return cell?.plain ?? "" }
             return ReadingRow.quotedForCSV(ReadingRow.escapedForSpreadsheet(printable(text)))
         }
-        let head = ([.text(report.text("title"))] + (report["notes"]?.elements ?? [])).map(field)
+        let head = ([report.title] + report.notes).map { field(.text($0)) }
         return head
-            + (report["tables"]?.elements ?? []).flatMap { table in
-                ["", field(.text(table.text("title")))] + rows(of: table).map { $0.map(field).joined(separator: ",") }
+            + report.tables.flatMap { table in
+                ["", field(.text(table.title))] + rows(of: table).map { $0.map(field).joined(separator: ",") }
             }
     }
 
-    private static func html(_ report: JSONValue) -> [String] {
-        func element(_ name: String, _ cell: JSONValue?) -> String {
-            let text = printable(cell == .null ? "–" : cell?.string ?? cell?.plain ?? "")
+    private static func html(_ report: ReportDocument) -> [String] {
+        func element(_ name: String, _ cell: Value?) -> String {
+            let text = printable(cell?.plain ?? "–")
             let escaped = text.unicodeScalars.map { "&<>".unicodeScalars.contains($0) ? "&#\($0.value);" : String($0) }
             return "<\(name)>\(escaped.joined())</\(name)>"
         }
         var lines = [
-            #"<!doctype html><html lang="en"><meta charset="utf-8">"#, element("title", report["title"]),
+            #"<!doctype html><html lang="en"><meta charset="utf-8">"#, element("title", .text(report.title)),
             "<style>body { font: 10pt sans-serif; max-width: 50em; margin: 1em auto } section { break-inside: avoid }",
             "table { width: 100%; border-collapse: collapse } th, td { padding: .1em .5em; border-bottom: 1px solid #bbb }",
             "th, td { text-align: right } :is(th, td):first-child { text-align: left }</style>",
-            element("h1", report["title"]),
+            element("h1", .text(report.title)),
         ]
-        lines += (report["notes"]?.elements ?? []).map { element("p", $0) }
-        for table in report["tables"]?.elements ?? [] {
+        lines += report.notes.map { element("p", .text($0)) }
+        for table in report.tables {
             let all = rows(of: table)
-            let hasTotal = table["total"]?.elements.isEmpty == false
+            let hasTotal = !table.total.isEmpty
             let markup = all.enumerated().map { place, row in
                 let name = place == 0 || hasTotal && place == all.count - 1 ? "th" : "td"
                 return "<tr>\(row.map { element(name, $0) }.joined())</tr>"
             }
-            lines += ["<section>", element("h2", table["title"])]
+            lines += ["<section>", element("h2", .text(table.title))]
             lines += all.count > 1 ? ["<table>"] + markup + ["</table>"] : ["<p>None.</p>"]
             lines.append("</section>")
         }

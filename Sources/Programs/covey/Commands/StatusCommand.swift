@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -24,19 +25,16 @@ struct StatusCommand: ParsableCommand {
         Progress.begin("waiting for the daemon")
         let bytes = try daemon.client.get("/v1/status")
         Progress.end()
-        guard let status = JSONValue(bytes) else {
-            throw Failure(.noDaemon, "the program at this socket is not a covey daemon")
-        }
+        let status = try StatusDocument(ofAnyVersion: JSONValue(bytes))
         let output = Output()
         if json {
             try output.write(bytes)
             try output.write("\n")
         } else {
-            let isBrief = !all && status["health"]?.string == "ok" && Terminal.width(of: STDOUT_FILENO) != nil
+            let isBrief = !all && status.health == .ok && Terminal.width(of: STDOUT_FILENO) != nil
             for line in StatusText.lines(status, .current, now: .now, isBrief: isBrief) { try output.line(line) }
         }
         try output.flush()
-        let health = status["health"]?.string
-        if health == "degraded" || health == "failed" { throw ExitCode(Failure.Code.unhealthy.rawValue) }
+        if status.health != .ok { throw ExitCode(Failure.Code.unhealthy.rawValue) }
     }
 }

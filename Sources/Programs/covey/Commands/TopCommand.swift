@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -64,19 +65,19 @@ struct TopCommand: ParsableCommand {
 
     /// The first three lines do not scroll.
     private func content(_ view: View, _ terminal: Terminal) throws -> [String] {
-        let status = try daemon.client.document("/v1/status")
+        let status = try daemon.client.status()
         let text = StatusText.lines(status, terminal, now: .now)
         let table: Table
         switch view {
         case .status: return text
         case .values:
             table = ListText.latest(
-                try daemon.client.document("/v1/latest?history=\(Limits.historyValues)").elements, now: .now)
-        case .devices: table = ListText.devices(try daemon.client.document("/v1/devices").elements, now: .now)
-        case .peers: table = ListText.peers(status["peers"]?.elements ?? [])
-        case .uploads: table = ListText.uploads(status["uploads"]?.elements ?? [])
+                try daemon.client.json("/v1/latest?history=\(Limits.historyValues)").elements, now: .now)
+        case .devices: table = ListText.devices(try daemon.client.devices(), now: .now)
+        case .peers: table = ListText.peers(status.peers)
+        case .uploads: table = ListText.uploads(status.uploads)
         }
-        let alarms = (status["alarms"]?.elements ?? []).map { "ALARM " + printable($0.text("name")) }
+        let alarms = status.alarms.map { "ALARM " + printable($0.name) }
         return text.prefix(1) + [cut(alarms.joined(separator: "; "), to: terminal.width)] + table.lines(terminal)
     }
 }

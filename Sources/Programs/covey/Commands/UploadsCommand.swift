@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlAPI
@@ -19,9 +20,7 @@ struct UploadsCommand: ParsableCommand {
         func run() throws {
             options.remarkOnScope("these are the counts of this gateway, and each other has its own")
             let empty = "no uploads are configured: readings stay on this disk; add an [[upload]] to the configuration"
-            try options.print("/v1/uploads", empty: empty) {
-                try names.existing(in: $0, by: "name")
-            } table: {
+            try options.print("/v1/uploads", of: UploadDocument.self, empty: empty, filter: names.existing(\.name)) {
                 ListText.uploads($0, isDetailed: true)
             }
         }
@@ -70,11 +69,12 @@ struct UploadsCommand: ParsableCommand {
             var isComplete = true
             for name in names {
                 _ = try daemon.client.post(
-                    target("/v1/uploads/resend", globs: range.globs, [("upload", name)] + options))
+                    target("/v1/uploads/resend", globs: range.globs, [("upload", name)] + options),
+                    as: ResendDocument.self)
                 let result = try wait(for: name)
                 try output.line(printable("\(name): \(text(of: result))"))
-                let isLacking = result["refused"]?.integer != 0 || result["missing"]?.integer != 0 && !discard
-                if result["state"]?.string != "done" || isLacking { isComplete = false }
+                let isLacking = result.refused != 0 || result.missing != 0 && !discard
+                if result.state != .done || isLacking { isComplete = false }
             }
             try output.flush()
             if !isComplete { throw ExitCode(Failure.Code.unhealthy.rawValue) }
@@ -82,45 +82,43 @@ struct UploadsCommand: ParsableCommand {
 
         private func names() throws -> [String] {
             if let upload { return [upload] }
-            let uploads = try daemon.client.document("/v1/uploads").elements
-            guard range.since != nil else {
-                return uploads.filter { $0["refusals"]?.elements.isEmpty == false }.compactMap { $0["name"]?.string }
-            }
-            let names = uploads.compactMap { $0["name"]?.string }
+            let uploads = try daemon.client.uploads()
+            guard range.since != nil else { return uploads.filter { !$0.refusals.isEmpty }.map(\.name) }
+            let names = uploads.map(\.name)
             guard names.count == 1 else {
                 throw Failure(.usage, "name the upload with --upload; have: " + names.joined(separator: ", "))
             }
             return names
         }
 
-        private func wait(for name: String) throws -> JSONValue {
+        private func wait(for name: String) throws -> ResendDocument {
             Progress.begin("sending to \(name)")
             defer { Progress.end() }
             var hasWarned = false
             while true {
-                let entry = try daemon.client.document("/v1/uploads").elements.first { $0["name"]?.string == name }
-                guard let resend = entry?["resend"], let state = resend["state"]?.string else {
+                let entry = try daemon.client.uploads().first { $0.name == name }
+                guard let resend = entry?.resend else {
                     throw Failure(
                         .unhealthy, "the gateway has restarted, or the upload is gone; run this command again")
                 }
-                guard state == "running" else { return resend }
-                if !hasWarned, let error = resend["last_error"]?.string {
+                guard resend.state == .running else { return resend }
+                if !hasWarned, let error = resend.obstacle {
                     printMessage(printable("\(name): \(error); trying again for half a minute"))
                     hasWarned = true
                 }
-                Progress.update { "\(name): \(grouped(Int(resend["sent"]?.integer ?? 0))) readings sent" }
+                Progress.update { "\(name): \(grouped(resend.sent)) readings sent" }
                 usleep(Self.pause)
             }
         }
 
-        private func text(of result: JSONValue) -> String {
-            let sent = result["sent"]?.integer ?? 0
-            let refused = result["refused"]?.integer ?? 0
-            let missing = result["missing"]?.integer ?? 0
-            let reason = result["reason"]?.string ?? ""
-            func readings(_ count: Int64) -> String { "\(count) reading\(count == 1 ? "" : "s")" }
+        private func text(of result: ResendDocument) -> String {
+            let sent = result.sent
+            let refused = result.refused
+            let missing = result.missing
+            let reason = result.reason ?? ""
+            func readings(_ count: Int) -> String { "\(count) reading\(count == 1 ? "" : "s")" }
             if discard { return "\(readings(missing)) given up" }
-            if result["state"]?.string != "done" { return "stopped after \(readings(sent)): \(reason)" }
+            if result.state != .done { return "stopped after \(readings(sent)): \(reason)" }
             if sent + refused + missing == 0 {
                 return "nothing to send: this gateway has no uploaded readings that match"
             }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Commissioning
 import Console
 import ControlClient
@@ -110,7 +111,8 @@ struct SiteSetup {
         let client = DaemonClient(path: try loadConfiguration().api.socket)
         if !peers.isEmpty {
             _ = try client.post(
-                "/v1/join?" + peers.prefix(8).map { "address=" + percentEncoded($0) }.joined(separator: "&"))
+                "/v1/join?" + peers.prefix(8).map { "address=" + percentEncoded($0) }.joined(separator: "&"),
+                as: JoinDocument.self)
         }
         var metAt: ContinuousClock.Instant?
         let site = try SiteChange(client: client).wait(for: "the other gateways") { site in
@@ -184,7 +186,7 @@ struct SiteSetup {
                     + "\(LocalBroker.command) admits sensors again")
         }
         let site = try SiteChange(client: DaemonClient(path: local.api.socket)).wait(for: "the address") {
-            ($0.holders.count == 1 || $0.awaitsPacket) && $0.site["needs_setup"] == .flag(false)
+            ($0.holders.count == 1 || $0.awaitsPacket) && !$0.site.needsSetup
         }
         guard site.holders.count == 1 || site.awaitsPacket else {
             throw Failure(

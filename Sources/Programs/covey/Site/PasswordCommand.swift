@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Commissioning
 import Console
@@ -103,7 +104,7 @@ extension SiteCommand {
         }
 
         private func checkIsUnused(_ old: BrokerUser, _ client: DaemonClient) throws {
-            let conditions = try client.document("/v1/status").conditions
+            let conditions = try client.status().conditions
             if let use = conditions.first(where: {
                 $0.code == ConditionKind.oldLoginValid.code && $0.subject == old.name
             }) {

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Commissioning
 import Console
@@ -33,23 +34,27 @@ struct SiteChange {
         guard answer.failure == nil else {
             throw Failure(.unhealthy, "the running gateway is too old for sites: upgrade and restart it")
         }
-        guard let newest = SiteText(site: answer.json).newest else { return [] }
-        return try client.document("/v1/site/file?version=\(newest)")["files"]?.elements.compactMap(\.string) ?? []
+        guard let newest = try SiteText(site: answer.document()).newest else { return [] }
+        return try file(newest).files
+    }
+
+    private func file(_ version: String) throws -> SiteFileDocument {
+        try client.document("/v1/site/file?version=\(version)")
     }
 
     /// - Parameter advises: `false` if the caller sets up the address itself.
     func post(_ target: String, body: String = "", advises: Bool = true, printsNotes: Bool = true) throws {
         let answer = try client.exchange("POST", target, body: body)
-        if let faults = answer.json["faults"] { throw Self.report(faults.elements.compactMap(\.string)) }
-        if let failure = answer.failure { throw failure }
-        for note in answer.json["notes"]?.elements ?? [] where printsNotes { printMessage(note.plain) }
-        try follow(answer.json.text("version"), copyOf: answer.json["copy_of"]?.string, advises: advises)
+        if let faults = answer.error?.faults { throw Self.report(faults) }
+        let applied = try answer.document(as: AppliedDocument.self)
+        for note in applied.notes where printsNotes { printMessage(note) }
+        try follow(applied.version, copyOf: applied.copyOf, advises: advises)
     }
 
     /// Waits until the living gateways use a version, and prints them.
     func follow(_ version: String, copyOf earlier: String? = nil, advises: Bool) throws {
         try waitForTrial(of: version)
-        let site = try wait(for: "the gateways") { $0.hasAnswered(to: version) && $0.site["setting_up"] != .flag(true) }
+        let site = try wait(for: "the gateways") { $0.hasAnswered(to: version) && !$0.site.isSettingUp }
         if printsResult {
             let output = Output()
             let origin = earlier.map { ", a copy of \($0)" } ?? ""
@@ -58,7 +63,7 @@ struct SiteChange {
             try output.flush()
         }
         if let newest = site.newest, newest != version { printMessage("site file \(newest) has replaced it meanwhile") }
-        if advises, site.site["needs_setup"] == .flag(true) {
+        if advises, site.site.needsSetup {
             printMessage(
                 "the site's address is not set up: run \(AddressInstaller.command) on each board")
         }
@@ -77,14 +82,14 @@ struct SiteChange {
         let start = ContinuousClock.now
         var answeredAt = start
         while start.duration(to: .now) < Self.trialPatience, answeredAt.duration(to: .now) < Self.restartPatience {
-            if let site = try? client.document("/v1/site") {
+            if let site = try? client.site() {
                 answeredAt = .now
-                guard site.text("withdrawn") != version else {
-                    let reason = printable(site.text("withdrawn_because"))
+                guard site.withdrawn != version else {
+                    let reason = printable(site.withdrawnBecause ?? "")
                     throw Failure(
                         .unhealthy, "site file \(version) is rolled back, and no other gateway got it: \(reason)")
                 }
-                if site["on_trial"]?.string == nil { return }
+                if site.onTrial == nil { return }
             }
             Progress.tick()
             usleep(200_000)
@@ -97,10 +102,10 @@ struct SiteChange {
 
     /// Applies the newest version again, with another text or other files.
     func amend(files: [String: [UInt8]] = [:], text change: (String) throws -> String = { $0 }) throws {
-        guard let newest = SiteText(site: try client.document("/v1/site")).newest else {
+        guard let newest = SiteText(site: try client.site()).newest else {
             throw Failure(.usage, "this gateway has no site file: change [site] in covey.toml of each board")
         }
-        let text = try change(client.document("/v1/site/file?version=\(newest)").text("text"))
+        let text = try change(file(newest).text)
         let body = SiteBundle.request(path: "site file", text: Array(text.utf8), files: files)
         // Its notes were shown when the text was applied.
         try post("/v1/site/apply?force", body: body, printsNotes: false)
@@ -112,7 +117,7 @@ struct SiteChange {
         defer { Progress.end() }
         let end = ContinuousClock.now + Self.patience
         while true {
-            let site = SiteText(site: try client.document("/v1/site"))
+            let site = SiteText(site: try client.site())
             if isDone(site) || ContinuousClock.now > end { return site }
             Progress.tick()
             usleep(200_000)

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Commissioning
 import Console
@@ -27,7 +28,7 @@ struct SiteCommand: ParsableCommand {
 
         func run() throws {
             let bytes = try daemon.client.get("/v1/site")
-            let site = SiteText(site: JSONValue(bytes) ?? .null)
+            let site = SiteText(site: try SiteDocument(answer: JSONValue(bytes)))
             let output = Output()
             for line in json ? [String(decoding: bytes, as: UTF8.self)] : site.lines(Terminal.current) {
                 try output.line(line)
@@ -71,7 +72,8 @@ struct SiteCommand: ParsableCommand {
         @OptionGroup var daemon: DaemonOptions
 
         func run() throws {
-            let text = try daemon.client.document("/v1/site/file" + versionQuery(number)).text("text")
+            let text = try daemon.client.document("/v1/site/file" + versionQuery(number), as: SiteFileDocument.self)
+                .text
             let output = Output()
             // It may come from another board, and must not steer a terminal.
             let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -169,12 +171,12 @@ struct SiteCommand: ParsableCommand {
             }
             let change = SiteChange(client: daemon.client)
             guard
-                try daemon.client.document("/v1/site").text("address") == address || !AddressInstaller.isInUse(address)
+                try daemon.client.site().address == address || !AddressInstaller.isInUse(address)
             else {
                 throw Failure(.usage, "another machine has \(address): choose a free address outside the DHCP pool")
             }
-            let peers = try daemon.client.document("/v1/peers").elements.map {
-                String($0.text("address").prefix { $0 != ":" })
+            let peers = try daemon.client.peers().map {
+                String($0.address.prefix { $0 != ":" })
             }
             try change.amend { text in
                 guard
@@ -198,10 +200,10 @@ struct SiteCommand: ParsableCommand {
 
 /// A blank line, a heading and a line for each; nothing if no rule is adjusted.
 private func adjustmentLines(_ client: DaemonClient) -> [String] {
-    let entries = (try? client.document("/v1/rules"))?["adjustments"]?.elements ?? []
+    let entries = (try? client.rules().adjustments) ?? []
     guard !entries.isEmpty else { return [] }
     return ["", "Changes from the page go before the file, until covey site undo KIND NAME:"]
-        + entries.map { "  " + printable($0.text("text")) }
+        + entries.map { "  " + printable($0.text) }
 }
 
 private func versionQuery(_ version: String?) -> String { version.map { "?version=" + percentEncoded($0) } ?? "" }
@@ -216,10 +218,10 @@ struct InviteCommand: ParsableCommand {
     @OptionGroup var daemon: DaemonOptions
 
     func run() throws {
-        let answer = try daemon.client.post("/v1/site/invite")
-        printMessage("run this on the new board within \((answer["valid_s"]?.integer ?? 0) / 60) minutes:")
+        let answer = try daemon.client.post("/v1/site/invite", as: InvitationDocument.self)
+        printMessage("run this on the new board within \(answer.validity / 60) minutes:")
         let output = Output()
-        try output.line("sudo covey init --join \(answer.text("code"))")
+        try output.line("sudo covey init --join \(answer.code)")
         try output.flush()
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import ControlClient
 import Glibc
@@ -33,14 +34,15 @@ struct DaemonLockStore: LockStore {
     private func send(_ request: StateRequest, until deadline: Duration?) throws -> (StateResult, Duration) {
         var client = client
         if let deadline { client.daemon.timeout = max(deadline - TickTimer.now, .milliseconds(1)) }
-        let answer = try client.send(request).json
-        if let code = answer["code"]?.string, code != "absent" {
-            return (.failure(StateError(StateError.Code(rawValue: code) ?? .unknown, answer.text("error"))), .zero)
+        let answer = try KeyAnswerDocument(answer: client.send(request).json)
+        if let code = answer.code, code != "absent" {
+            return (.failure(StateError(StateError.Code(rawValue: code) ?? .unknown, answer.error ?? "")), .zero)
         }
-        let entry = answer["value"]?.string.map {
-            StateEntry(key: request.key, value: .text($0), revision: answer.text("revision"))
+        var entry: StateEntry?
+        if case .text(let text) = answer.entry.value {
+            entry = StateEntry(key: request.key, value: .text(text), revision: answer.entry.revision ?? "")
         }
-        return (.success(StateResponse(entry)), .milliseconds(answer["age_ms"]?.integer ?? 0))
+        return (.success(StateResponse(entry)), .milliseconds(answer.age ?? 0))
     }
 
     func notifyOfChanges(withPrefix prefix: BucketKey, _ wake: @escaping @Sendable () -> Void) async {

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -51,7 +52,7 @@ struct LockCommand: AsyncParsableCommand {
             return TickTimer.now + time
         }
         let daemon = options.client.daemon
-        let gateway = try daemon.document("/v1/status")["gateway"]?.string ?? ""
+        let gateway = try daemon.status().gateway
         let client = LockClient(
             BucketKey(key), in: DaemonLockStore(socket: daemon.path, bucket: options.bucket),
             owner: "\(gateway), process \(getpid())", lease: lease)

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -40,19 +41,21 @@ struct StateClient {
             case .removeVoter(let name): ("POST", "?remove_voter=\(percentEncoded(name))", "")
             }
         let answer = try daemon.exchange(method, path + rest, fields: fields, body: body)
-        if let failure = answer.failure, answer.json["code"] == nil { throw failure }
+        if let failure = answer.failure, answer.error?.code == nil { throw failure }
         return answer
     }
 
     /// Prints the answer as it is, or the lines that `text` makes of it. Throws if the request has failed.
-    func print(_ request: StateRequest, asJSON: Bool, text: (JSONValue) -> [String]) throws {
+    func print<Content: Document>(_ request: StateRequest, asJSON: Bool, text: (Content) -> [String]) throws {
         let answer = try send(request)
         let output = Output()
         if asJSON { try output.write(answer.bytes + [UInt8(ascii: "\n")]) }
-        for line in asJSON || answer.failure != nil ? [] : text(answer.json) { try output.line(line) }
+        if !asJSON, answer.failure == nil {
+            for line in text(try answer.document()) { try output.line(line) }
+        }
         try output.flush()
         guard let failure = answer.failure else { return }
         throw Failure(
-            ["invalid", "limit"].contains(answer.json["code"]?.string) ? .usage : .unhealthy, failure.message)
+            ["invalid", "limit"].contains(answer.error?.code) ? .usage : .unhealthy, failure.message)
     }
 }

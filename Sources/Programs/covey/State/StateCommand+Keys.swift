@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import Glibc
@@ -21,7 +22,7 @@ extension StateCommand {
 
         func run(
             _ operation: StateRequest.Operation, _ write: WriteOptions? = nil,
-            text: (JSONValue) -> [String] = { _ in [] }
+            text: (EntryDocument) -> [String] = { _ in [] }
         ) throws {
             let request = StateRequest(
                 operation, BucketKey(key), if: write?.condition, session: session, idempotencyKey: write?.id)
@@ -56,7 +57,7 @@ extension StateCommand {
         func run() throws {
             try options.run(.get) { entry in
                 if let conflicts = StateText.conflicts(entry) { printMessage(conflicts) }
-                let lines = StateText.parts(entry["value"])
+                let lines = StateText.parts(of: entry)
                 // Scripts get the exact text, and terminals no control characters.
                 return isatty(STDOUT_FILENO) == 1
                     ? lines.flatMap { $0.split(separator: "\n") }.map { printable(String($0)) } : lines
@@ -76,7 +77,7 @@ extension StateCommand {
         func run() throws {
             // Scripts get only the revision.
             let label = isatty(STDOUT_FILENO) == 1 ? "saved as revision " : ""
-            try options.run(.put(value), write) { StateText.parts($0["revision"]).map { label + $0 } }
+            try options.run(.put(value), write) { entry in entry.revision.map { [label + $0] } ?? [] }
         }
     }
 
@@ -101,7 +102,7 @@ extension StateCommand {
             guard let number = Int64(amount) else {
                 throw Failure(.usage, "the amount must be a whole number, not \(amount)")
             }
-            try options.run(.add(number)) { StateText.parts($0["value"]) }
+            try options.run(.add(number)) { StateText.parts(of: $0) }
         }
     }
 

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -40,13 +41,13 @@ struct StateCommand: ParsableCommand {
         func run() throws {
             guard let bucket else {
                 return try options.print(
-                    "/v1/state", empty: "no buckets: add a [[state]] to the configuration",
+                    "/v1/state", of: BucketDocument.self, empty: "no buckets: add a [[state]] to the configuration",
                     table: { StateText.buckets($0) })
             }
             let path =
                 StateClient(daemon: options.daemon.client, bucket: bucket).path + "?prefix="
                 + percentEncoded(prefix ?? "")
-            try options.print(path, empty: "no keys", table: { StateText.entries($0) })
+            try options.print(path, of: EntryDocument.self, empty: "no keys", table: { StateText.entries($0) })
         }
     }
 
@@ -70,7 +71,7 @@ struct StateCommand: ParsableCommand {
                 client.path + "?watch&prefix=" + percentEncoded(prefix ?? ""), begin: {},
                 line: { line in
                     let data = line.dropFirst("data: ".utf8.count)
-                    guard let entry = JSONValue(data) else { return }
+                    guard let entry = try? EntryDocument(parsing: data) else { return }
                     try output.line(json ? String(decoding: data, as: UTF8.self) : StateText.change(entry))
                 }, pause: output.flush)
             throw Failure(
@@ -100,8 +101,8 @@ struct StateCommand: ParsableCommand {
         func run() throws {
             try options.client.print(
                 StateRequest(change == .add ? .addVoter(gateway) : .removeVoter(gateway)), asJSON: false
-            ) {
-                ["voters: " + printable(StateText.joined($0["voters"]))]
+            ) { (bucket: BucketDocument) in
+                ["voters: " + printable(bucket.voters.joined(separator: ", "))]
             }
         }
     }

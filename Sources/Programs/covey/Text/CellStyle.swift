@@ -50,13 +50,13 @@ struct Cell {
     private static let stateColumns = 12
 
     /// A count: exact if there is room, else short (`1.25M`); `–` if it is unknown.
-    init(count: Int64?, isLoss: Bool = false) {
+    init(count: Int?, isLoss: Bool = false) {
         let isBad = isLoss && (count ?? 0) != 0
         self.init(count.map(String.init) ?? "–", isBad ? .warning : .plain, short: count.map(Self.short))
     }
 
     /// At most four digits, rounded down, so that a loss never looks larger than the total.
-    static func short(_ count: Int64) -> String {
+    static func short(_ count: Int) -> String {
         guard count.magnitude >= 10_000 else { return String(count) }
         var value = Double(count.magnitude) / 1000
         var suffixes = ["k", "M", "G", "T", "P", "E"][...]

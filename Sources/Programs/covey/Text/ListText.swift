@@ -1,11 +1,12 @@
+import APIDocuments
 import Console
 import Model
 
 /// The tables of `devices`, `uploads`, `peers` and `latest`.
 enum ListText {
     /// The column `PROCESSED BY` appears only if another gateway processes messages of a device.
-    static func devices(_ devices: [JSONValue], now: UnixTime) -> Table {
-        let hasOwners = devices.contains { $0["taken_by"]?.string != nil }
+    static func devices(_ devices: [DeviceDocument], now: UnixTime) -> Table {
+        let hasOwners = devices.contains { $0.takenBy != nil }
         var table = Table(
             [
                 .left("DEVICE", least: 16), .left("DRIVER", least: 6, isOptional: true), .left("STATE"),
@@ -14,15 +15,13 @@ enum ListText {
             ] + (hasOwners ? [.left("PROCESSED BY", isOptional: true)] : []))
         for device in devices {
             var row = [
-                Cell(plain(device["id"])), Cell(plain(device["driver"])), Cell(state: plain(device["state"])),
-                Cell(time(device["last_t"] ?? device["last_seen"], now)),
-                Cell(count: total(device["readings"] ?? device["stored"])),
-                Cell(count: total(device["rejected"]), isLoss: true),
-                Cell(count: total(device["dropped"]), isLoss: true),
+                Cell(device.id), Cell(device.driver), Cell(state: device.state), Cell(time(device.lastReading, now)),
+                Cell(count: device.stored), Cell(count: device.rejected.total, isLoss: true),
+                Cell(count: device.dropped.total, isLoss: true),
             ]
-            if hasOwners { row.append(Cell(device["taken_by"]?.string ?? "")) }
+            if hasOwners { row.append(Cell(device.takenBy ?? "")) }
             table.rows.append(row)
-            table.note(device["last_error"]?.string)
+            table.note(device.lastError)
         }
         return table
     }
@@ -30,9 +29,9 @@ enum ListText {
     /// The column `LAG` appears only if the daemon reports a lag.
     ///
     /// - Parameter isDetailed: Adds the bytes and the refused series.
-    static func uploads(_ uploads: [JSONValue], indent: Int = 0, isDetailed: Bool = false) -> Table {
-        let hasBytes = isDetailed && uploads.contains { $0["bytes"]?.integer != nil }
-        let hasLag = uploads.contains { $0["fresh_lag_s"]?.double != nil }
+    static func uploads(_ uploads: [UploadDocument], indent: Int = 0, isDetailed: Bool = false) -> Table {
+        let hasBytes = isDetailed && uploads.contains { $0.bytes != nil }
+        let hasLag = uploads.contains { $0.freshLag != nil }
         var table = Table(
             [.left("UPLOAD", least: 12), .left("STATE"), .right("PENDING"), .right("BACK-FILL")]
                 + (hasLag ? [.right("LAG", isOptional: true)] : [])
@@ -40,69 +39,57 @@ enum ListText {
                 + (hasBytes ? [.right("BYTES", isOptional: true), .right("A MONTH", isOptional: true)] : []),
             indent: indent)
         for upload in uploads {
-            table.rows.append(
-                [
-                    Cell(plain(upload["name"])), Cell(state: plain(upload["state"])),
-                    Cell(count: total(upload["pending"])), Cell(count: total(upload["back_fill"])),
-                ] + (hasLag ? [Cell(duration(upload["fresh_lag_s"]))] : [])
-                    + [
-                        Cell(duration(upload["retry_in_s"])), Cell(count: refused(upload), isLoss: true),
-                    ]
-                    + (hasBytes ? [Cell(sizeText(upload["bytes"])), Cell(sizeText(upload["bytes_per_month"]))] : []))
+            var row = [
+                Cell(upload.name), Cell(state: upload.state), Cell(count: upload.pending), Cell(count: upload.backFill),
+            ]
+            if hasLag { row.append(Cell(duration(upload.freshLag))) }
+            // The list also has readings of peers that this gateway has sent, which the count lacks.
+            let refused = max(upload.refused, upload.refusals.reduce(0) { $0 &+ $1.count })
+            row += [Cell(duration(upload.retryIn)), Cell(count: refused, isLoss: true)]
+            if hasBytes { row += [Cell(size(upload.bytes)), Cell(size(upload.bytesPerMonth))] }
+            table.rows.append(row)
             relayed(upload, &table)
             if isDetailed { refusals(upload, &table) }
         }
         return table
     }
 
-    /// The list also has readings of peers that this gateway has sent, which the count lacks.
-    private static func refused(_ upload: JSONValue) -> Int64? {
-        let listed = (upload["refusals"]?.elements ?? []).reduce(0) { $0 &+ ($1["count"]?.integer ?? 0) }
-        return total(upload["refused"]).map { max($0, listed) }
-    }
+    private static func size(_ bytes: Int?) -> String { bytes.map { ByteCount(Int64($0)).decimalText } ?? "–" }
 
-    private static func sizeText(_ bytes: JSONValue?) -> String {
-        bytes?.integer.map { ByteCount($0).decimalText } ?? "–"
-    }
-
-    private static func refusals(_ upload: JSONValue, _ table: inout Table) {
-        for group in upload["refusals"]?.elements ?? [] {
-            let series = group["device"]?.string.map { "\($0)/\(plain(group["metric"]))" } ?? "several series"
-            let times = ["first_t", "last_t"].map { LocalTime(UnixTime(group[$0]?.integer ?? 0)).full }
-            table.note("refused: \(plain(group["count"])) of \(series), \(times[0]) to \(times[1])")
-            table.note(group["reason"]?.string, .dim)
+    private static func refusals(_ upload: UploadDocument, _ table: inout Table) {
+        for group in upload.refusals {
+            let series = group.device.map { "\($0)/\(group.metric ?? "")" } ?? "several series"
+            table.note(
+                "refused: \(group.count) of \(series), \(LocalTime(group.first).full) to \(LocalTime(group.last).full)")
+            table.note(group.reason, .dim)
         }
-        if let resent = upload["resent"]?.integer, resent > 0 {
-            table.note("\(resent) of the refused readings have arrived since", .dim)
-        }
-        if let resend = upload["resend"], resend["state"]?.string == "running" {
-            table.note("sending again: \(plain(resend["sent"])) readings so far", .dim)
-            table.note(resend["last_error"]?.string)
+        if upload.resent > 0 { table.note("\(upload.resent) of the refused readings have arrived since", .dim) }
+        if let resend = upload.resend, resend.state == .running {
+            table.note("sending again: \(resend.sent) readings so far", .dim)
+            table.note(resend.obstacle)
         }
     }
 
     /// Notes why nothing is sent, and which logs are uploaded for or by other gateways. The reason includes the last
     /// error.
-    private static func relayed(_ upload: JSONValue, _ table: inout Table) {
-        table.note(upload["reason"]?.string ?? upload["last_error"]?.string)
-        for entry in (upload["relayed"]?.elements ?? []).prefix(maxRelayed) {
-            let text = "for \(name(entry)): \(plain(entry["pending"])) readings of log \(plain(entry["log"]))"
-            table.note(text, .dim)
+    private static func relayed(_ upload: UploadDocument, _ table: inout Table) {
+        table.note(upload.reason ?? upload.lastError)
+        for log in upload.relayed.prefix(maxRelayed) {
+            table.note("for \(gateway(of: log)): \(log.pending) readings of log \(log.log)", .dim)
         }
-        for entry in (upload["relayed_by"]?.elements ?? []).prefix(maxRelayed) {
-            table.note("by \(name(entry)): log \(plain(entry["log"])) of this gateway", .dim)
+        for log in upload.relayedBy.prefix(maxRelayed) {
+            table.note("by \(gateway(of: log)): log \(log.log) of this gateway", .dim)
         }
     }
 
     /// Limit for the logs of each kind that are listed below an upload.
     private static let maxRelayed = 4
 
-    private static func name(_ gateway: JSONValue) -> String {
-        let name = plain(gateway["gateway"])
-        return name.isEmpty ? String(plain(gateway["node"]).prefix(8)) : name
+    private static func gateway(of log: UploadDocument.RelayedLog) -> String {
+        log.gateway.isEmpty ? String(log.node.prefix(8)) : log.gateway
     }
 
-    static func peers(_ peers: [JSONValue], indent: Int = 0) -> Table {
+    static func peers(_ peers: [PeerDocument], indent: Int = 0) -> Table {
         var table = Table(
             [
                 .left("PEER", least: 8), .left("STATE"), .right("SINCE"), .right("HELD"), .right("PENDING"),
@@ -111,9 +98,8 @@ enum ListText {
             indent: indent)
         for peer in peers {
             table.rows.append([
-                Cell(plain(peer["name"])), Cell(state: plain(peer["state"])), Cell(duration(peer["since_s"])),
-                Cell(count: peer["held"]?.integer), Cell(count: peer["pending"]?.integer), Cell(plain(peer["address"])),
-                Cell(plain(peer["node"])),
+                Cell(peer.name), Cell(state: peer.state.rawValue), Cell(duration(Double(peer.since))),
+                Cell(count: peer.held), Cell(count: peer.pending), Cell(peer.address), Cell(peer.node),
             ])
         }
         return table
@@ -149,13 +135,9 @@ enum ListText {
         }
     }
 
-    private static func plain(_ value: JSONValue?) -> String { value?.plain ?? "–" }
-
-    private static func duration(_ seconds: JSONValue?) -> String {
-        seconds?.double.flatMap { abs($0) < 1e9 ? Duration.seconds($0).text : nil } ?? "–"
+    static func duration(_ seconds: Double?) -> String {
+        seconds.flatMap { abs($0) < 1e9 ? Duration.seconds($0).text : nil } ?? "–"
     }
 
-    private static func time(_ value: JSONValue?, _ now: UnixTime) -> String {
-        value?.integer.map { LocalTime.ago(UnixTime($0), now: now) } ?? "–"
-    }
+    static func time(_ time: UnixTime?, _ now: UnixTime) -> String { time.map { LocalTime.ago($0, now: now) } ?? "–" }
 }

@@ -1,5 +1,11 @@
+import APIDocuments
 import Glibc
 import Model
+
+extension Value {
+    /// As in JSON, but a text has no quotes.
+    var plain: String { if case .text(let text) = self { text } else { String(decoding: json, as: UTF8.self) } }
+}
 
 /// One reading from the daemon's JSON, for the formats that this program creates.
 struct ReadingRow {

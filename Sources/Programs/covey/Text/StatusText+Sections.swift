@@ -1,205 +1,173 @@
+import APIDocuments
 import Console
 import Model
 
 extension StatusText {
     /// Limit for the devices that are listed with their losses. `covey devices` has all.
     private static let lossyShown = 8
+    /// Limit for the uploads, and for the brokers, in the brief form.
+    private static let namesShown = 6
 
     /// The figures of a healthy gateway, in a line each.
     mutating func overview() {
-        func states(_ name: String) -> String {
-            let all = (status[name]?.elements ?? []).map { "\(plain($0["name"])) \(plain($0["state"]))" }
-            return (all.prefix(6) + (all.count > 6 ? ["\(all.count - 6) more"] : [])).joined(separator: ", ")
+        func list(_ all: [String]) -> String {
+            let hidden = all.count - Self.namesShown
+            return (all.prefix(Self.namesShown) + (hidden > 0 ? ["\(hidden) more"] : [])).joined(separator: ", ")
         }
         section(nil)
-        let counts = ["received", "stored", "rejected", "dropped"].map { "\(count(status["ledger"]?[$0])) \($0)" }
-        fact("Readings", counts.joined(separator: ", "))
-        fact("Uploads", states("uploads"))
-        fact("Brokers", states("brokers"))
-        if let cluster = status["covey"], !cluster.members.isEmpty { fact("Cluster", summary(of: cluster)) }
-        let ring = status["ring"]
-        let oldest = ring?["oldest_t"]?.integer.map { ", the oldest from " + LocalTime.ago(UnixTime($0), now: now) }
-        let life = ring?["wear"]?["card_years"]?.double.map { "; the card lasts " + Self.span(years: $0) }
-        fact("History", "\(plain(ring?["readings"])) readings\(oldest ?? "")\(life ?? "")")
-        let advice = status["configuration"]?["advice"]?.elements.count ?? 0
-        section("covey status --all shows more" + (advice == 0 ? "." : ", with advice for other programs."))
+        let counts = status.ledger.counts
+        fact(
+            "Readings",
+            "\(counts.received) received, \(counts.stored) stored, \(counts.rejected.total) rejected, \(counts.dropped.total) dropped"
+        )
+        fact("Uploads", list(status.uploads.map { "\($0.name) \($0.state)" }))
+        fact("Brokers", list(status.brokers.map { "\($0.name) \($0.state)" }))
+        if let cluster = status.cluster { fact("Cluster", summary(of: cluster)) }
+        let oldest = status.ring.oldest.map { ", the oldest from " + LocalTime.ago($0, now: now) }
+        let life = status.ring.wear.cardYears.map { "; the card lasts " + Self.span(years: $0) }
+        fact("History", "\(status.ring.readings) readings\(oldest ?? "")\(life ?? "")")
+        let hasAdvice = !status.configuration.advice.isEmpty
+        section("covey status --all shows more" + (hasAdvice ? ", with advice for other programs." : "."))
     }
 
     mutating func ledger() {
-        let ledger = status["ledger"]
+        let counts = status.ledger.counts
         section("Readings")
-        let words = ["received", "waiting", "stored", "duplicate", "rejected", "dropped"]
-        var table = Table(words.map { .right($0.uppercased()) }, indent: 2)
+        var table = Table(
+            ["RECEIVED", "WAITING", "STORED", "DUPLICATE", "REJECTED", "DROPPED"].map { .right($0) }, indent: 2)
         table.rows.append(
-            words.map { Cell(count: total(ledger?[$0]), isLoss: $0 == "rejected" || $0 == "dropped") })
+            [counts.received, counts.waiting, counts.stored, counts.duplicate].map { Cell(count: $0) }
+                + [counts.rejected, counts.dropped].map { Cell(count: $0.total, isLoss: true) })
         add(table)
-        for word in ["rejected", "dropped"] where !(ledger?[word]?.members ?? []).isEmpty {
-            paragraph(word + ": " + plain(ledger?[word]))
-        }
-        lossyStreams(ledger?["streams"]?.elements ?? [])
-    }
-
-    private mutating func lossyStreams(_ streams: [JSONValue]) {
-        let lossy = streams.filter { (total($0["rejected"]) ?? 0) &+ (total($0["dropped"]) ?? 0) > 0 }
+        for loss in Self.losses(in: counts) { paragraph("\(loss.kind): \(loss.reasons)") }
+        let lossy = status.ledger.streams.filter { !Self.losses(in: $0.counts).isEmpty }
         for stream in lossy.prefix(Self.lossyShown) {
-            let losses = ["rejected", "dropped"].filter { (total(stream[$0]) ?? 0) > 0 }
-                .map { "\($0) \(stream[$0]?.members.isEmpty == false ? plain(stream[$0]) : count(stream[$0]))" }
-            paragraph("\(plain(stream["device"])): " + losses.joined(separator: "; "))
+            let losses = Self.losses(in: stream.counts).map { "\($0.kind) \($0.reasons)" }
+            paragraph("\(stream.device): " + losses.joined(separator: "; "))
         }
         if lossy.count > Self.lossyShown {
             paragraph("and \(lossy.count - Self.lossyShown) devices more: covey devices")
         }
     }
 
+    /// Such as `("rejected", "malformed 12, too-large 8")`.
+    private static func losses(in counts: ReadingCountsDocument) -> [(kind: String, reasons: String)] {
+        [("rejected", counts.rejected), ("dropped", counts.dropped)].filter { $1.total > 0 }.map { kind, counts in
+            (kind, counts.sorted(by: <).map { "\($0.key) \($0.value)" }.joined(separator: ", "))
+        }
+    }
+
     mutating func sinks() {
-        let sinks = status["ledger"]?["sinks"]?.members ?? []
-        guard !sinks.isEmpty else { return }
+        guard !status.ledger.sinks.isEmpty else { return }
         section("Readings by upload")
-        let words = ["stored", "uploaded", "pending", "refused", "evicted", "damaged"]
-        let losses = ["refused", "evicted", "damaged"]
-        var table = Table([.left("UPLOAD", least: 12)] + words.map { .right($0.uppercased()) }, indent: 2)
-        for sink in sinks {
-            table.rows.append(
-                [Cell(sink.name)]
-                    + words.map { Cell(count: total(sink.value[$0]), isLoss: losses.contains($0)) })
+        let titles = ["STORED", "UPLOADED", "PENDING", "REFUSED", "EVICTED", "DAMAGED"]
+        var table = Table([.left("UPLOAD", least: 12)] + titles.map { .right($0) }, indent: 2)
+        for (name, counts) in status.ledger.sinks.sorted(by: { $0.key < $1.key }) {
+            let kept = [counts.stored, counts.uploaded, counts.pending].map { Cell(count: $0) }
+            let lost = [counts.refused, counts.evicted.total, counts.damaged].map { Cell(count: $0, isLoss: true) }
+            table.rows.append([Cell(name)] + kept + lost)
         }
         add(table)
     }
 
     mutating func uploads() {
-        let uploads = status["uploads"]?.elements ?? []
-        guard !uploads.isEmpty else { return }
+        guard !status.uploads.isEmpty else { return }
         section("Uploads")
-        add(ListText.uploads(uploads, indent: 2))
+        add(ListText.uploads(status.uploads, indent: 2))
     }
 
-    mutating func links() {
-        let brokers = status["brokers"]?.elements ?? []
-        let isShared = brokers.contains { $0["shared"]?["state"]?.string != nil }
-        if !brokers.isEmpty {
-            section("Brokers")
-            // An earlier gateway does not know them.
-            let hasStamps = brokers.contains { $0["stamps"] != nil }
-            var columns: [Table.Column] = [.left("BROKER", least: 12), .left("STATE"), .right("RECEIVED")]
-            if hasStamps { columns.append(.left("STAMPS", isOptional: true)) }
-            if isShared { columns.append(.left("SHARED", isOptional: true)) }
-            var table = Table(
-                columns + [.left("ERROR", least: 12, isOptional: true)],
-                indent: 2)
-            for broker in brokers {
-                var row = [
-                    Cell(plain(broker["name"])), Cell(state: plain(broker["state"])),
-                    Cell(count: total(broker["received"])),
-                ]
-                if hasStamps { row.append(Cell(Self.stamps(broker["stamps"]))) }
-                if isShared { row.append(Cell(Self.sharing(broker["shared"]))) }
-                table.rows.append(row + [Cell(broker["error"]?.string ?? "")])
-            }
-            add(table)
-            for broker in brokers {
-                guard let expiry = broker["session_expiry_s"]?.double else { continue }
-                paragraph(
-                    "\(plain(broker["name"])) keeps messages for a gateway that is away for at most "
-                        + "\(Duration.seconds(expiry).text), less than session_expiry")
-            }
+    mutating func brokers() {
+        guard !status.brokers.isEmpty else { return }
+        section("Brokers")
+        // An earlier gateway does not know stamps.
+        let hasStamps = status.brokers.contains { $0.stamps != nil }
+        let isShared = status.brokers.contains { $0.shared != nil }
+        var columns: [Table.Column] = [.left("BROKER", least: 12), .left("STATE"), .right("RECEIVED")]
+        if hasStamps { columns.append(.left("STAMPS", isOptional: true)) }
+        if isShared { columns.append(.left("SHARED", isOptional: true)) }
+        var table = Table(columns + [.left("ERROR", least: 12, isOptional: true)], indent: 2)
+        for broker in status.brokers {
+            var row = [Cell(broker.name), Cell(state: broker.state), Cell(count: broker.received)]
+            if hasStamps { row.append(Cell(broker.stamps.map { Self.state($0.state, "for", $0.waitingFor) } ?? "")) }
+            if isShared { row.append(Cell(broker.shared.map { Self.state($0.state, "with", $0.others) } ?? "")) }
+            table.rows.append(row + [Cell(broker.error ?? "")])
         }
-        cluster()
+        add(table)
+        for broker in status.brokers {
+            guard let expiry = broker.sessionExpiry else { continue }
+            paragraph(
+                "\(broker.name) keeps messages for a gateway that is away for at most "
+                    + "\(ListText.duration(Double(expiry))), less than session_expiry")
+        }
     }
 
-    private static func stamps(_ stamps: JSONValue?) -> String {
-        let state = stamps?["state"]?.string ?? ""
-        let others = (stamps?["waiting_for"]?.elements ?? []).map(\.plain)
-        return others.isEmpty ? state : "\(state) for \(others.joined(separator: ", "))"
+    /// Such as `shares with north, south`.
+    private static func state(_ state: String, _ preposition: String, _ gateways: [String]) -> String {
+        gateways.isEmpty ? state : "\(state) \(preposition) \(gateways.joined(separator: ", "))"
     }
 
-    /// The state of a broker that several gateways share, with the names of the others.
-    private static func sharing(_ shared: JSONValue?) -> String {
-        guard let state = shared?["state"]?.string else { return "" }
-        let others = (shared?["others"]?.elements ?? []).compactMap(\.string)
-        return others.isEmpty ? state : "\(state) with \(others.joined(separator: ", "))"
-    }
-
-    private mutating func cluster() {
-        let peers = status["peers"]?.elements ?? []
-        let cluster = status["covey"]
-        guard !peers.isEmpty || cluster?.members.isEmpty == false else { return }
+    mutating func cluster() {
+        guard !status.peers.isEmpty || status.cluster != nil else { return }
         section("Cluster")
-        if let cluster, !cluster.members.isEmpty { paragraph(summary(of: cluster)) }
-        if !peers.isEmpty { add(ListText.peers(peers, indent: 2)) }
+        if let cluster = status.cluster { paragraph(summary(of: cluster)) }
+        if !status.peers.isEmpty { add(ListText.peers(status.peers, indent: 2)) }
     }
 
     /// The number of live gateways, readings that lack copies, and the error if this gateway's link is down.
-    private func summary(of cluster: JSONValue) -> String {
-        let members = cluster["members"]
-        let known = ["alive", "suspect", "dead"].reduce(1) { $0 &+ (total(members?[$1]) ?? 0) }
-        let alive = 1 &+ (total(members?["alive"]) ?? 0)
-        var parts = members == nil ? [] : ["\(alive) of \(known) gateways alive, this one among them"]
-        if let readings = total(cluster["under_replicated"]?["readings"]) {
-            parts.append(
-                readings == 0
-                    ? "every reading has its copies" : "\(readings) readings wait for their copies")
-        }
-        if let lacking = total(cluster["lacking_gateways"]), lacking > 0 {
-            parts.append("\(lacking) on fewer disks than wanted")
-        }
-        if cluster["linked"] == .flag(false) {
-            parts.append("the link is down" + (cluster["link_error"]?.string.map { ": \($0)" } ?? ""))
-        }
+    private func summary(of cluster: ClusterDocument) -> String {
+        let alive = cluster.members.alive &+ 1
+        let known = alive &+ cluster.members.suspect &+ cluster.members.dead
+        let waiting = cluster.underReplicated.readings
+        var parts = [
+            "\(alive) of \(known) gateways alive, this one among them",
+            waiting == 0 ? "every reading has its copies" : "\(waiting) readings wait for their copies",
+        ]
+        if cluster.lackingGateways > 0 { parts.append("\(cluster.lackingGateways) on fewer disks than wanted") }
+        if !cluster.isLinked { parts.append("the link is down" + (cluster.linkError.map { ": \($0)" } ?? "")) }
         return parts.joined(separator: ", ")
     }
 
     mutating func ring() {
-        let ring = status["ring"]
+        let ring = status.ring
         section("Ring")
-        let oldest = ring?["oldest_t"]?.integer.map { LocalTime.ago(UnixTime($0), now: now) } ?? "–"
         var parts = [
-            "\(plain(ring?["segments"])) segments, \(plain(ring?["free"])) free",
-            "\(plain(ring?["readings"])) readings",
-            "oldest \(oldest)",
-            "\(ring?["bytes_written"]?.integer.map { ByteCount($0).description } ?? "–") written",
+            "\(ring.segments) segments, \(ring.free) free", "\(ring.readings) readings",
+            "oldest \(ListText.time(ring.oldest, now))", "\(ByteCount(Int64(ring.bytesWritten))) written",
         ]
-        for word in ["damaged", "restored", "retired"] where (total(ring?[word]) ?? 0) > 0 {
-            parts.append("\(count(ring?[word])) \(word)")
+        for (count, word) in [(ring.damaged, "damaged"), (ring.restored, "restored"), (ring.retired, "retired")]
+        where count > 0 {
+            parts.append("\(count) \(word)")
         }
         paragraph(parts.joined(separator: ", "))
-        wear(ring?["wear"])
-        switch ring?["memory_only"] {
-        case .flag(true)?: paragraph("in memory only: nothing reaches the disk")
-        case .text(let reason)?: paragraph("in memory only: \(reason)")
-        default: break
-        }
-        for sentence in ring?["recovery"]?.elements ?? [] { paragraph(sentence.plain) }
+        wear(ring.wear)
+        if ring.isMemoryOnly { paragraph("in memory only: nothing reaches the disk") }
+        for sentence in ring.recovery { paragraph(sentence) }
     }
 
     /// The amount written to the card, and the life of the card at this rate. Nothing until there is a rate.
-    private mutating func wear(_ wear: JSONValue?) {
-        guard let rate = wear?["bytes_per_day"]?.double, let bytes = wear?["bytes"]?.integer else { return }
-        var sentence = "wear: \(ByteCount(bytes)) written in all, \(ByteCount(Int64(rate))) a day"
-        if let all = wear?["card_bytes_per_day"]?.integer {
-            sentence += "; with the file system and other programs \(ByteCount(all)) a day"
-        }
-        if let years = wear?["card_years"]?.double {
-            sentence += "; the card lasts \(Self.span(years: years)) at this rate"
-        }
+    private mutating func wear(_ wear: StatusDocument.Wear) {
+        func size(_ bytes: Double) -> String { Int64(exactly: bytes.rounded()).map { "\(ByteCount($0))" } ?? "–" }
+        guard let rate = wear.bytesPerDay else { return }
+        var sentence = "wear: \(ByteCount(Int64(wear.bytes))) written in all, \(size(rate)) a day"
+        if let all = wear.cardBytesPerDay { sentence += "; with the file system and other programs \(size(all)) a day" }
+        if let years = wear.cardYears { sentence += "; the card lasts \(Self.span(years: years)) at this rate" }
         paragraph(sentence)
     }
 
     private static func span(years: Double) -> String {
         if years >= 100 { return "more than 100 years" }
-        return years < 1 ? "\(Int(years * 12)) months" : "\(Int(years)) years"
+        return years < 1 ? "\(Int(max(years, 0) * 12)) months" : "\(Int(years)) years"
     }
 
     /// Advice for settings outside Covey, such as those of a broker.
     mutating func advice() {
-        let advice = status["configuration"]?["advice"]?.elements ?? []
-        guard !advice.isEmpty else { return }
+        guard !status.configuration.advice.isEmpty else { return }
         section("Recommended settings outside Covey")
-        for sentence in advice { paragraph(sentence.plain) }
+        for sentence in status.configuration.advice { paragraph(sentence) }
     }
 
     mutating func tree() {
-        guard let root = status["tree"], !root.members.isEmpty else { return }
         section(nil)
-        add(TreeText(root).table)
+        add(TreeText(status.tree).table)
     }
 }

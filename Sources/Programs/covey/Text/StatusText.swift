@@ -1,19 +1,21 @@
+import APIDocuments
 import Console
-import ControlClient
 import Model
 
 /// The text of `covey status`: the health and its reason on the first line, then what to do about it, then the figures.
-/// Missing members show as `–`, and unknown ones are ignored, so that it works with newer and older daemons.
 struct StatusText {
-    let status: JSONValue
+    let status: StatusDocument
     let terminal: Terminal
     let now: UnixTime
     private(set) var lines: [String] = []
 
     /// Limit for the reasons, and for the warnings, that are listed. The others are counted.
     private static let reasonsShown = 8
+    /// With fewer columns left after the health, its reason begins on the next line.
+    private static let leastRoom = 12
 
-    static func lines(_ status: JSONValue, _ terminal: Terminal, now: UnixTime, isBrief: Bool = false) -> [String] {
+    static func lines(_ status: StatusDocument, _ terminal: Terminal, now: UnixTime, isBrief: Bool = false) -> [String]
+    {
         var text = StatusText(status: status, terminal: terminal, now: now)
         text.heading()
         for step in text.nextSteps { text.remark("next", step) }
@@ -25,14 +27,15 @@ struct StatusText {
         text.ledger()
         text.sinks()
         text.uploads()
-        text.links()
+        text.brokers()
+        text.cluster()
         text.ring()
         text.advice()
         text.tree()
         return text.lines
     }
 
-    private init(status: JSONValue, terminal: Terminal, now: UnixTime) {
+    private init(status: StatusDocument, terminal: Terminal, now: UnixTime) {
         self.status = status
         self.terminal = terminal
         self.now = now
@@ -42,17 +45,18 @@ struct StatusText {
 
     private mutating func heading() {
         let conditions = status.conditions
-        let health = cut(printable(status["health"]?.string ?? "–"), to: 12)
-        let gateway = cut(printable(plain(status["gateway"])), to: terminal.width / 2)
+        let health = status.health.rawValue
+        let gateway = cut(printable(status.gateway), to: terminal.width / 2)
         let reasons = conditions.filter { $0.severity > .warning }
         let warnings = conditions.filter { $0.severity == .warning }
         let count = cut(conditions.warningCount, to: max(1, terminal.width - columns(gateway) - columns(health) - 4))
         let begun = columns(gateway) + 2 + columns(health) + columns(count)
+        let reason = reasons.first?.text ?? summary
+        let room = terminal.width - begun - 2
         let text =
-            (reasons.first?.text ?? summary).map {
-                wrapped($0, to: terminal.width - 4, first: terminal.width - begun - 2)
-            } ?? []
-        let first = text.first.map { ": " + $0 } ?? ""
+            room < Self.leastRoom
+            ? [""] + wrapped(reason, to: terminal.width - 4) : wrapped(reason, to: terminal.width - 4, first: room)
+        let first = text.first.map { $0.isEmpty ? ":" : ": " + $0 } ?? ""
         lines.append(gateway + "  " + CellStyle(state: health).styled(health, terminal) + count + first)
         lines += text.dropFirst().map { "    " + $0 }
         if let first = reasons.first { remedy(of: first) }
@@ -86,24 +90,21 @@ struct StatusText {
     }
 
     private mutating func life() {
-        let uptime = status["uptime_s"]?.double.flatMap { abs($0) < 1e9 ? Duration.seconds($0).text : nil } ?? "–"
-        let life = "up \(uptime), covey \(plain(status["version"])), node \(plain(status["node"]))"
+        let life = "up \(ListText.duration(Double(status.uptime))), covey \(status.version), node \(status.node)"
         for line in wrapped(life, to: terminal.width) { lines.append(CellStyle.dim.styled(line, terminal)) }
     }
 
-    /// The first line of a healthy gateway; `nil` if the status lacks the figures for it.
-    private var summary: String? {
-        guard let stored = total(status["ledger"]?["stored"]) else { return nil }
-        let uploads = status["uploads"]?.elements ?? []
-        let pending = uploads.reduce(0) { $0 &+ (total($1["pending"]) ?? 0) }
-        let text = "\(stored) reading\(stored == 1 ? "" : "s") stored"
-        if uploads.isEmpty { return text }
-        var lost: Int64 = 0
-        for upload in uploads {
-            for cause in ["evicted", "refused", "damaged"] { lost &+= total(upload[cause]) ?? 0 }
+    /// The first line of a healthy gateway.
+    private var summary: String {
+        let text = "\(status.ledger.stored) reading\(status.ledger.stored == 1 ? "" : "s") stored"
+        if status.uploads.isEmpty { return text }
+        let pending = status.uploads.reduce(0) { $0 &+ $1.pending }
+        var lost = 0
+        for upload in status.uploads {
+            lost &+= upload.evicted.total &+ upload.refused &+ upload.damaged
             // Readings from before the upload was configured were never meant for it.
-            lost &-= total(upload["evicted"]?["before-sink"]) ?? 0
-            lost &-= min(total(upload["resent"]) ?? 0, total(upload["refused"]) ?? 0)
+            lost &-= upload.evicted["before-sink"] ?? 0
+            lost &-= min(upload.resent, upload.refused)
         }
         let parts =
             (pending == 0 ? [] : ["\(pending) not yet uploaded"])
@@ -113,18 +114,16 @@ struct StatusText {
 
     /// Parts that an empty gateway lacks, with the way to add them.
     private var nextSteps: [String] {
-        guard let ledger = status["ledger"], case .array(let brokers)? = status["brokers"] else { return [] }
         var steps: [String] = []
-        let devices = status["tree"]?["children"]?.elements.first { $0["id"]?.string == "devices" }
-        let isIdle = brokers.isEmpty && (devices?["children"]?.elements ?? []).isEmpty
-        if isIdle, (ledger["streams"]?.elements ?? []).isEmpty {
+        let hasDevices = status.tree["devices"]?.children?.isEmpty == false
+        if status.brokers.isEmpty, !hasDevices, status.ledger.streams.isEmpty {
             steps.append(
                 "no device is configured: add a [[device]] to /etc/covey/covey.toml (its comments show how), "
                     + "covey check --config it, and systemctl reload covey")
-        } else if total(ledger["received"]) == 0 {
+        } else if status.ledger.received == 0 {
             steps.append("no readings yet: covey devices shows which devices are silent")
         }
-        if case .array(let uploads)? = status["uploads"], uploads.isEmpty {
+        if status.uploads.isEmpty {
             steps.append("no upload is configured: readings stay on this disk; add an [[upload]] to send them on")
         }
         return steps
@@ -144,7 +143,7 @@ struct StatusText {
 
     mutating func section(_ title: String?) {
         lines.append("")
-        if let title { lines.append(title) }
+        if let title { lines += wrapped(title, to: terminal.width) }
     }
 
     mutating func add(_ table: Table) { lines += table.lines(terminal) }
@@ -155,14 +154,4 @@ struct StatusText {
             lines.append((index == 0 ? "  " : "    ") + line)
         }
     }
-
-    func plain(_ value: JSONValue?) -> String { value?.plain ?? "–" }
-
-    func count(_ value: JSONValue?) -> String { total(value).map(String.init) ?? "–" }
-}
-
-/// A count, or the sum of counts by reason.
-func total(_ value: JSONValue?) -> Int64? {
-    guard case .object(let members)? = value else { return value?.integer }
-    return members.reduce(0) { $0 &+ ($1.value.integer ?? 0) }
 }

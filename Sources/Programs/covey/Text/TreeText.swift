@@ -1,4 +1,4 @@
-import Model
+import APIDocuments
 
 /// The supervision tree as a table: the tree drawn with box characters, and the state of each child beside it.
 struct TreeText {
@@ -12,20 +12,16 @@ struct TreeText {
             .left("LAST FAILURE", least: 8),
         ], indent: 2)
 
-    init(_ root: JSONValue) {
+    init(_ root: TreeDocument) {
         add(root, own: "", below: "")
     }
 
-    private mutating func add(_ node: JSONValue, own: String, below: String) {
-        let kind = node["strategy"]?.string ?? node["kind"]?.string
-        let failure = node["failure"]?.string ?? node["last_failure"]?.string
-        let state = node["state"]?.string
+    private mutating func add(_ node: TreeDocument, own: String, below: String) {
         table.rows.append([
-            Cell(own + (node["id"]?.string ?? "–")), Cell(kind ?? "–", .dim),
-            state.map { Cell(state: $0) } ?? Cell("–"),
-            Cell(node["restarts"]?.plain ?? "–"), Cell(failure ?? ""),
+            Cell(own + node.id), Cell(node.strategy ?? node.kind, .dim), Cell(state: node.state),
+            Cell(count: node.restarts), Cell(node.lastFailure ?? ""),
         ])
-        let children = node["children"]?.elements ?? []
+        let children = node.children ?? []
         let shown = Self.worthShowing(children)
         let hidden = children.count - shown.count
         for (index, child) in shown.enumerated() {
@@ -39,12 +35,9 @@ struct TreeText {
         }
     }
 
-    private static func worthShowing(_ children: [JSONValue]) -> [JSONValue] {
+    private static func worthShowing(_ children: [TreeDocument]) -> [TreeDocument] {
         guard children.count > healthyShown else { return children }
-        let troubled = children.filter { child in
-            child["state"]?.string != "running" || (child["restarts"]?.integer ?? 0) > 0
-                || !(child["children"]?.elements ?? []).isEmpty
-        }
+        let troubled = children.filter { $0.state != "running" || $0.restarts > 0 || $0.children?.isEmpty == false }
         return troubled.isEmpty ? Array(children.prefix(3)) : troubled
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Commissioning
 import Console
@@ -63,7 +64,7 @@ struct WebCommand: ParsableCommand {
     func run() throws {
         let output = Output()
         if list || certificate {
-            try describe(request("GET", [:]), to: output)
+            try describe(request("GET", [:]).document(), to: output)
         } else if off || revoke != nil {
             _ = try request("DELETE", ["phone": revoke])
             let text =
@@ -78,22 +79,22 @@ struct WebCommand: ParsableCommand {
                     "read_only": readOnly && phone != nil ? "1" : nil,
                     "renew": renew ? (keepCertificate ? "tokens" : "1") : nil,
                 ])
-            try printCode(page, to: output)
+            try printCode(page.document(), to: output)
         }
         try output.flush()
         if renew || off || revoke != nil { for order in ordersInForce() { printMessage("still in force: \(order)") } }
     }
 
-    private func request(_ method: String, _ parameters: KeyValuePairs<String, String?>) throws -> JSONValue {
+    private func request(_ method: String, _ parameters: KeyValuePairs<String, String?>) throws -> DaemonClient.Answer {
         let given = parameters.compactMap { name, value in value.map { (name: name, value: $0) } }
         let answer = try daemon.client.exchange(method, target("/v1/web", globs: [], given))
         if let failure = answer.failure { throw failure }
-        return answer.json
+        return answer
     }
 
-    private func describe(_ page: JSONValue, to output: Output) throws {
+    private func describe(_ page: WebDocument, to output: Output) throws {
         if certificate {
-            guard let bytes = [UInt8](hexText: page.text("certificate")), !bytes.isEmpty else {
+            guard let bytes = [UInt8](hexText: page.certificate ?? ""), !bytes.isEmpty else {
                 throw Failure(.unhealthy, "the page is closed: covey web opens it")
             }
             let text = Data(bytes).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
@@ -101,22 +102,16 @@ struct WebCommand: ParsableCommand {
                 try output.write(line + "\n")
             }
         } else if json {
-            var json = JSONWriter()
-            json.array { json in
-                for phone in page["phones"]?.elements ?? [] {
-                    json.object { json in for name in ["name", "role"] { json.member(name, phone.text(name)) } }
-                }
-            }
-            try output.line(String(decoding: json.bytes, as: UTF8.self))
+            try output.line(String(decoding: page.phones.json, as: UTF8.self))
         } else {
-            let phones = (page["phones"]?.elements ?? []).map { printable("\($0.text("name")) (\($0.text("role")))") }
+            let phones = page.phones.map { printable("\($0.name) (\($0.role))") }
             for line in phones.isEmpty ? ["no phone has a code of its own"] : phones { try output.line(line) }
         }
     }
 
-    private func printCode(_ page: JSONValue, to output: Output) throws {
-        let url = publicURL(page) ?? "https://\(host ?? page.text("host")):\(page["port"]?.integer ?? 0)/"
-        let token = page["phone_token"]?.string ?? page.text(readOnly ? "read_token" : "control_token")
+    private func printCode(_ page: WebTokensDocument, to output: Output) throws {
+        let url = publicURL(page) ?? "https://\(host ?? page.host):\(page.port)/"
+        let token = page.phoneToken ?? (readOnly ? page.readToken : page.controlToken)
         let link = "\(url)#token=\(token)"
         guard !json else {
             var json = JSONWriter()
@@ -126,7 +121,7 @@ struct WebCommand: ParsableCommand {
                 json.member("link", link)
                 json.member("token", token)
                 json.member("role", readOnly ? "read" : "control")
-                json.member("fingerprint", page.text("fingerprint"))
+                json.member("fingerprint", page.fingerprint)
             }
             return try output.line(String(decoding: json.bytes, as: UTF8.self))
         }
@@ -139,26 +134,22 @@ struct WebCommand: ParsableCommand {
         }
     }
 
-    private func publicURL(_ page: JSONValue) -> String? { host == nil ? page["public_url"]?.string : nil }
+    private func publicURL(_ page: WebTokensDocument) -> String? { host == nil ? page.publicURL : nil }
 
     /// What a lost phone may have ordered. It outlasts its token.
     private func ordersInForce() -> [String] {
-        func list(_ path: String, _ member: String) -> [JSONValue] {
-            (try? daemon.client.document(path))?[member]?.elements ?? []
+        let relays = (try? daemon.client.relays().relays) ?? []
+        let silences = (try? daemon.client.document("/v1/alarms", as: AlarmsDocument.self).silences) ?? []
+        let adjustments = (try? daemon.client.rules().adjustments) ?? []
+        var orders = relays.compactMap { relay in
+            relay.overrideEnd.map { "the override of \(relay.device), until \($0.iso8601)" }
         }
-        let holds = list("/v1/relays", "relays").compactMap { relay in
-            relay["override_until_t"]?.integer.map {
-                "the override of \(relay.text("device")), until \(UnixTime($0).iso8601)"
-            }
-        }
-        let silences = list("/v1/alarms", "silences").map {
-            "the silence of \($0.text("pattern")), until \(UnixTime($0["until_t"]?.integer ?? 0).iso8601)"
-        }
-        return (holds + silences + list("/v1/rules", "adjustments").map { $0.text("text") }).map { printable($0) }
+        orders += silences.map { "the silence of \($0.pattern), until \($0.until.iso8601)" }
+        return (orders + adjustments.map(\.text)).map { printable($0) }
     }
 
-    private func explanation(_ page: JSONValue) -> [String] {
-        let digits = Array(page.text("fingerprint").uppercased().prefix(16))
+    private func explanation(_ page: WebTokensDocument) -> [String] {
+        let digits = Array(page.fingerprint.uppercased().prefix(16))
         let fingerprint = stride(from: 0, to: digits.count, by: 2).map { String(digits[$0...].prefix(2)) }
         var texts = [
             readOnly
@@ -166,16 +157,16 @@ struct WebCommand: ParsableCommand {
                 : "Whoever has this code may switch relays and change setpoints; covey web --read-only prints one for guests."
         ]
         if renew { texts.append("The earlier codes are no longer valid.") }
-        if let end = page["expires_t"]?.integer, end < Int64(time(nil)) * 1000 {
+        if let end = page.expiry, end < .now {
             texts.append("The certificate has expired: covey web --renew makes a new one.")
         }
         guard publicURL(page) == nil else { return texts }
         texts.append(
             "The browser warns that it does not know the certificate. Continue if its SHA-256 fingerprint begins with "
                 + fingerprint.joined(separator: " ") + ".")
-        if ["localhost", "127.0.0.1"].contains(host ?? page.text("host")) {
+        if ["localhost", "127.0.0.1"].contains(host ?? page.host) {
             texts.append("Only this machine can use that address: check its network, and web_listen in [api].")
-        } else if host == nil, page["is_site_address"] != .flag(true) {
+        } else if host == nil, !page.isSiteAddress {
             texts.append("Reserve this address for the board in the router, or the link will stop working.")
         }
         return texts

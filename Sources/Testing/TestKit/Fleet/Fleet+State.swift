@@ -1,4 +1,4 @@
-import FoundationEssentials
+import APIDocuments
 
 extension Fleet {
     /// Adds a bucket `MODEL-STORE` of each combination to all configurations, and returns their names.
@@ -16,16 +16,12 @@ extension Fleet {
 
     /// Returns when all buckets have all their voters, on every gateway.
     package func waitForBuckets() async throws {
-        struct Bucket: Decodable {
-            let reasons: [String]
-        }
         for member in members {
             var reasons: [String] = []
             do {
                 try await until("the buckets of \(member.name) are well", every: .milliseconds(100)) {
-                    reasons = try JSONDecoder().decode(
-                        [Bucket].self, from: await controlDocument("/v1/state", socket: member.socket)
-                    ).flatMap(\.reasons)
+                    reasons = try [BucketDocument](parsing: await controlDocument("/v1/state", socket: member.socket))
+                        .flatMap(\.reasons)
                     return reasons.isEmpty
                 }
             } catch {

@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import Model
 
@@ -100,8 +101,8 @@ package final class Fleet: Sendable {
         do {
             try await until("the cluster has settled") {
                 for member in running {
-                    guard try await member.peers().count(where: { $0.state == "alive" }) == running.count - 1,
-                        try await member.gateways().count(where: \.answered) == running.count
+                    guard try await member.peers().count(where: { $0.state == .alive }) == running.count - 1,
+                        try await member.gateways().count(where: \.hasAnswered) == running.count
                     else { return false }
                 }
                 return true

@@ -1,4 +1,4 @@
-import FoundationEssentials
+package import APIDocuments
 import Glibc
 import Synchronization
 
@@ -144,15 +144,15 @@ package final class Member: Sendable {
         try ChildProcess(Site.program, arguments + ["--socket", socket])
     }
 
-    package func status() async throws -> Status { try await document("/v1/status") }
-    package func peers() async throws -> [PeerView] { try await document("/v1/peers") }
-    func gateways() async throws -> [GatewayView] { try await document("/v1/gateways") }
-    package func uploads() async throws -> [UploadView] { try await document("/v1/uploads") }
+    package func status() async throws -> StatusDocument { try await document("/v1/status") }
+    package func peers() async throws -> [PeerDocument] { try await document("/v1/peers") }
+    func gateways() async throws -> [GatewayDocument] { try await document("/v1/gateways") }
+    package func uploads() async throws -> [UploadDocument] { try await document("/v1/uploads") }
 
-    private func document<Document: Decodable>(_ target: String) async throws -> Document {
+    private func document<Content: DocumentValue>(_ target: String) async throws -> Content {
         let bytes = try await controlDocument(target, socket: socket)
         do {
-            return try JSONDecoder().decode(Document.self, from: bytes)
+            return try Content(parsing: bytes)
         } catch {
             let text = String(decoding: bytes.prefix(300), as: UTF8.self)
             throw ChildFailure(description: "\(target) of \(name): \(error): \(text)")

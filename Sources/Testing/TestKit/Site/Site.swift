@@ -1,3 +1,4 @@
+package import APIDocuments
 package import FoundationEssentials
 import Glibc
 import Synchronization
@@ -122,8 +123,8 @@ package final class Site: Sendable {
         return (ending, asked.log)
     }
 
-    package func status() async throws -> Status {
-        try JSONDecoder().decode(Status.self, from: try await statusDocument())
+    package func status() async throws -> StatusDocument {
+        try StatusDocument(parsing: try await statusDocument())
     }
 
     /// The output of `covey status --json`.

@@ -1,3 +1,4 @@
+import APIDocuments
 import ControlClient
 import Glibc
 import Model
@@ -18,19 +19,18 @@ package struct StartedGateway {
         let client = DaemonClient(path: socket)
         let end = ContinuousClock.now + patience
         while true {
-            let gateway = StartedGateway(status: try client.document("/v1/status"))
+            let gateway = StartedGateway(status: try client.status())
             let isReady = gateway.faults.isEmpty && !(expectsPeer && gateway.alivePeers.isEmpty)
             if isReady || ContinuousClock.now > end { return gateway }
             usleep(200_000)
         }
     }
 
-    private init(status: JSONValue) {
-        let brokers = status["brokers"]?.elements ?? []
-        connectedBrokers = brokers.filter { $0.text("state") == "connected" }.map { $0.text("name") }
-        alivePeers = (status["peers"]?.elements ?? []).filter { $0.text("state") == "alive" }.map { $0.text("name") }
-        var faults = brokers.filter { $0.text("state") != "connected" }.map {
-            "broker \($0.text("name")) is not connected: \($0["error"]?.string ?? "it has not answered yet")"
+    private init(status: StatusDocument) {
+        connectedBrokers = status.brokers.filter { $0.state == "connected" }.map(\.name)
+        alivePeers = status.peers.filter { $0.state == .alive }.map(\.name)
+        var faults = status.brokers.filter { $0.state != "connected" }.map {
+            "broker \($0.name) is not connected: \($0.error ?? "it has not answered yet")"
         }
         var notes: [String] = []
         for condition in status.conditions

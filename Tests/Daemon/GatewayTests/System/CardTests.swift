@@ -1,3 +1,4 @@
+import APIDocuments
 import Glibc
 import Model
 import TestKit
@@ -43,7 +44,7 @@ struct CardTests {
         // Without a disk, they were acknowledged once the sink had them.
         try await site.receiver.waitForReadings(400)
         let status = try await site.status()
-        #expect(status.health == "failed")
+        #expect(status.health == .failed)
         #expect(status.reasons.contains { $0.contains("readings stay in memory") && $0.contains("Read-only") })
         #expect(status.ring.retired == 0)
 
@@ -53,7 +54,7 @@ struct CardTests {
         #expect(await site.gateway?.waitForLog(containing: "disk writable again: readings are stored") == true)
         try await load.run(count: 100, rate: nil)
         try await expectWhole(site, load)
-        #expect(try await site.status().health == "ok")
+        #expect(try await site.status().health == .ok)
         try await endWhole(site, load)
         try card.pull()
     }
@@ -79,7 +80,7 @@ struct CardTests {
         try await load.run(count: 50, rate: nil)
         try await site.receiver.waitForReadings(100)
         #expect(load.compare(with: site.receiver) == (0, 0))
-        #expect(try await site.status().health == "failed")
+        #expect(try await site.status().health == .failed)
         // The disk has been tried again by now. Readings of the time without a disk waited for the sink, and more have followed.
         try await load.run(count: 50, rate: 20)
         try await site.receiver.waitForReadings(150)
@@ -108,7 +109,7 @@ struct CardTests {
 
         try await site.start()
         let status = try await site.status()
-        #expect(status.health == "failed")
+        #expect(status.health == .failed)
         #expect(status.reasons.contains { $0.contains("readings stay in memory") && $0.contains("Read-only") })
         site.receiver.mode = .accept
         try await site.receiver.waitForReadings(200)
@@ -131,7 +132,7 @@ struct CardTests {
         try await site.receiver.waitForReadings(200)
         #expect(load.compare(with: site.receiver) == (0, 0))
         let status = try await site.status()
-        #expect(status.health == "failed")
+        #expect(status.health == .failed)
         #expect(status.reasons.contains { $0.contains("No space left on device") })
         await site.end()
         try card.pull()
@@ -149,7 +150,7 @@ struct CardTests {
         try await site.receiver.waitForReadings(50)
         #expect(load.compare(with: site.receiver) == (0, 0))
         let status = try await site.status()
-        #expect(status.health == "failed")
+        #expect(status.health == .failed)
         #expect(status.reasons.contains { $0.contains("readings stay in memory") && $0.contains("Read-only") })
         await site.end()
         try card.pull()
@@ -216,14 +217,14 @@ struct CardTests {
         try await until("the driver goes on") { try await site.status().ledger["tide"]?.received ?? 0 >= received + 20 }
         site.receiver.mode = .accept
         try await until("the sink has all readings") { load.compare(with: site.receiver).missing == 0 }
-        try await until("the status shows the failure") { try await site.status().health == "failed" }
+        try await until("the status shows the failure") { try await site.status().health == .failed }
         #expect(try await site.status().reasons.first?.hasPrefix("the disk has not answered for ") == true)
 
         try card.thaw()
         try await until("the reading of the new device is stored") {
             try await site.status().ledger["late"]?.stored == 1
         }
-        try await until("the gateway is healthy") { try await site.status().health == "ok" }
+        try await until("the gateway is healthy") { try await site.status().health == .ok }
         let status = try await site.status()
         #expect(status.tree["devices", "tide"]?.restarts == 0 && status.tree["housekeeping"]?.restarts == 0)
         #expect(status.ledger.balances)

@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 import Glibc
 import TestKit

@@ -1,3 +1,4 @@
+import APIDocuments
 import Model
 import TestKit
 import Testing
@@ -104,7 +105,7 @@ struct DiskFaultTests {
         #expect(trace.probes.last?.isDurable == true)
         #expect(trace.intoFailedSegments.isEmpty)
         let retired = Set(trace.failed.flatMap(\.segments))
-        #expect(status.health == "degraded")
+        #expect(status.health == .degraded)
         #expect(status.ring.retired == retired.count)
         #expect(Set(status.ring.retiredSegments.map(\.segment)) == retired)
         #expect(status.ring.retiredSegments.allSatisfy { $0.reason.contains("Input/output error") })
@@ -138,7 +139,7 @@ struct DiskFaultTests {
             try await site.start(under: StraceLog.command(path: ring, injections: [injection]))
             #expect(site.gateway?.log.contains { $0.contains(words) } == true)
             let status = try await site.status()
-            #expect(status.health == "failed")
+            #expect(status.health == .failed)
             #expect(status.reasons.contains { $0.contains("readings stay in memory") && $0.contains(words) })
             try await load.run(count: 20, rate: nil)
             try await site.receiver.waitForReadings(load.acknowledged)
@@ -149,7 +150,7 @@ struct DiskFaultTests {
         try await load.run(count: 20, rate: nil)
         try await site.receiver.waitForReadings(load.acknowledged)
         #expect(load.compare(with: site.receiver) == (0, 0))
-        #expect(try await site.status().health == "ok")
+        #expect(try await site.status().health == .ok)
         await site.end()
     }
 

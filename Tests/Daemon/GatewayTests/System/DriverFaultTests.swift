@@ -1,3 +1,4 @@
+import APIDocuments
 import Devices
 import Environment
 import Gateway
@@ -102,7 +103,7 @@ struct DriverFaultTests {
 
     private func expectTree(_ site: Site, _ bad: [DeviceID: any Driver]) async throws {
         let status = try await site.status()
-        #expect(status.health == "degraded")
+        #expect(status.health == .degraded)
         for id in bad.keys.sorted() {
             let node = status.tree["devices", id.rawValue]
             #expect(node?.state == "quarantined", "\(id)")

@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import TestKit
 import Testing

@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import PrometheusMetrics
 import TestKit
@@ -93,7 +94,7 @@ struct MetricsTests {
         #expect(sums.map(\.1) == [6, 3])
     }
 
-    private func expect(_ page: PrometheusPage, toAgreeWith status: Status) throws {
+    private func expect(_ page: PrometheusPage, toAgreeWith status: StatusDocument) throws {
         func value(_ name: String, _ labels: [String: String] = [:]) -> Int? {
             page[name]?.samples.first { $0.labels == labels }.map { Int($0.value) }
         }

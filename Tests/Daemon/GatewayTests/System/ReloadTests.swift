@@ -1,3 +1,4 @@
+import APIDocuments
 import FoundationEssentials
 import GatewaySetup
 import Glibc
@@ -50,7 +51,7 @@ struct ReloadTests {
         #expect(status.ledger["tide"].map { $0.received == $0.stored } == true)
         #expect(status.tree["devices", "tide"] == nil)
         #expect(status.tree["devices", "p0"]?.restarts == 0)
-        #expect(status.health == "ok")
+        #expect(status.health == .ok)
         await site.end()
     }
 
@@ -64,7 +65,7 @@ struct ReloadTests {
         let lines = original.split(separator: "\n", omittingEmptySubsequences: false).count
         #expect(site.gateway?.log.contains { $0.contains("covey.toml:\(lines + 2):10: ") } == true)
         let bad = try await site.status()
-        #expect(bad.health == "degraded")
+        #expect(bad.health == .degraded)
         #expect(bad.configuration.faults.count >= 2)
         #expect(bad.reasons.contains { $0.contains("covey.toml:\(lines + 2):10: ") })
         #expect(bad.tree["devices", "tide"]?.state == "running")
@@ -78,7 +79,7 @@ struct ReloadTests {
 
         try await site.reload(original)
         let mended = try await site.status()
-        #expect(mended.health == "ok")
+        #expect(mended.health == .ok)
         #expect(mended.configuration.faults.isEmpty)
         #expect(mended.tree["devices", "tide"]?.restarts == 0)
         await site.end()

@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import ControlClient
 import Glibc
@@ -17,7 +18,7 @@ struct LiveRepair {
     /// Returns `true` if no readings are missing at the end.
     func run() throws -> Bool {
         Progress.begin("waiting for the daemon")
-        var pass = try Pass(client.post("/v1/ring/repair"))
+        var pass = try client.post("/v1/ring/repair", as: RepairDocument.self)
         while pass.isUnderWay {
             Progress.update { pass.line }
             usleep(Self.pause)
@@ -33,10 +34,10 @@ struct LiveRepair {
         return last.missing == 0 && last.unanswered == 0
     }
 
-    private func waitForPeers(_ first: Pass) throws -> Pass {
+    private func waitForPeers(_ first: RepairDocument) throws -> RepairDocument {
         var pass = first
         guard pass.missing > 0 else { return pass }
-        guard let covey = try client.document("/v1/status")["covey"], covey != .null else {
+        guard try client.status().cluster != nil else {
             printMessage("this gateway is not in a cluster: no peer can restore readings")
             return pass
         }
@@ -49,21 +50,21 @@ struct LiveRepair {
             pass = next
         }
         // Checked last: a gateway that has just started may not have found its peers earlier.
-        let isAlone = try !client.document("/v1/peers").elements.contains { $0["state"]?.string == "alive" }
+        let isAlone = try !client.peers().contains { $0.state == .alive }
         if pass.missing > 0, isAlone { printMessage("no other gateway is alive that could restore readings") }
         return pass
     }
 
-    private func ask() throws -> (ring: JSONValue, pass: Pass) {
-        let ring = try client.document("/v1/ring")
-        guard let repair = ring["repair"], repair != .null else {
+    private func ask() throws -> (ring: RingDocument, pass: RepairDocument) {
+        let ring = try client.document("/v1/ring", as: RingDocument.self)
+        guard let repair = ring.repair else {
             throw Failure(.unhealthy, "the gateway restarted during the repair; run this command again")
         }
-        return (ring, try Pass(repair))
+        return (ring, repair)
     }
 
-    private func summary(_ pass: Pass, _ ring: JSONValue) -> [String] {
-        let read = ByteCount(pass.bytes)
+    private func summary(_ pass: RepairDocument, _ ring: RingDocument) -> [String] {
+        let read = ByteCount(Int64(pass.bytes))
         var lines = [
             "\(pass.segments) segments were read, \(read) in use: "
                 + "\(pass.damaged) reading\(pass.damaged == 1 ? "" : "s") newly found damaged"
@@ -74,56 +75,30 @@ struct LiveRepair {
         if pass.restored > 0 {
             lines.append("\(pass.restored) reading\(pass.restored == 1 ? " has" : "s have") come back from peers")
         }
-        let logs = ring["logs"]?.elements ?? []
-        let copies = Self.missing(logs.filter { $0["own"] != .flag(true) }).reduce(0) { $0 &+ $1.count }
+        let copies = Self.missing(ring.logs.filter { !$0.isOwn }).reduce(0) { $0 &+ $1.count }
         if copies > 0 { lines.append(MissingReadings.copies(Int(copies))) }
-        return lines + MissingReadings.lines(Self.missing(logs.filter { $0["own"] == .flag(true) }))
+        return lines + MissingReadings.lines(Self.missing(ring.logs.filter(\.isOwn)))
     }
 
-    private static func missing(_ logs: [JSONValue]) -> [MissingReadings] {
+    private static func missing(_ logs: [RingDocument.Log]) -> [MissingReadings] {
         logs.flatMap { log in
-            (log["gaps"]?.elements ?? []).filter { $0["reason"]?.string == "damaged" }.map { gap in
-                let first = gap["first"]?.integer ?? 0
-                return MissingReadings(
-                    log: log["log"]?.plain ?? "–", first: first, count: (gap["end"]?.integer ?? first) &- first)
+            log.gaps.filter { $0.reason == .damaged }.map {
+                MissingReadings(log: log.log, first: Int64($0.first), count: Int64($0.count))
             }
         }
     }
 }
 
-/// Progress of the repair, from the daemon's JSON.
-private struct Pass {
-    let segments: Int64
-    let bytes: Int64
-    let damaged: Int64
-    let unanswered: Int64
-    let restored: Int64
-    let missing: Int64
-    /// The reason if the repair was aborted, else `nil`.
-    let reason: String?
-    private let read: Int64
-    private let state: String
+extension RepairDocument {
+    fileprivate var isUnderWay: Bool { state == .reading || state == .waiting }
 
-    init(_ repair: JSONValue) throws(Failure) {
-        guard let state = repair["state"]?.string else {
-            throw Failure(.noDaemon, "the program at this socket is not a covey daemon")
-        }
-        func count(_ name: String) -> Int64 { repair[name]?.integer ?? 0 }
-        self.state = state
-        (segments, read, bytes) = (count("segments"), count("segments_read"), count("bytes"))
-        (damaged, unanswered) = (count("damaged"), count("unanswered"))
-        (restored, missing) = (count("restored"), count("missing"))
-        reason = repair["reason"]?.string
-    }
-
-    var isUnderWay: Bool { state == "reading" || state == "waiting" }
-
-    var line: String {
-        let back = "\(grouped(Int(restored))) restored, \(grouped(Int(missing))) missing"
-        switch state {
-        case "waiting": return "the disk could not read everything; next try within a minute; \(back)"
-        case "done": return "waiting for peers: \(back)"
-        default: return "\(read) of \(segments) segments read, \(grouped(Int(damaged))) readings damaged, \(back)"
+    fileprivate var line: String {
+        let back = "\(grouped(restored)) restored, \(grouped(missing)) missing"
+        return switch state {
+        case .waiting: "the disk could not read everything; next try within a minute; \(back)"
+        case .done: "waiting for peers: \(back)"
+        case .reading, .ended:
+            "\(segmentsRead) of \(segments) segments read, \(grouped(damaged)) readings damaged, \(back)"
         }
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import ControlClient
@@ -30,9 +31,7 @@ struct RingInfoCommand: ParsableCommand {
             try output.write(document)
             try output.write("\n")
         } else {
-            guard let info = JSONValue(document), info["logs"] != nil else {
-                throw Failure(.noDaemon, "the program at this socket is not a covey daemon")
-            }
+            let info = try RingDocument(answer: JSONValue(document))
             for line in RingText.lines(info, .current, now: .now) { try output.line(line) }
         }
         try output.flush()

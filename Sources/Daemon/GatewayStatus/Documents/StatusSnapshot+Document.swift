@@ -1,0 +1,59 @@
+package import APIDocuments
+import Devices
+import Environment
+import GatewaySetup
+import Model
+import Supervision
+import SupervisionCore
+import TOMLConfiguration
+
+extension StatusSnapshot {
+    /// Stale devices that are named. Further ones are counted.
+    private static let devicesNamed = 5
+
+    /// - Parameter isBrief: `true` leaves out what grows with the devices: the tree and the ledger's streams.
+    package func document(isBrief: Bool = false) -> StatusDocument {
+        var status = StatusDocument()
+        status.gateway = gateway
+        status.node = node.description
+        status.version = version
+        (status.health, status.reasons) = verdict
+        status.conditions = conditions
+        status.uptime = Int(uptime.components.seconds)
+        status.crashes = process.crashes
+        status.powerCuts = process.powerCuts
+        status.configuration.since = configuration.since
+        status.configuration.faults = configuration.faults
+        status.configuration.waiting = configuration.waiting
+        status.configuration.advice = configuration.current.advice
+        status.ledger = ledgerDocument(isBrief: isBrief)
+        if !isBrief { status.tree = document(of: tree) }
+        status.ring = ringDocument
+        status.uploads = uploadDocuments
+        status.brokers = brokers.map { $0.document(now: now) }
+        status.peers = core.peerDocuments(now: now)
+        status.cluster = cluster?.document
+        status.buckets = control.buckets.map(\.document)
+        status.commands = control.commands
+        status.alarms = alarms
+        status.holdings = holdings
+        status.staleDevices.count = devices.stale.count
+        status.staleDevices.first = devices.stale.prefix(Self.devicesNamed).map(\.rawValue)
+        return status
+    }
+
+    private func document(of node: TreeNode) -> TreeDocument {
+        TreeDocument {
+            $0.id = node.id
+            $0.kind = node.kind.rawValue
+            $0.strategy = node.strategy?.rawValue
+            $0.state = node.state.rawValue
+            $0.timeInState = Int(node.since.duration(to: now).nanoseconds / 1_000_000)
+            $0.restarts = node.restarts
+            $0.stuck = node.stuck
+            $0.abandoned = node.abandoned
+            $0.lastFailure = node.lastFailure
+            $0.children = node.kind == .supervisor ? node.children.map(document) : nil
+        }
+    }
+}

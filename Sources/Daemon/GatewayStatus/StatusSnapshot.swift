@@ -1,0 +1,99 @@
+package import APIDocuments
+import Devices
+package import Environment
+package import GatewayCore
+package import GatewaySetup
+import MQTTLink
+import Membership
+package import Model
+import RingLog
+package import Supervision
+package import SupervisionCore
+import Synchronization
+import TOMLConfiguration
+import Uploads
+
+/// The state of all parts of a gateway at one moment. Its status, its conditions and its metrics are made from this.
+///
+/// A class, because the code that copies a struct with the whole core takes 140 kB for each type that contains it.
+package final class StatusSnapshot: Sendable {
+    package let gateway: String
+    package let node: NodeID
+    package let version: String
+    package let uptime: Duration
+    let process: ProcessHistory
+    package let core: GatewayCore
+    /// The writes of all programs; `nil` while they are not known.
+    let cardBytesPerDay: Double?
+    /// How long the disk has been busy with the present commit; `nil` while it is idle.
+    package let commitAge: Duration?
+    package let tree: TreeNode
+    package let brokers: [BrokerSnapshot]
+    let devices: DeviceFaults
+    /// By name.
+    package let uploads: [String: UploadFigures]
+
+    /// `nil` without `[cluster]`.
+    package let cluster: ClusterSnapshot?
+    let control: ControlSnapshot
+    package let monitoring: MonitoringSnapshot
+    /// The findings of the start, and files that were set aside.
+    let recovery: [String]
+    let configuration: RunningConfiguration
+    package let now: MonotonicInstant
+    /// The most severe come first. Only `init` sets them.
+    package nonisolated(unsafe) private(set) var conditions: [Condition] = []
+
+    package init(
+        gateway: String, node: NodeID, version: String, uptime: Duration, process: ProcessHistory, core: GatewayCore,
+        cardBytesPerDay: Double?, commitAge: Duration?,
+        tree: TreeNode, brokers: [BrokerSnapshot], devices: DeviceFaults, uploads: [String: UploadFigures],
+        cluster: ClusterSnapshot?, control: ControlSnapshot, monitoring: MonitoringSnapshot,
+        recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
+        now: MonotonicInstant, wall: UnixTime
+    ) {
+        self.gateway = gateway
+        self.node = node
+        self.version = version
+        self.uptime = uptime
+        self.process = process
+        self.core = core
+        self.cardBytesPerDay = cardBytesPerDay
+        self.commitAge = commitAge
+        self.tree = tree
+        self.brokers = brokers
+        self.devices = devices
+        self.uploads = uploads
+        self.cluster = cluster
+        self.control = control
+        self.monitoring = monitoring
+        self.recovery = recovery
+        self.configuration = configuration
+        self.now = now
+        let present = presentConditions + references
+        let own = monitor.history.withLock { history in
+            let losses = history.losses(
+                of: core, brokers: brokers, monitoring: monitoring, lastRejections: devices.lastRejections,
+                reported: devices.reported,
+                now: now)
+            let all = history.date(present + losses, now: now, wall: wall)
+            return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
+        }
+        conditions = PeerConditions.merge(core.conditionsOfPeers, into: own)
+    }
+
+    /// Differs after a change that a page must show at once. Counters are not among them.
+    package var digest: Int {
+        let states = core.peers.map { "\($0.identity.name) \($0.state)" } + alarms.map(\.name)
+        return (conditions.map { "\($0.code) \($0.subject) \($0.peer ?? "")" } + states).hashValue
+    }
+
+    /// The conditions that this gateway tells the others.
+    package var publishedConditions: [Condition] { PeerConditions.published(conditions) }
+
+    /// The state of this gateway, and a sentence for each reason why it is not `ok`.
+    package var verdict: (health: HealthState, reasons: [String]) {
+        let reasons = conditions.filter { $0.severity > .warning }
+        return (reasons.first.map { $0.severity == .failed ? .failed : .degraded } ?? .ok, reasons.map(\.text))
+    }
+}
