@@ -17,7 +17,8 @@ let strict: [SwiftSetting] = [
 /// In release builds, other modules may inline their small functions.
 let inlinable: [SwiftSetting] = [.unsafeFlags(["-enable-default-cmo"], .when(configuration: .release))]
 
-/// Optimized in debug builds too: simulated histories run four times as fast, and the module compiles four times as long.
+/// Optimized in debug builds too: simulated histories run four times as fast, and the module compiles four times as
+/// long.
 let optimized = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 
 /// For the codecs and the state machines.
@@ -647,8 +648,8 @@ if package.targets.contains(where: { $0.name == "Simulator" }) {
     targetsByName["Rules"]?.swiftSettings?.append(optimized)
 }
 
-// Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each internal
-// module is therefore built as `CoveyNAME`, and our sources import it by the alias `NAME`.
+// Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each
+// internal module is therefore built as `CoveyNAME`, and our sources import it by the alias `NAME`.
 let internalNames = Set(package.targets.filter { [.regular, .system].contains($0.type) }.map(\.name))
     .subtracting(products)
 for target in package.targets {

@@ -5,8 +5,8 @@ import Devices
 import Model
 import TestKit
 
-// integration-benchmark [READINGS] [RUNS]: the time of each decoder, and uploads next to the databases' own bulk writes,
-// and the cost of open pages.
+// integration-benchmark [READINGS] [RUNS]: the time of each decoder, and uploads next to the databases' own bulk
+// writes, and the cost of open pages.
 
 func decoding() throws {
     let metrics = ["level", "flow", "pressure"].map {

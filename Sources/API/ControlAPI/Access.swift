@@ -49,8 +49,8 @@ package struct Access: Sendable {
         return token.flatMap { role(of: $0) } ?? (readTokens.isEmpty && endpoint.isLocal ? .read : .none)
     }
 
-    /// A web site can point its own name at this machine (DNS rebinding). Its requests then have that name. Browsers always
-    /// send the field.
+    /// A web site can point its own name at this machine (DNS rebinding). Its requests then have that name. Browsers
+    /// always send the field.
     func accepts(host field: String?) -> Bool {
         guard let field, !hosts.isEmpty else { return true }
         return hosts.contains(Self.name(ofHost: field))

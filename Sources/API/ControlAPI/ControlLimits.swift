@@ -11,8 +11,8 @@ package struct ControlLimits: Sendable {
     package var headBytes = 32 * 1024
     /// Bytes of a request's body. Only values of shared state need one.
     package var bodyBytes = 16 * 1024
-    /// Bytes of the body of `/v1/site/apply`, which has a site file and its secrets as hexadecimal digits. Only the Unix socket
-    /// accepts it.
+    /// Bytes of the body of `/v1/site/apply`, which has a site file and its secrets as hexadecimal digits. Only the
+    /// Unix socket accepts it.
     package var siteBodyBytes = 2 << 20
     /// Patterns in one request. Each is matched against every series.
     package var globs = 64
@@ -37,7 +37,8 @@ package struct ControlLimits: Sendable {
     /// Interval of blank lines in an idle tail, which let either side notice that the other is gone.
     package var heartbeat: Duration = .seconds(10)
 
-    /// Devices hang up without reading the answer, and their requests count all the same. Other clients' calls are cancelled.
+    /// Devices hang up without reading the answer, and their requests count all the same. Other clients' calls are
+    /// cancelled.
     var isForDevices = false
 
     package init() {}

@@ -9,7 +9,8 @@ package struct ControlServer: Sendable {
     private let access: Access
     private let report: @Sendable (String) -> Void
 
-    /// `version` is the program's, for `/v1/version`. `report` gets a line for each connection that there was no room for.
+    /// `version` is the program's, for `/v1/version`. `report` gets a line for each connection that there was no room
+    /// for.
     package init(
         _ endpoint: ControlEndpoint, version: String, backend: any ControlBackend,
         limits: ControlLimits = ControlLimits(), access: Access = Access(),

@@ -8,7 +8,8 @@ package actor EventFeed {
         case status
         /// Also the values that have changed.
         case latest
-        /// Those values, the names of the documents that have changed, and the status only if it is among them or is old.
+        /// Those values, the names of the documents that have changed, and the status only if it is among them or is
+        /// old.
         case changes
     }
 

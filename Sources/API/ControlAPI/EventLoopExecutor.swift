@@ -1,7 +1,7 @@
 import NIOCore
 
-/// Runs the task of a connection on its event loop. From another thread, each read, write and timer would wake the loop.
-/// The task must end before the loop does.
+/// Runs the task of a connection on its event loop. From another thread, each read, write and timer would wake the
+/// loop. The task must end before the loop does.
 final class EventLoopExecutor: TaskExecutor {
     private let loop: any EventLoop
 

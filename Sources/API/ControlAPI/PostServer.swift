@@ -2,8 +2,8 @@ import Model
 import NIOCore
 import NIOHTTP1
 
-/// Accepts readings from devices: `POST /NAME`, or `GET /NAME?FIELDS`. It shares no port, thread or limit with the control
-/// interface.
+/// Accepts readings from devices: `POST /NAME`, or `GET /NAME?FIELDS`. It shares no port, thread or limit with the
+/// control interface.
 package struct PostServer: Sendable {
     package struct Request: Sendable {
         /// The path without its first slash.
@@ -125,7 +125,8 @@ private struct PostResponder: HTTPResponder {
 }
 
 extension HTTPRequestHead {
-    /// A browser sends `Origin` with each POST of a page. Its GET has `Referer` or `Sec-Fetch-Site`, unless the page prevents that.
+    /// A browser sends `Origin` with each POST of a page. Its GET has `Referer` or `Sec-Fetch-Site`, unless the page
+    /// prevents that.
     fileprivate var isOfWebPage: Bool {
         headers.contains(name: "origin") || headers.contains(name: "referer")
             || headers.first(name: "sec-fetch-site").map { $0 != "none" } ?? false

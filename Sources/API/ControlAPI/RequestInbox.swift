@@ -1,8 +1,9 @@
 import NIOCore
 import NIOHTTP1
 
-/// Keeps the parts of a connection's requests until they are asked for. It is in the pipeline from the start, and outlives the
-/// channel, so a client that hangs up right after its request loses nothing. The channel reads only while somebody waits.
+/// Keeps the parts of a connection's requests until they are asked for. It is in the pipeline from the start, and
+/// outlives the channel, so a client that hangs up right after its request loses nothing. The channel reads only while
+/// somebody waits.
 ///
 /// Its state belongs to the channel's event loop.
 final class RequestInbox: ChannelInboundHandler, @unchecked Sendable {

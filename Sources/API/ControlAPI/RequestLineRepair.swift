@@ -1,7 +1,7 @@
 import NIOCore
 
-/// Repairs the first request line of a connection. Some weather stations have a line feed or spaces within their query, which
-/// the parser refuses.
+/// Repairs the first request line of a connection. Some weather stations have a line feed or spaces within their query,
+/// which the parser refuses.
 final class RequestLineRepair: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer

@@ -1,6 +1,7 @@
 import NIOHTTP1
 
-/// A request for shared state, the site, commands, alarms, relays, notifiers, the page, or other gateways. Unlike the other routes, these use methods, fields and bodies.
+/// A request for shared state, the site, commands, alarms, relays, notifiers, the page, or other gateways. Unlike the
+/// other routes, these use methods, fields and bodies.
 package struct ResourceRequest: Sendable {
     /// `GET` stands for `HEAD` too.
     package let method: String

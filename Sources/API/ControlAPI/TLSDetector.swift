@@ -3,8 +3,8 @@ import NIOHTTP1
 import Synchronization
 import TLS
 
-/// Begins TLS when the client does. So an idle connection has no TLS state, and a person who has typed the address without
-/// `https://` can be led there.
+/// Begins TLS when the client does. So an idle connection has no TLS state, and a person who has typed the address
+/// without `https://` can be led there.
 final class TLSDetector: ChannelInboundHandler, Sendable {
     typealias InboundIn = ByteBuffer
 

@@ -2,7 +2,8 @@
 package enum WebPage {
     private typealias Files = PackageResources
 
-    /// The files share one scope. Each may use the constants of earlier ones while it loads, and `main.js` starts the page.
+    /// The files share one scope. Each may use the constants of earlier ones while it loads, and `main.js` starts the
+    /// page.
     private static let scripts = [
         Files.elements_js, Files.words_js, Files.labels_js, Files.requests_js, Files.resource_js, Files.model_js,
         Files.connection_js, Files.catalog_js, Files.widgets_js, Files.account_js, Files.alarms_js, Files.relays_js,

@@ -1,6 +1,7 @@
 package import Model
 
-/// What the series of a site mean, at one moment. Readings are stored without this, so a correction also applies to the past.
+/// What the series of a site mean, at one moment. Readings are stored without this, so a correction also applies to the
+/// past.
 ///
 /// | source | rank |
 /// |---|---|

@@ -1,7 +1,7 @@
 package import Model
 
-/// What the gateway that reads a device has learned about its series, from decoders, templates, announcements and its own rules.
-/// Gateways exchange this, so that each knows the series of all, also those of a gateway that is gone.
+/// What the gateway that reads a device has learned about its series, from decoders, templates, announcements and its
+/// own rules. Gateways exchange this, so that each knows the series of all, also those of a gateway that is gone.
 ///
 /// Invariant: of two entries for one device, the later one holds.
 package struct Declarations: Hashable, Sendable {
@@ -61,8 +61,8 @@ package struct Declarations: Hashable, Sendable {
 
     // MARK: Encoding
 
-    /// The byte 1, a list of gateways, a list of distinct traits as lists of words, and a list of devices. Equal contents give
-    /// equal bytes.
+    /// The byte 1, a list of gateways, a list of distinct traits as lists of words, and a list of devices. Equal
+    /// contents give equal bytes.
     package var encoded: [UInt8] {
         var bytes: [UInt8] = [1]
         bytes.append(list: gateways.sorted { $0.key < $1.key }) { bytes, gateway in

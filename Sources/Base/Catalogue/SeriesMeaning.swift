@@ -41,8 +41,8 @@ package struct SeriesMeaning: Hashable, Sendable {
         isHoldDeclared = declared.longestHold != nil || declared.isSentOnChange == true
     }
 
-    /// The rules by which an `increase` is computed; `nil` if the series has none. Who asks for the increase of an unknown
-    /// number says that it is a counter.
+    /// The rules by which an `increase` is computed; `nil` if the series has none. Who asks for the increase of an
+    /// unknown number says that it is a counter.
     package var counterKind: SeriesKind? {
         if kind.isCounter { return kind }
         return !isKindDeclared && quantity == nil && (kind == .sample || kind == .held) ? .counter : nil

@@ -20,7 +20,8 @@ package enum SeriesKind: String, Hashable, Sendable, CaseIterable {
     package var isCounter: Bool { [.counter, .resettingCounter, .netCounter].contains(self) }
 }
 
-/// How much a series says about what its device exists for. Raw values are the words of the configuration and of the API.
+/// How much a series says about what its device exists for. Raw values are the words of the configuration and of the
+/// API.
 package enum SeriesRole: String, Hashable, Sendable, CaseIterable {
     case main
     case other
@@ -28,7 +29,8 @@ package enum SeriesRole: String, Hashable, Sendable, CaseIterable {
     case diagnostic
 }
 
-/// What one source says about a series: a rule, a decoder, a template, an announcement or a guess. Each member may be unknown.
+/// What one source says about a series: a rule, a decoder, a template, an announcement or a guess. Each member may be
+/// unknown.
 package struct SeriesTraits: Hashable, Sendable {
     package var kind: SeriesKind?
     /// A device class of Home Assistant, such as `water`.
@@ -96,7 +98,8 @@ package struct SeriesTraits: Hashable, Sendable {
     }
 }
 
-/// The traits that a format gives to its metrics. Decoders make one and attach it to each message, so it compares by identity first.
+/// The traits that a format gives to its metrics. Decoders make one and attach it to each message, so it compares by
+/// identity first.
 package final class TraitTable: Hashable, Sendable {
     private let exact: [String: SeriesTraits]
     private let patterns: [(pattern: Glob, traits: SeriesTraits)]

@@ -18,8 +18,8 @@ package enum UnitTable {
 
     static func scale(of spelling: String) -> Scale? { entries[spelling]?.scale }
 
-    /// Each row is a quantity and its units, as `SYMBOL|OTHER-SPELLING=SIZE`. The size is 1 unless it is given. The units of the
-    /// quantity `-` have no conversion. Gallons are those of the United States.
+    /// Each row is a quantity and its units, as `SYMBOL|OTHER-SPELLING=SIZE`. The size is 1 unless it is given. The
+    /// units of the quantity `-` have no conversion. Gallons are those of the United States.
     private static let rows = """
         temperature °C|C|℃|Cel|degC °F|F|℉|degF=5/9 K; power W mW=1e-3 kW=1e3 MW=1e6 J/h=1/3600 MJ/h=1000/3.6; \
         energy Wh mWh=1e-3 kWh=1e3 MWh=1e6 GWh=1e9 Wmin=1/60 J=1/3600 kJ=1/3.6 MJ=1000/3.6 GJ=1e6/3.6; \

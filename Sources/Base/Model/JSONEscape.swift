@@ -8,8 +8,8 @@ package enum JSONEscape {
         case loneSurrogate
     }
 
-    /// Reads the escape whose backslash is before `position`, appends its text as UTF-8, and moves `position` behind it. If
-    /// it throws, `position` is the place of the fault; of a lone surrogate that is its backslash.
+    /// Reads the escape whose backslash is before `position`, appends its text as UTF-8, and moves `position` behind
+    /// it. If it throws, `position` is the place of the fault; of a lone surrogate that is its backslash.
     package static func read(
         _ bytes: [UInt8], at position: inout Int, into text: inout [UInt8]
     ) throws(Fault) {

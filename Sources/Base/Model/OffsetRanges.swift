@@ -186,8 +186,8 @@ extension OffsetRanges {
         return OffsetRanges(unchecked: result)
     }
 
-    /// At most `limit` of the ranges: the first, which is the prefix; the last, which is the newest part; and the longest
-    /// between them. The result is a subset of the set. `limit` is 2 or more.
+    /// At most `limit` of the ranges: the first, which is the prefix; the last, which is the newest part; and the
+    /// longest between them. The result is a subset of the set. `limit` is 2 or more.
     package func bounded(to limit: Int) -> OffsetRanges {
         guard ranges.count > limit else { return self }
         let middle = ranges.indices.dropFirst().dropLast().sorted { left, right in

@@ -139,7 +139,8 @@ package struct Reading: Hashable, Sendable {
     package let stamp: Stamp
     package let value: Value
     package let quality: Quality
-    /// `true` if it has waited in a broker's queue, where later values may follow. Only the rules need this, so it is not stored.
+    /// `true` if it has waited in a broker's queue, where later values may follow. Only the rules need this, so it is
+    /// not stored.
     package let wasQueued: Bool
     /// Time reported by the device itself, kept in addition to `stamp`; `nil` if it reports none.
     package let deviceTime: UnixTime?
@@ -159,8 +160,8 @@ package struct Reading: Hashable, Sendable {
     /// `true` if the series may have had another value since, however exact the time of this one is.
     package var mayBeOutdated: Bool { quality == .stale || wasQueued }
 
-    /// `true` for a value from a device's history or a broker's queue that was measured before `other`, and must not replace
-    /// it as the current one.
+    /// `true` for a value from a device's history or a broker's queue that was measured before `other`, and must not
+    /// replace it as the current one.
     package func predates(_ other: Reading) -> Bool {
         guard let deviceTime else {
             // Smaller differences may come from the ways in which times are estimated.

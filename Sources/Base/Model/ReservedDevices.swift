@@ -8,7 +8,8 @@ extension DeviceID {
     /// Its series are those of `[[derived]]`.
     package static let derived = DeviceID("derived")
 
-    /// `true` if its series are the gateway's own reports. Patterns of rules do not match them, and they have no windows.
+    /// `true` if its series are the gateway's own reports. Patterns of rules do not match them, and they have no
+    /// windows.
     package var isReport: Bool { self == .alarms || self == .health }
 
     /// The names that no device may have. Stored readings and counts do have them.

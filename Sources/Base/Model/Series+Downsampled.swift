@@ -11,7 +11,8 @@ extension Series {
         return Series(device: device, metric: name, unit: statistic == .count ? nil : unit)
     }
 
-    /// `true` for such a name, and for the windows of an upload. Its readings are of the past, so they are not shown as the newest ones.
+    /// `true` for such a name, and for the windows of an upload. Its readings are of the past, so they are not shown as
+    /// the newest ones.
     package var isDownsampled: Bool {
         if isUploadWindow { return true }
         guard let at = metric.utf8.lastIndex(of: UInt8(ascii: "@")) else { return false }

@@ -27,7 +27,8 @@ package struct SeriesFilter: Hashable, Sendable {
     }
 }
 
-// The windows of an upload are stored as readings, so that any gateway delivers them once. A mark keeps them from other uploads.
+// The windows of an upload are stored as readings, so that any gateway delivers them once. A mark keeps them from other
+// uploads.
 extension Series {
     private static let windowMark = "(window) "
 

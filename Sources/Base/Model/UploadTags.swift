@@ -29,7 +29,8 @@ package struct UploadTags: Hashable, Sendable {
     }
 }
 
-/// A gateway's name among those of many sites: `farm:north`. AWS and Azure both allow the colon in the names of devices.
+/// A gateway's name among those of many sites: `farm:north`. AWS and Azure both allow the colon in the names of
+/// devices.
 ///
 /// - Parameter site: `nil` unless the site shares its backend.
 package func qualifiedName(of gateway: String, site: String?) -> String { site.map { "\($0):\(gateway)" } ?? gateway }

@@ -1,8 +1,8 @@
 import Glibc
 package import Model
 
-/// A serial port or a TCP connection for a thread that may block. Waits end when the task is cancelled. It closes when the
-/// object is released.
+/// A serial port or a TCP connection for a thread that may block. Waits end when the task is cancelled. It closes when
+/// the object is released.
 package final class ByteStream {
     package struct Failure: Error, Sendable, CustomStringConvertible {
         /// The place, the fault and what to check.

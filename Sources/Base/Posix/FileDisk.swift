@@ -127,8 +127,8 @@ package final class FileDisk: Disk {
             unlink(path)
             throw SystemError("reserving \(wanted >> 20) MiB", path, number: failure)
         }
-        // The file system commits its journal with the first write to each page, which costs six times the page. The ring
-        // fills its later segments ahead of their use, but needs the first at once.
+        // The file system commits its journal with the first write to each page, which costs six times the page. The
+        // ring fills its later segments ahead of their use, but needs the first at once.
         let zeros = [UInt8](repeating: 0, count: 64 << 10)
         for position in stride(from: 0, through: min(wanted, 4 << 20) - zeros.count, by: zeros.count) {
             _ = pwrite(descriptor, zeros, zeros.count, position)

@@ -1,12 +1,13 @@
 import CCovey
 import Glibc
 
-/// Gives root's commands the rights of the gateway's user while they work in a folder of that user. The user could replace any
-/// file there with a link to one that only root may read or write. New files also get the right owner this way.
+/// Gives root's commands the rights of the gateway's user while they work in a folder of that user. The user could
+/// replace any file there with a link to one that only root may read or write. New files also get the right owner this
+/// way.
 ///
-/// It changes all threads of the process, so the daemon never uses it. It has no effect for other users than root, in a folder of
-/// root, in one that its owner cannot reach, such as a card that is mounted below `/root`, or in a container whose root may not change
-/// its user.
+/// It changes all threads of the process, so the daemon never uses it. It has no effect for other users than root, in a
+/// folder of root, in one that its owner cannot reach, such as a card that is mounted below `/root`, or in a container
+/// whose root may not change its user.
 package enum FolderOwner {
     private struct Identity {
         let user: uid_t

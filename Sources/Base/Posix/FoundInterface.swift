@@ -57,7 +57,8 @@ package struct FoundInterface {
         return fields.flatMap { UInt64($0[2]) }
     }
 
-    /// The address at which sensors and phones most likely reach this machine: that of the default route, or else the first.
+    /// The address at which sensors and phones most likely reach this machine: that of the default route, or else the
+    /// first.
     package static var main: FoundInterface? {
         let name = defaultRoutes.first?.interface
         let found = all.filter { !$0.isFloating && !$0.host.hasPrefix("127.") }

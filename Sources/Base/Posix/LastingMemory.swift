@@ -5,8 +5,8 @@ package final class LastingMemory: @unchecked Sendable {
     /// Its users must not touch the same bytes at the same time.
     package let bytes: UnsafeMutableRawBufferPointer
 
-    /// Keeps what the file has. Returns `nil` if that fails, or if the folder is not in RAM: writes would wear a card, and a
-    /// failing card would end the process.
+    /// Keeps what the file has. Returns `nil` if that fails, or if the folder is not in RAM: writes would wear a card,
+    /// and a failing card would end the process.
     package init?(path: String, size: Int) {
         guard let slash = path.lastIndex(of: "/"), VolatileStorage.holds(String(path[...slash])) else { return nil }
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)

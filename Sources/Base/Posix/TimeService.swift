@@ -1,8 +1,8 @@
 import Glibc
 import Synchronization
 
-/// Asks systemd if a time service has set the clock. The sandbox of `covey.service` refuses the question to the kernel, as the same
-/// system call sets the clock. Never blocks.
+/// Asks systemd if a time service has set the clock. The sandbox of `covey.service` refuses the question to the kernel,
+/// as the same system call sets the clock. Never blocks.
 final class TimeService: Sendable {
     static let shared = TimeService(
         mark: "/run/systemd/timesync/synchronized",

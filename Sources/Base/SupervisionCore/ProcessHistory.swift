@@ -8,7 +8,8 @@ package import Model
 /// | has not, and the kernel is still the same | a crash |
 /// | has not, and the board has booted since | a power cut |
 ///
-/// After five crashes in a row, the optional parts wait. The pause doubles whenever the process crashes soon after their start.
+/// After five crashes in a row, the optional parts wait. The pause doubles whenever the process crashes soon after
+/// their start.
 package struct ProcessHistory: Hashable, Sendable {
     package enum Ending: Sendable {
         case stop, crash, powerCut

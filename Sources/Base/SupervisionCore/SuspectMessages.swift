@@ -2,8 +2,8 @@ package import Model
 
 /// The messages that gateways were reading when they crashed. Pure.
 ///
-/// One crash may be chance. After two, on one gateway or on several, a message is set aside for a day. Then it is tried again,
-/// as the program may have been upgraded; the next crash sets it aside at once.
+/// One crash may be chance. After two, on one gateway or on several, a message is set aside for a day. Then it is tried
+/// again, as the program may have been upgraded; the next crash sets it aside at once.
 package struct SuspectMessages: Hashable, Sendable {
     /// What one gateway knows of one message.
     package struct Entry: Hashable, Sendable {

@@ -41,7 +41,8 @@ extension ClusterLink {
         let datagram: @Sendable ([UInt8], PeerAddress) async -> Void
         let frame: @Sendable ([UInt8], PeerAddress) async -> Void
         let unreachable: @Sendable (PeerAddress) -> Void
-        /// Gets each frame first, on the link's thread, and must not block. Returns `true` if it has processed the frame.
+        /// Gets each frame first, on the link's thread, and must not block. Returns `true` if it has processed the
+        /// frame.
         package var intercept: @Sendable ([UInt8], PeerAddress) -> Bool = { _, _ in false }
 
         package init(

@@ -7,17 +7,18 @@
 /// | has had an outdated set-up for 10 s, or no keepalived | only if no peer is ready |
 /// | has received no packet since it lost all peers | for 15 s |
 ///
-/// keepalived takes the address whenever it hears no holder. That is right for a last survivor. But a board that can only send
-/// would displace the holder, and so would one whose cable returns. So a holder that has proved to work is *senior*, and has a
-/// higher priority when it meets another:
+/// keepalived takes the address whenever it hears no holder. That is right for a last survivor. But a board that can
+/// only send would displace the holder, and so would one whose cable returns. So a holder that has proved to work is
+/// *senior*, and has a higher priority when it meets another:
 ///
 /// | seniority | event | next |
 /// |---|---|---|
 /// | none | it is the only holder that it knows of, and has a peer or a connected sensor | on trial |
 /// | on trial | that has lasted for 5 s | senior |
 ///
-/// A deaf holder keeps its peers from taking over, as they still hear it. So a holder without peers and connected sensors gives the
-/// address up for 10 s: at once if it was senior, and then after 15 s, 30 s and so on. That ends when anything answers it.
+/// A deaf holder keeps its peers from taking over, as they still hear it. So a holder without peers and connected
+/// sensors gives the address up for 10 s: at once if it was senior, and then after 15 s, 30 s and so on. That ends when
+/// anything answers it.
 package struct AddressMachine: Sendable {
     /// What the gateway sees of its board.
     package struct Look: Sendable {
@@ -49,8 +50,8 @@ package struct AddressMachine: Sendable {
     package enum Lease: Sendable {
         /// That of the previous process counts until this one has had its chance.
         case unchanged
-        /// For ``AddressMachine/leaseTime``. So the board keeps the address through a short restart of the gateway, and loses it
-        /// when the gateway hangs.
+        /// For ``AddressMachine/leaseTime``. So the board keeps the address through a short restart of the gateway, and
+        /// loses it when the gateway hangs.
         case renewed
         case revoked
     }
@@ -80,7 +81,8 @@ package struct AddressMachine: Sendable {
     package static let leaseTime = Duration.seconds(15)
     /// A broker that is restarted, or a gateway that has just started, needs a moment to connect.
     private static let brokerPatience = Duration.seconds(2)
-    /// Sensors with the keep-alive of the guide send within this time. Later ones still reach the board, and then end the doubt.
+    /// Sensors with the keep-alive of the guide send within this time. Later ones still reach the board, and then end
+    /// the doubt.
     private static let receptionPatience = Duration.seconds(15)
     /// A board updates its set-up within this time, so a new password does not move the address.
     private static let setupPatience = Duration.seconds(10)
@@ -100,7 +102,8 @@ package struct AddressMachine: Sendable {
 
     package var isSenior: Bool { if case .senior = seniority { true } else { false } }
 
-    /// `true` if the board leaves the address alone until it receives a packet. A sensor that looks for the address sends one.
+    /// `true` if the board leaves the address alone until it receives a packet. A sensor that looks for the address
+    /// sends one.
     package func awaitsPacket(now: Duration) -> Bool {
         guard case .unproven(let since, _) = reception else { return false }
         return now - since >= Self.receptionPatience
@@ -108,7 +111,8 @@ package struct AddressMachine: Sendable {
 
     package init(now: Duration) { startedAt = now }
 
-    /// Call it about four times a second. Returns the state for ``DutyMachine/Event/address(_:)``, and what becomes of the lease.
+    /// Call it about four times a second. Returns the state for ``DutyMachine/Event/address(_:)``, and what becomes of
+    /// the lease.
     package mutating func step(_ look: Look, duties: DutyMachine, now: Duration) -> (state: AddressState, lease: Lease)
     {
         if look.isServing { connectedAt = now }

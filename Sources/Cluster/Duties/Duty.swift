@@ -21,7 +21,8 @@ package struct Duty: Hashable, Sendable {
 
     /// Every gateway that can switch the device offers it.
     ///
-    /// - Parameter polling: The duty to read the device. Only its holder sees the state of the relay, so that one switches it.
+    /// - Parameter polling: The duty to read the device. Only its holder sees the state of the relay, so that one
+    ///   switches it.
     package static func relay(_ device: String, polling: Duty? = nil) -> Duty {
         Duty("relay " + device).following(polling)
     }
@@ -35,7 +36,8 @@ package struct Duty: Hashable, Sendable {
 
     /// - Parameters:
     ///   - variant: Tells duties of one name apart that are different work.
-    ///   - group: Duties of one group prefer the same gateway, such as the devices of a server that accepts one connection.
+    ///   - group: Duties of one group prefer the same gateway, such as the devices of a server that accepts one
+    ///     connection.
     package init(_ name: String, variant: String = "", group: String? = nil) {
         self.name = name
         id = DutyID((name + "\n" + variant).stableHash)

@@ -1,8 +1,8 @@
 import Environment
 import Model
 
-/// Gives each duty to one of the gateways that hear each other. Pure. There is no quorum: each part of a partition has a
-/// holder, and the last survivor holds everything.
+/// Gives each duty to one of the gateways that hear each other. Pure. There is no quorum: each part of a partition has
+/// a holder, and the last survivor holds everything.
 ///
 /// A peer is *present* while the membership has it and its reports arrive. A gateway is *able* unless its last attempts
 /// have failed. Of two gateways the able one is *fitter*, and otherwise that with the smaller ``Handicap``.
@@ -20,9 +20,11 @@ import Model
 /// Candidates are the fittest of the gateways that offer the duty. They rank by rendezvous hash.
 package struct DutyMachine: Sendable {
     package enum Event: Sendable {
-        /// The duties that this gateway is configured for. They replace the earlier ones. A gateway that stops offers none.
+        /// The duties that this gateway is configured for. They replace the earlier ones. A gateway that stops offers
+        /// none.
         case offer([Duty])
-        /// `true` while the gateway runs in a site. It then reports even without a duty, as its readings concern the rules of others.
+        /// `true` while the gateway runs in a site. It then reports even without a duty, as its readings concern the
+        /// rules of others.
         case inSite(Bool)
         case peers(alive: [String], known: [String])
         case message([UInt8], from: String)
@@ -44,8 +46,8 @@ package struct DutyMachine: Sendable {
     }
 
     package static let reportInterval = Duration.seconds(1)
-    /// Two reports may be lost. The membership takes longer, as a false death costs copies, and a false takeover only some
-    /// work that is done twice.
+    /// Two reports may be lost. The membership takes longer, as a false death costs copies, and a false takeover only
+    /// some work that is done twice.
     package static let peerTimeout = Duration.milliseconds(3500)
     private static let learningTime = Duration.seconds(5)
     /// Peers get a new site file within this time, and then rank the same candidates.
@@ -54,8 +56,8 @@ package struct DutyMachine: Sendable {
     private static let rankWait = Duration.seconds(3)
     /// A single failure may be a lost packet.
     private static let failureLimit = 2
-    /// After this time a gateway that has failed is tried again. It does not probe meanwhile, as many devices accept only
-    /// one connection.
+    /// After this time a gateway that has failed is tried again. It does not probe meanwhile, as many devices accept
+    /// only one connection.
     private static let unableTime = Duration.seconds(30)
     /// The same, if the attempt would take the duty from a handicapped holder that reaches the device.
     private static let unableTimeBesideHolder = Duration.seconds(600)
@@ -284,8 +286,9 @@ package struct DutyMachine: Sendable {
         return isOrphaned ? nil : places[leader]
     }
 
-    /// A peer of an earlier version treats the duty like any other, and yields to a higher term. While site files differ,
-    /// a peer may have another leader for it. Then the newest file wins. Terms rise only with ticks, or the two would answer each other without end.
+    /// A peer of an earlier version treats the duty like any other, and yields to a higher term. While site files
+    /// differ, a peer may have another leader for it. Then the newest file wins. Terms rise only with ticks, or the two
+    /// would answer each other without end.
     private mutating func follow(
         _ leader: DutyReport.Offer, with place: Int, against others: [Contender], isTick: Bool,
         _ directives: inout [Directive]

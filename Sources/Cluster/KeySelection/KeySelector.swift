@@ -2,7 +2,8 @@
 package import Environment
 package import Model
 
-/// Selects the keys for each peer while this gateway has several. A peer may not have the first one yet, or may return with an old one.
+/// Selects the keys for each peer while this gateway has several. A peer may not have the first one yet, or may return
+/// with an old one.
 ///
 /// | peer | datagrams | streams |
 /// |---|---|---|
@@ -11,8 +12,8 @@ package import Model
 /// | has used another key within ``memory`` | that one, and every ``retryInterval`` the first one too | that one |
 /// | none of these | one under each key | the next key after each lost stream |
 ///
-/// Without the attempts with the first key, two peers could wait for each other to use it. A peer with both keys may therefore receive a datagram
-/// twice. With a single key there is nothing to select.
+/// Without the attempts with the first key, two peers could wait for each other to use it. A peer with both keys may
+/// therefore receive a datagram twice. With a single key there is nothing to select.
 package struct KeySelector: Sendable {
     /// A peer that is silent for longer may be back with another key.
     package static let memory = Duration.seconds(60)

@@ -56,7 +56,8 @@ extension Membership {
         joinPause = min(joinPause * 3 / 2, settings.maxJoinPause)
     }
 
-    /// Finds members after all have got other addresses. One with another state answers with that, as it does for a seed.
+    /// Finds members after all have got other addresses. One with another state answers with that, as it does for a
+    /// seed.
     mutating func search(at address: PeerAddress) {
         guard phase == .running, deadCount > 0 || presentCount == 0 && !seeds.isEmpty else { return }
         send(.sync(sequence: nextSequence(), digest: digest), to: nil, at: address, by: .datagram)

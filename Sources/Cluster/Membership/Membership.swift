@@ -2,7 +2,8 @@
 package import Environment
 package import Model
 
-/// Cluster membership: SWIM with Lifeguard's additions, as a state machine. `Documentation/Internals/Cluster.md` has the rules.
+/// Cluster membership: SWIM with Lifeguard's additions, as a state machine. `Documentation/Internals/Cluster.md` has
+/// the rules.
 package struct Membership: Sendable {
     package let identity: MemberIdentity
     /// The address at which others reach this member.

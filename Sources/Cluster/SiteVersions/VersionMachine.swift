@@ -2,8 +2,9 @@ package import Model
 
 /// Brings all gateways to the same site files. Pure.
 ///
-/// Each gateway announces the versions that it has stored, and a peer answers with the newest that is missing. All keep the
-/// same newest ten, so they agree on the one to use without a vote. A gateway that cannot use it keeps the one that it has.
+/// Each gateway announces the versions that it has stored, and a peer answers with the newest that is missing. All keep
+/// the same newest ten, so they agree on the one to use without a vote. A gateway that cannot use it keeps the one that
+/// it has.
 package struct VersionMachine: Sendable {
     package enum Event: Sendable {
         /// The version is on the disk.

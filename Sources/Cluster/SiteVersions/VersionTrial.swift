@@ -2,8 +2,8 @@ import Model
 
 /// Keeps a site file that breaks gateways from breaking the site. Pure, and saved across starts.
 ///
-/// The gateway on which a version is applied *holds* it: it runs with it for some seconds before it tells the others. If it
-/// crashes meanwhile, or its board cannot be set up, it withdraws the version.
+/// The gateway on which a version is applied *holds* it: it runs with it for some seconds before it tells the others.
+/// If it crashes meanwhile, or its board cannot be set up, it withdraws the version.
 ///
 /// Then each gateway watches the version for five minutes. Crashes may have other causes, so it compares:
 ///

@@ -8,7 +8,8 @@ extension GatewayConfiguration {
     /// Certificates for a day are renewed by a program, some hours before their end.
     private static let shortLifeSeconds: Int64 = 25 * 3600
 
-    /// The certificates in its files that have expired, or will soon. It reads the files. The cluster watches its own certificate.
+    /// The certificates in its files that have expired, or will soon. It reads the files. The cluster watches its own
+    /// certificate.
     package func expiringCertificates(at time: UnixTime) -> [Condition] {
         let now = time.rawValue / 1000
         return files.filter { $0 != cluster?.certificates?.certFile }.compactMap { path in

@@ -48,7 +48,8 @@ extension GatewayConfiguration {
 
     package var relayElements: [DeviceConfiguration] { devices.filter { $0.source.safeRelayLevel != nil } }
 
-    /// The shared relays that have protections or take turns. One gateway must switch all of a group. Each is sorted by name.
+    /// The shared relays that have protections or take turns. One gateway must switch all of a group. Each is sorted by
+    /// name.
     package var protectedGroups: [[String]] {
         let shared = relays.filter(\.isShared)
         let names = Set(shared.map(\.device))

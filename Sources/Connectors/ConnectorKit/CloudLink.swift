@@ -3,12 +3,15 @@ package import Model
 import Synchronization
 import Uploads
 
-/// A connection of one upload to the broker of a cloud service. It opens with the first batch, and closes with the sink.
+/// A connection of one upload to the broker of a cloud service. It opens with the first batch, and closes with the
+/// sink.
 ///
-/// It has no will, no retained message and no subscription: such services close the connection for what they do not support.
+/// It has no will, no retained message and no subscription: such services close the connection for what they do not
+/// support.
 package final class CloudLink: Sendable {
     private final class Progress: Sendable {
-        /// Why the last attempt has failed, or the link has ended; `nil` while one is under way, and while it is connected.
+        /// Why the last attempt has failed, or the link has ended; `nil` while one is under way, and while it is
+        /// connected.
         let failure = Mutex<String?>(nil)
         let task = Mutex<Task<Void, Never>?>(nil)
     }

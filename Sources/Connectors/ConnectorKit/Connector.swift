@@ -16,7 +16,8 @@ package protocol Connector: Hashable, Sendable {
     init?(_ table: TableReader)
 
     var sandbox: SandboxNeeds { get }
-    /// Why a site file may not have these settings although it may have their keys: the key, and words that follow its name.
+    /// Why a site file may not have these settings although it may have their keys: the key, and words that follow its
+    /// name.
     var siteFault: (key: String, message: String)? { get }
 }
 

@@ -12,8 +12,8 @@ package protocol DriverConnector: Connector {
     var input: DeviceInput { get }
     /// What the device cannot share with others, or only on the same terms.
     var claims: [ResourceClaim] { get }
-    /// The values that the driver polls on the network, in words that are equal on all gateways. Empty for those that only
-    /// this board reaches.
+    /// The values that the driver polls on the network, in words that are equal on all gateways. Empty for those that
+    /// only this board reaches.
     var polledValues: [String] { get }
     /// The TCP address that the driver opens, if any.
     var listenAddress: HostPort? { get }

@@ -16,7 +16,8 @@ package struct SessionContext: Sendable {
     /// shared devices of which a peer has a newer reading.
     package typealias Latest = @Sendable (Set<Series>?, _ skipsOutdated: Bool) async -> [NativeBatch.Item]
 
-    /// Returns those of these newest readings' series that are overdue. `countsPeers`: a device lives while a peer reads it.
+    /// Returns those of these newest readings' series that are overdue. `countsPeers`: a device lives while a peer
+    /// reads it.
     package typealias Silent = @Sendable ([NativeBatch.Item], _ countsPeers: Bool) async -> Set<Series>
 
     package struct Traits: Sendable {
@@ -68,7 +69,8 @@ package struct SessionContext: Sendable {
         return silent.isEmpty ? items : items.filter { !silent.contains($0.series) }
     }
 
-    /// Calls `check` until the task is cancelled: each second, or less often if that would take over a twentieth of the time.
+    /// Calls `check` until the task is cancelled: each second, or less often if that would take over a twentieth of the
+    /// time.
     package static func watch(_ check: () async -> Void) async throws {
         var spent = Duration.zero
         while true {

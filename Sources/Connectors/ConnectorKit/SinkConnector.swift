@@ -25,7 +25,8 @@ package protocol SinkConnector: Connector {
     /// It must not wait for the network. After an error it is called again for each batch.
     func makeSink(_ context: SinkContext) throws -> any Sink
 
-    /// Its check in `covey doctor`, which must store nothing at the receiver. The default sends a batch without readings.
+    /// Its check in `covey doctor`, which must store nothing at the receiver. The default sends a batch without
+    /// readings.
     func probe(_ probe: SinkProbe) async -> [Finding]
 }
 

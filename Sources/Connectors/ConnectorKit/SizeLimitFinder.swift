@@ -1,7 +1,8 @@
 /// Finds the largest message of a broker that closes the connection for larger ones, as all do before MQTT 5. Pure.
 ///
-/// Brokers also close connections for other reasons, such as a quota that is used up. So a size counts as too large only if a smaller
-/// message has passed between two failures. The upload makes its messages smaller after each failure, and larger after each success.
+/// Brokers also close connections for other reasons, such as a quota that is used up. So a size counts as too large
+/// only if a smaller message has passed between two failures. The upload makes its messages smaller after each failure,
+/// and larger after each success.
 package struct SizeLimitFinder: Sendable {
     private struct Failure {
         let connection: UInt64

@@ -16,7 +16,8 @@ package struct TrafficCost: Sendable {
     /// - Parameters:
     ///   - plain: Bytes of a reading in a request that is not compressed.
     ///   - compressed: The same in a large, compressed one; `nil` without compression.
-    ///   - keepAlive: The time between two probes of an idle connection; `nil` if the connection is not the upload's own.
+    ///   - keepAlive: The time between two probes of an idle connection; `nil` if the connection is not the upload's
+    ///     own.
     package init(perRequest: Double, plain: Double, compressed: Double? = nil, keepAlive: Duration?, probeBytes: Double)
     {
         self.perRequest = perRequest

@@ -37,7 +37,8 @@ package struct CommandMachine: Sendable {
         case perform(UInt64, Command, before: Duration)
     }
 
-    /// An offer is valid this long, and outcomes are kept as long, so that a repeated message never starts a command again.
+    /// An offer is valid this long, and outcomes are kept as long, so that a repeated message never starts a command
+    /// again.
     private static let offerTime = Duration.seconds(30)
     private static let servedLimit = 32_768
 

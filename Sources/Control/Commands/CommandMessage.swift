@@ -10,7 +10,8 @@ struct CommandMessage: Sendable {
         case devices([String])
         case notReady(String, isShared: Bool)
         case offer(Offer, isShared: Bool)
-        /// The command expires this many nanoseconds after the offer. So time in the network counts, without common clocks.
+        /// The command expires this many nanoseconds after the offer. So time in the network counts, without common
+        /// clocks.
         case execute(Command, Offer, remaining: Int64)
         case running
         case outcome(CommandOutcome)

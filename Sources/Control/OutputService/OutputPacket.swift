@@ -32,7 +32,8 @@ enum OutputPacket {
     case heartbeat
     /// Both processes have the same monotonic clock.
     case perform(ticket: UInt64, verb: String, argument: String?, before: MonotonicInstant)
-    /// Off, whatever `min_on` says. The service of an earlier version ends the connection instead, which has the same effect.
+    /// Off, whatever `min_on` says. The service of an earlier version ends the connection instead, which has the same
+    /// effect.
     case stop(ticket: UInt64)
 
     case level(Bool)

@@ -9,7 +9,8 @@ package struct MQTTOutput: Hashable, Sendable {
         case tasmota, zigbee2mqtt, shelly, template
     }
 
-    /// `{arg}` in both texts stands for the command's argument, and `{timer}` in the payload for the seconds of the dead man's timer.
+    /// `{arg}` in both texts stands for the command's argument, and `{timer}` in the payload for the seconds of the
+    /// dead man's timer.
     package struct Verb: Hashable, Sendable {
         package let payload: String
         /// The state that the device reports afterwards.
@@ -165,7 +166,8 @@ package struct MQTTOutput: Hashable, Sendable {
         return command == "POWER" ? 1 : Int(command.dropFirst("POWER".count))
     }
 
-    /// The message that must precede each `on`; `nil` if there is none. Tasmota keeps the length of its timer as a setting.
+    /// The message that must precede each `on`; `nil` if there is none. Tasmota keeps the length of its timer as a
+    /// setting.
     package var timerSetting: (topic: String, payload: String)? {
         guard let seconds = deadManTimer?.components.seconds, let relay = tasmotaRelay else { return nil }
         // PulseTime counts tenths of a second up to 111, and above that seconds plus 100.

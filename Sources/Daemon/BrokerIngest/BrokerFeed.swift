@@ -14,8 +14,8 @@ import SharedFeeds
 import Synchronization
 import TOMLConfiguration
 
-/// Processes the batches of one broker's link: finds the devices of each message, decodes it, and submits all readings to the core at once. A batch
-/// ends when it is durable, and the link then acknowledges its messages.
+/// Processes the batches of one broker's link: finds the devices of each message, decodes it, and submits all readings
+/// to the core at once. A batch ends when it is durable, and the link then acknowledges its messages.
 actor BrokerFeed {
     private let broker: String
     private var routes: [BrokerRoute]
@@ -69,8 +69,8 @@ actor BrokerFeed {
         self.discovered = discovered
     }
 
-    /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch, and is stored even if none
-    /// follows, as the next process will find the new session present.
+    /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch, and is
+    /// stored even if none follows, as the next process will find the new session present.
     nonisolated func sessionLost() {
         sessionLoss.withLock { $0 = Task { [gateway, broker] in await gateway.handle(.sessionLost(broker)) } }
     }
@@ -197,8 +197,8 @@ actor BrokerFeed {
         await reader.finished(taken)
     }
 
-    /// Topics are subscribed before their announcements are saved. After a crash in between, the broker's queue has messages of devices that are
-    /// unknown until the retained announcements have arrived again.
+    /// Topics are subscribed before their announcements are saved. After a crash in between, the broker's queue has
+    /// messages of devices that are unknown until the retained announcements have arrived again.
     private func waitForAnnouncements(_ batch: LinkBatch) async {
         guard !hasWaitedForAnnouncements, discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
         let isUnknown = batch.messages.contains { inbound in

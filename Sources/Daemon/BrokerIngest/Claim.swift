@@ -14,7 +14,8 @@ package struct Claim: Sendable {
     let place: Int
     let time: MessageTime
     let route: BrokerRoute
-    /// `nil` if the route takes the topic but not this message. Only its stamp is stored then, so that the numbers have no gap.
+    /// `nil` if the route takes the topic but not this message. Only its stamp is stored then, so that the numbers have
+    /// no gap.
     let device: DeviceID?
     /// For formats in which earlier messages say how to read this one.
     var decoder: (any Devices.Decoder)?

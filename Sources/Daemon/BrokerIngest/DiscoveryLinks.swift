@@ -160,8 +160,9 @@ package final class DiscoveryLinks: Sendable {
         state.withLock(\.faults).sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// Retained messages do not move with the site's address, and zigbee2mqtt announces its devices only once. So each gateway
-    /// copies those of the holder to its own broker. Returns `false` for one that another broker may have kept for too long.
+    /// Retained messages do not move with the site's address, and zigbee2mqtt announces its devices only once. So each
+    /// gateway copies those of the holder to its own broker. Returns `false` for one that another broker may have kept
+    /// for too long.
     private func passOn(_ message: Message, from broker: BrokerConfiguration) -> Bool {
         let holders = holders.holders
         guard broker.siteAddress != nil, !holders.isEmpty else { return true }

@@ -3,10 +3,12 @@ import MQTTLink
 package import Supervision
 import TOMLConfiguration
 
-/// Reads the messages that a broker has kept under an earlier client id. A new `name` or `client_id` begins a new session, and the messages in the old
-/// one would stay there. Messages that are published in between may be stored twice, unless they have stamps.
+/// Reads the messages that a broker has kept under an earlier client id. A new `name` or `client_id` begins a new
+/// session, and the messages in the old one would stay there. Messages that are published in between may be stored
+/// twice, unless they have stamps.
 ///
-/// A renamed copy of a card must leave that session alone. A connection would take it from the original, with its messages and subscriptions.
+/// A renamed copy of a card must leave that session alone. A connection would take it from the original, with its
+/// messages and subscriptions.
 package struct FormerSession: Sendable {
     package let broker: String
     let link: IngestLink

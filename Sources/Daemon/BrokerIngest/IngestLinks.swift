@@ -35,7 +35,8 @@ package final class IngestLinks: Sendable {
         package let discovered: @Sendable (Discovery.Find) -> Void
         /// `nil` without a cluster.
         package let sharing: SharedBrokers?
-        /// Returns the handler for the events of a broker's link. It calls `sessionLost` if the broker has lost the session.
+        /// Returns the handler for the events of a broker's link. It calls `sessionLost` if the broker has lost the
+        /// session.
         package let events: Events
         package var discoveryLinks: DiscoveryLinks?
         package var site: SiteFeed?
@@ -154,7 +155,8 @@ package final class IngestLinks: Sendable {
     /// The link was stopped. Other gateways process the broker's messages now.
     package func linkEnded(of broker: String) async { await entries.withLock { $0[broker]?.reader }?.linkEnded() }
 
-    /// Ends all takeovers for a gateway that leaves, as peers would rely on readings that leave with it. Returns when the last messages are durable.
+    /// Ends all takeovers for a gateway that leaves, as peers would rely on readings that leave with it. Returns when
+    /// the last messages are durable.
     package func endSharing() async {
         for entry in entries.withLock({ Array($0.values) }) {
             guard entry.reader.isShared else { continue }
@@ -176,7 +178,8 @@ package final class IngestLinks: Sendable {
 
     /// Applies a new configuration to the link of `broker`. Messages that are being processed use the old routes.
     ///
-    /// - Parameter isUrgent: `true` waits neither for the disk nor for the end of those messages. Call ``saveFilters()`` afterwards.
+    /// - Parameter isUrgent: `true` waits neither for the disk nor for the end of those messages. Call
+    ///   ``saveFilters()`` afterwards.
     package func exchange(
         _ broker: BrokerConfiguration, in configuration: GatewayConfiguration, isUrgent: Bool = false
     ) async throws -> Exchange {
@@ -215,8 +218,8 @@ package final class IngestLinks: Sendable {
         }
     }
 
-    /// `true` if the id of a shared broker has changed since the connection was made. A broker on a loopback address is identified by the address of
-    /// its gateway, which may change, or arrive long after the start.
+    /// `true` if the id of a shared broker has changed since the connection was made. A broker on a loopback address is
+    /// identified by the address of its gateway, which may change, or arrive long after the start.
     package func hasMoved(_ broker: BrokerConfiguration) -> Bool {
         guard let reader = entries.withLock({ $0[broker.name]?.reader }), reader.isShared else { return false }
         return context.sharing?.id(of: broker, node: reader.node) != reader.id

@@ -12,7 +12,8 @@ struct MessageTime: Sendable {
     /// `nil` unless the message has a stamp that says when it reached the broker.
     var delay: Duration?
 
-    /// A stamped message counts as queued after this delay if it came right after the connection, and otherwise after ``lateness``.
+    /// A stamped message counts as queued after this delay if it came right after the connection, and otherwise after
+    /// ``lateness``.
     private static let queueTime = Duration.seconds(1)
     private static let lateness = Duration.seconds(10)
 
@@ -36,7 +37,8 @@ struct MessageTime: Sendable {
         return times
     }
 
-    /// A will has no stamp. With the time of its arrival, it would seem to be later than the `Online` that follows it in the queue.
+    /// A will has no stamp. With the time of its arrival, it would seem to be later than the `Online` that follows it
+    /// in the queue.
     private static func keepOrder(_ times: inout [MessageTime], _ batch: LinkBatch) {
         // Only messages of one QoS keep their order.
         for qos: UInt8 in [0, 1] {

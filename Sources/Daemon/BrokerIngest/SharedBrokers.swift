@@ -12,8 +12,8 @@ package import TOMLConfiguration
 package final class SharedBrokers: Sendable {
     package typealias News = Mailbox<BrokerNews>
 
-    /// A queue for news from the core. It is almost empty unless a part hangs. Lost views are repeated with the next change, and lost messages cause
-    /// duplicates at worst.
+    /// A queue for news from the core. It is almost empty unless a part hangs. Lost views are repeated with the next
+    /// change, and lost messages cause duplicates at worst.
     package static func makeNews() -> News { News(capacity: 4096, overflow: .dropNewest) }
 
     private let gateway: GatewayActor

@@ -40,7 +40,8 @@ package actor SharedReader {
     private var waker: Task<Void, Never>?
     private var wakesAt: MonotonicInstant?
     private var isRetired = false
-    /// The route and topic of each device's last message that another gateway processes. At most one entry for each device.
+    /// The route and topic of each device's last message that another gateway processes. At most one entry for each
+    /// device.
     private var elsewhere: [DeviceID: (route: SharedRoute, topic: UInt64)] = [:]
     /// Events from the link's thread, in order.
     private nonisolated let linkNews = Mutex<[LinkNews]>([])
@@ -55,7 +56,8 @@ package actor SharedReader {
         case stamps(StampSupport)
     }
 
-    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses; `nil` if it is not shared.
+    /// - Parameter locate: Returns the location of the broker if its host has these IP addresses; `nil` if it is not
+    ///   shared.
     init(
         _ configured: BrokerConfiguration, node: NodeID, routes: [SharedRoute], settings: SharedFeedSettings,
         gateway: GatewayActor,

@@ -10,7 +10,8 @@ package struct SiteFeed: Sendable {
         self.holders = holders
     }
 
-    /// `true` for the retained topics of the site's series, and for all that it publishes under its name at a shared broker.
+    /// `true` for the retained topics of the site's series, and for all that it publishes under its name at a shared
+    /// broker.
     func isOwnTopic(_ topic: String) -> Bool {
         guard Self.mayBeOwn(topic), let name = names.name else { return false }
         return topic.hasPrefix(LocalTopics.prefix(name)) || topic.hasPrefix("\(name)/covey/")

@@ -2,8 +2,8 @@ package import KeyValue
 package import Logging
 import TOMLConfiguration
 
-/// Saves the subscriptions at each broker. A broker keeps them with the session while the gateway is away or its configuration changes, so the gateway
-/// must unsubscribe from filters that it no longer uses.
+/// Saves the subscriptions at each broker. A broker keeps them with the session while the gateway is away or its
+/// configuration changes, so the gateway must unsubscribe from filters that it no longer uses.
 package struct SubscriptionMemory: Sendable {
     package let store: any KeyValueStore
     package let logger: Logger

@@ -28,7 +28,8 @@ extension Gateway {
         await parts.gateway.read { $0.cluster?.configurationView }
     }
 
-    /// Announces that this gateway leaves its cluster, without a wait for its readings. Returns once others know it, or after `limit`.
+    /// Announces that this gateway leaves its cluster, without a wait for its readings. Returns once others know it, or
+    /// after `limit`.
     package func leave(within limit: Duration) async {
         await parts.gateway.handle(.leave)
         let end = parts.clock.now.advanced(by: limit)

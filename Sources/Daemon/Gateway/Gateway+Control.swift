@@ -33,7 +33,8 @@ extension ControlService {
 }
 
 extension Gateway {
-    /// Passes the members on to shared state, commands and the site: when they change, and in between for new addresses.
+    /// Passes the members on to shared state, commands and the site: when they change, and in between for new
+    /// addresses.
     func followMembers() async throws {
         let parts = parts
         try await withThrowingDiscardingTaskGroup { group in

@@ -31,11 +31,12 @@ package import TOMLConfiguration
 import Uploads
 
 extension Gateway {
-    /// Opens the data directory and makes all parts. None of them runs yet. Throws a ``GatewayError`` or an ``InstanceLockError``, whose texts say
-    /// what to do.
+    /// Opens the data directory and makes all parts. None of them runs yet. Throws a ``GatewayError`` or an
+    /// ``InstanceLockError``, whose texts say what to do.
     ///
     /// - Parameters:
-    ///   - drivers: Drivers that replace those of configured devices, for hardware that the configuration cannot describe.
+    ///   - drivers: Drivers that replace those of configured devices, for hardware that the configuration cannot
+    ///     describe.
     ///   - patience: The timeouts of the drivers.
     ///   - threshold: The log level, which a reload may change.
     ///   - joinsSite: `false` for a visit of the cluster, which must get neither the site file nor duties.
@@ -230,7 +231,8 @@ private struct Assembly {
         return setup
     }
 
-    /// While a board has no address, it shares brokers on its loopback address with no other gateway, unless the whole cluster uses loopback.
+    /// While a board has no address, it shares brokers on its loopback address with no other gateway, unless the whole
+    /// cluster uses loopback.
     private func makeSharing(
         _ link: PeerLink, _ gateway: GatewayActor, _ news: SharedBrokers.News
     ) -> SharedBrokers {

@@ -20,10 +20,11 @@ import Supervision
 import Synchronization
 package import TOMLConfiguration
 
-/// Applies a changed configuration while the gateway runs. Unchanged parts keep their connections, GPIO lines and counts.
+/// Applies a changed configuration while the gateway runs. Unchanged parts keep their connections, GPIO lines and
+/// counts.
 extension Gateway {
-    /// Applies the configuration that `load` returns. If it has faults, nothing changes: they are logged, and `covey status` shows them until a reload
-    /// succeeds. Call it again only after it has returned.
+    /// Applies the configuration that `load` returns. If it has faults, nothing changes: they are logged, and
+    /// `covey status` shows them until a reload succeeds. Call it again only after it has returned.
     package func reload(_ load: @Sendable () -> Result<GatewayConfiguration, ConfigurationFaults>) async {
         await changes.enter()
         defer { changes.leave() }
@@ -83,8 +84,8 @@ extension Gateway {
         log(report, as: "another address")
     }
 
-    /// Creates announced devices and subscribes to their topics, until the task is cancelled. A device sends its first value right after its
-    /// announcement, so the subscription does not wait for the disk.
+    /// Creates announced devices and subscribes to their topics, until the task is cancelled. A device sends its first
+    /// value right after its announcement, so the subscription does not wait for the disk.
     func followAnnouncements() async throws {
         let unsaved = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
         async let _ = saveAnnouncements(unsaved)
@@ -275,7 +276,8 @@ extension Gateway {
         do {
             try await supervisor.remove(id.rawValue, under: ["devices"])
         } catch {
-            // The device has just been found, and discovery has not started it yet. It will start with the new configuration.
+            // The device has just been found, and discovery has not started it yet. It will start with the new
+            // configuration.
             logger.debug("device \(id) has no child to stop: \(error)")
         }
     }

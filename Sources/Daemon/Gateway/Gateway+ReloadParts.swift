@@ -56,7 +56,8 @@ extension Gateway {
         }
     }
 
-    /// New uploads come first, so that the ring releases no readings in between. One with changed settings keeps its progress.
+    /// New uploads come first, so that the ring releases no readings in between. One with changed settings keeps its
+    /// progress.
     func exchangeUploads(_ steps: ReloadSteps, _ report: inout ReloadReport) async {
         let (removed, added, remade) = steps.uploads
         let site = parts.site

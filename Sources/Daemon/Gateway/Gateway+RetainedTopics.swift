@@ -18,8 +18,8 @@ extension Gateway {
 
     private var topics: LocalTopics { LocalTopics(names: parts.context.names, publishers: parts.context.publishers) }
 
-    /// Publishes the overdue values of which this gateway has the newest reading. Retained topics do not move with the address,
-    /// so all are due after a move, and again when a dead holder counts as absent.
+    /// Publishes the overdue values of which this gateway has the newest reading. Retained topics do not move with the
+    /// address, so all are due after a move, and again when a dead holder counts as absent.
     func publishDueValues() async {
         var schedule = RetainedSchedule()
         var published: (moves: Int, peers: [String])?
@@ -55,8 +55,8 @@ extension Gateway {
         }
     }
 
-    /// Deletes the values at this board's broker whenever the board is without the address. Subscribers would get them when it
-    /// has the address again, however old they are by then.
+    /// Deletes the values at this board's broker whenever the board is without the address. Subscribers would get them
+    /// when it has the address again, however old they are by then.
     func clearBrokerOfStandby() async throws {
         var isClear = false
         for await _ in parts.site.duties.updates() {

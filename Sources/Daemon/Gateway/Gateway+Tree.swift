@@ -27,12 +27,14 @@ import SupervisionCore
 import TOMLConfiguration
 import Uploads
 
-/// The supervision tree. A configured part that keeps failing does not affect the others: it is quarantined, and started again after a while.
+/// The supervision tree. A configured part that keeps failing does not affect the others: it is quarantined, and
+/// started again after a while.
 extension Gateway {
     private static let coolDown = Exceeded.quarantine(coolDown: .seconds(600))
     /// The time between two checks of the ids of shared brokers. A new address of this gateway causes one at once.
     private static let addressCheck = Duration.seconds(10)
-    /// Short, as a gateway is alone until it has noticed a new address, and stores the messages of shared brokers a second time.
+    /// Short, as a gateway is alone until it has noticed a new address, and stores the messages of shared brokers a
+    /// second time.
     private static let ownAddressCheck = Duration.seconds(1)
     /// Short, so that the link starts soon after a key file is corrected or the machine gets an address.
     private static let linkCoolDown = Exceeded.quarantine(coolDown: .seconds(20))

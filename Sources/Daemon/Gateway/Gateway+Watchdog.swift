@@ -17,7 +17,8 @@ extension Gateway {
         }
     }
 
-    /// Feeds the watchdog while the supervisors make progress. A hung disk does not stop them, so it is reported, and the gateway is not killed.
+    /// Feeds the watchdog while the supervisors make progress. A hung disk does not stop them, so it is reported, and
+    /// the gateway is not killed.
     private func feedWatchdog() async throws {
         guard let interval = manager.watchdogInterval else { return }
         let clock = parts.clock

@@ -68,7 +68,8 @@ package final class Gateway: Sendable {
         apiFilesAtStart = configuration.api.fileDigests
     }
 
-    /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor gives up.
+    /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor
+    /// gives up.
     package func run() async throws {
         await restoreLatest()
         await CatalogueTask(parts: parts).restore()
@@ -129,7 +130,8 @@ package final class Gateway: Sendable {
         }
     }
 
-    /// Restores the newest values from before this start: those of quiet series from the key-value store, and the others from the ring.
+    /// Restores the newest values from before this start: those of quiet series from the key-value store, and the
+    /// others from the ring.
     func restoreLatest() async {
         var saved: [NodeID?: [StoredReading]] = [:]
         do { saved = try await parts.quietSeries.load() } catch {

@@ -14,7 +14,8 @@ import TOMLConfiguration
 
 // Further seeds of the cluster.
 extension GatewayBackend {
-    /// Adds the addresses, and returns the state of each. Further calls with the same addresses only return their state.
+    /// Adds the addresses, and returns the state of each. Further calls with the same addresses only return their
+    /// state.
     func join(_ texts: [String]) async throws -> [UInt8] {
         guard parts.departure.state == .staying else {
             throw ControlError(.conflict, "this gateway leaves its cluster", hint: "restart it to join again")

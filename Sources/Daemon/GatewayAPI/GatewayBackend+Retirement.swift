@@ -16,8 +16,8 @@ import Rules
 import Statistics
 
 extension GatewayBackend {
-    /// `GET /v1/retired` lists the retired devices. `PUT /v1/retired/DEVICE` retires one, perhaps with `successor=` and `t=`, and
-    /// `DELETE` takes that back.
+    /// `GET /v1/retired` lists the retired devices. `PUT /v1/retired/DEVICE` retires one, perhaps with `successor=` and
+    /// `t=`, and `DELETE` takes that back.
     func retirement(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         var parameters = request.parameters
         guard request.path.count > 1 else {
@@ -151,8 +151,8 @@ extension GatewayBackend {
         return bytes
     }
 
-    /// A dead gateway is no obstacle, as its rules for relays go on with a retired device. A live one without an answer may be
-    /// too old to end the alarms.
+    /// A dead gateway is no obstacle, as its rules for relays go on with a retired device. A live one without an answer
+    /// may be too old to end the alarms.
     private func dependentsInCluster(of device: DeviceID, notes: inout [String]) async throws(ControlError)
         -> [Dependent]
     {

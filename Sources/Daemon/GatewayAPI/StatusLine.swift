@@ -9,8 +9,8 @@ package import Posix
 import Supervision
 import Uploads
 
-/// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Tells them to the
-/// other gateways, reports the health, and writes the status line of `systemctl status` if it has changed.
+/// Looks at the gateway every ten seconds, so that conditions get their beginnings although nobody asks. Tells them to
+/// the other gateways, reports the health, and writes the status line of `systemctl status` if it has changed.
 package struct StatusLine: Sendable {
     package let backend: GatewayBackend
     package let manager: ServiceManager

@@ -18,11 +18,12 @@ extension GatewayCore {
         }
     }
 
-    /// Starts on an opened ring: restores counters and upload progress, and finds the readings that must still be uploaded. Reads the readings
-    /// of the last blocks, so it blocks. Call it on a storage thread.
+    /// Starts on an opened ring: restores counters and upload progress, and finds the readings that must still be
+    /// uploaded. Reads the readings of the last blocks, so it blocks. Call it on a storage thread.
     ///
     /// - Parameters:
-    ///   - boot: The present run of the kernel. Readings of other runs get no clock anchor to wait for. `nil` if it is not known.
+    ///   - boot: The present run of the kernel. Readings of other runs get no clock anchor to wait for. `nil` if it
+    ///     is not known.
     ///   - cluster: `nil` for a gateway alone.
     /// - Returns: The core, and the directives to perform at once.
     package static func resume(
@@ -106,7 +107,8 @@ extension GatewayCore {
         ledger.position = logs.last.map { LedgerPosition(log: $0.log, offset: $0.end) }
     }
 
-    /// - Parameter mayRelease: `false` in a cluster, where peers may require sinks that this gateway has not heard of yet.
+    /// - Parameter mayRelease: `false` in a cluster, where peers may require sinks that this gateway has not heard of
+    ///   yet.
     private mutating func restoreUploads(disk: any Disk, boot: BootID?, mayRelease: Bool, now: MonotonicInstant) {
         for log in ring.logs {
             for index in sinks.indices {
@@ -139,7 +141,8 @@ extension GatewayCore {
         commits.scheduleProgress(of: index, in: log, now: now)
     }
 
-    /// The first reading of a log that some sink lacks and that may still get a trusted time, from a clock anchor of this run of the kernel.
+    /// The first reading of a log that some sink lacks and that may still get a trusted time, from a clock anchor of
+    /// this run of the kernel.
     private func firstUndated(_ log: LogSummary, boot: BootID?, disk: any Disk) -> Offset? {
         guard let from = sinks.map({ $0.machine.releasable(log.log) }).min(), from < log.end else { return nil }
         return ring.runsWithUntrustedClock(of: log.log, from: from).first { run in
@@ -151,7 +154,8 @@ extension GatewayCore {
         }?.lowerBound
     }
 
-    /// Stamps among which is one of the boot that wrote the run. The first reading has it, unless that is downsampled from an earlier boot.
+    /// Stamps among which is one of the boot that wrote the run. The first reading has it, unless that is downsampled
+    /// from an earlier boot.
     private func stampsOfBoots(in run: Range<Offset>, of log: LogID, disk: any Disk) -> [Stamp] {
         func read(_ limit: Int) -> [Reading] {
             ring.readPlan(log: log, range: run, limit: limit).perform(on: disk).readings.map(\.reading)
@@ -161,8 +165,8 @@ extension GatewayCore {
         return (isDownsampled ? read(run.lowerBound.distance(to: run.upperBound)) : first).map(\.stamp)
     }
 
-    /// Moves the counts of logs that the ring has forgotten to the totals, and removes their progress. A ring that was started ten thousand
-    /// times thus stays as small as its readings.
+    /// Moves the counts of logs that the ring has forgotten to the totals, and removes their progress. A ring that was
+    /// started ten thousand times thus stays as small as its readings.
     ///
     /// Totals and removals may be written with different blocks, so the totals name the logs that were added last.
     private mutating func forgetLogs(now: MonotonicInstant) {

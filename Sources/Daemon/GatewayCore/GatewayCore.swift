@@ -9,8 +9,9 @@ import Uploads
 
 /// The state machine of one gateway.
 ///
-/// An event goes in, and directives come out: everything that takes time is a directive, and its end is an event. The program drives the core
-/// from an actor, and the simulator and tests from loops of their own. Each part below has a folder with its state and its rules:
+/// An event goes in, and directives come out: everything that takes time is a directive, and its end is an event. The
+/// program drives the core from an actor, and the simulator and tests from loops of their own. Each part below has a
+/// folder with its state and its rules:
 ///
 /// | part | folder | decides |
 /// |---|---|---|
@@ -37,7 +38,8 @@ package struct GatewayCore: Sendable {
         package var countsWindow: Duration = .seconds(60)
         /// The duration of one pass over the ring that looks for damage; zero for none.
         package var scrubInterval: Duration = .seconds(7 * 86_400)
-        /// The length of the windows that replace evicted readings with ``RingOptions/Retention/downsample``; `nil` for none.
+        /// The length of the windows that replace evicted readings with ``RingOptions/Retention/downsample``; `nil` for
+        /// none.
         package var downsampleWindow: Duration?
         /// Readings that may wait for their commit. Beyond that, sources are not read.
         package var waitingReadings = 65_536

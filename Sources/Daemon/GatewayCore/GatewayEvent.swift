@@ -4,8 +4,8 @@ package import Model
 package import RingLog
 package import Uploads
 
-/// Identifies the request of a source for an acknowledgement: ``GatewayDirective/acknowledge(_:)`` follows when everything that came with it is
-/// durable.
+/// Identifies the request of a source for an acknowledgement: ``GatewayDirective/acknowledge(_:)`` follows when
+/// everything that came with it is durable.
 package struct Ticket: Hashable, Comparable, Sendable {
     package let rawValue: UInt64
 
@@ -20,7 +20,8 @@ package struct Ticket: Hashable, Comparable, Sendable {
 package struct Submission: Sendable {
     /// Each entry is stored completely or not at all.
     package var entries: [Entry]
-    /// Counts of messages that gave no reading, by stream. `received` includes these messages, but not the readings of ``entries``.
+    /// Counts of messages that gave no reading, by stream. `received` includes these messages, but not the readings of
+    /// ``entries``.
     package var counts: [(device: DeviceID, counts: StreamCounts)]
     /// How long the readings may wait for others to share a block with. Zero for a source that is waiting already.
     package var window: Duration
@@ -63,7 +64,8 @@ package enum GatewayEvent: Sendable {
     case expire(before: UnixTime)
     /// A reload has added an upload. It becomes the last of ``GatewayCore/sinks``.
     case sinkAdded(GatewayCore.SinkSetup, SinkID)
-    /// A reload has removed the upload with this index. Its sends must not be answered any more, and later indexes decrease.
+    /// A reload has removed the upload with this index. Its sends must not be answered any more, and later indexes
+    /// decrease.
     case sinkRemoved(Int)
     /// A broker has lost the session of this gateway, so its message ids begin anew.
     case sessionLost(String)
@@ -91,7 +93,8 @@ package enum GatewayEvent: Sendable {
     case keys(KeyOrder)
     /// Answers ``GatewayDirective/storeKeys(_:version:)``. `failure` is the error; `nil` if the keys are stored.
     case keysStored(version: UInt64, failure: String?)
-    /// Publish what this gateway reads of a broker that others may read as well. No `pages` mean that it does not read the broker.
+    /// Publish what this gateway reads of a broker that others may read as well. No `pages` mean that it does not read
+    /// the broker.
     case served(broker: UInt64, pages: [[UInt8]])
     /// Publish these configurations, and no others.
     case configurations([ConfigurationCopy])
@@ -107,7 +110,8 @@ package enum GatewayEvent: Sendable {
     case queried(AskedCounts)
     /// Answers ``GatewayDirective/read(_:)``.
     case readCompleted(ReaderResult)
-    /// Read the whole ring now. Does nothing while a repair is under way, or if there is a ``GatewayCore/repairRefusal``.
+    /// Read the whole ring now. Does nothing while a repair is under way, or if there is a
+    /// ``GatewayCore/repairRefusal``.
     case repair
     case tick
     /// Write everything that is left now.
@@ -149,7 +153,8 @@ package enum GatewayDirective: Sendable {
     case acknowledge([Ticket])
     /// These readings have become durable, in order. Without a writable disk: the sinks have them.
     case stored([StoredReading])
-    /// Rules and retained topics get these readings. Each comes once: when it is durable, or at once if there is no writable disk.
+    /// Rules and retained topics get these readings. Each comes once: when it is durable, or at once if there is no
+    /// writable disk.
     case observed([StoredReading])
     /// Read the source, send, and answer `sent` or `unreadable`.
     case send(sink: Int, SendRequest, SendSource)
@@ -159,7 +164,8 @@ package enum GatewayDirective: Sendable {
     case frame([UInt8], to: PeerAddress)
     /// Store these keys durably, use them on the link, and answer `keysStored`.
     case storeKeys(KeyState, version: UInt64)
-    /// Encrypt messages to these peers with the first key, whichever key they use themselves. Replaces the peers of before.
+    /// Encrypt messages to these peers with the first key, whichever key they use themselves. Replaces the peers of
+    /// before.
     case peersWithPrimaryKey([PeerAddress])
     /// Concerns brokers that several gateways read.
     case brokers(BrokerNews)

@@ -5,7 +5,8 @@ import Model
 import Replication
 package import RingLog
 
-/// A read of the ring that is no upload and no query of this gateway: for peers, for a scrub, or to downsample readings before their eviction.
+/// A read of the ring that is no upload and no query of this gateway: for peers, for a scrub, or to downsample readings
+/// before their eviction.
 package struct ReaderWork: Sendable {
     enum Purpose: Sendable {
         /// A peer copies the start of the range, at most `limit` bytes of it.
@@ -61,7 +62,8 @@ struct RangeRead: Sendable {
         return ReaderResult(answer: answer, damage: read.damage, unread: read.unreadable)
     }
 
-    /// The first run of readings without a hole, as much of it as fits. Readings count as missing only if the disk has answered.
+    /// The first run of readings without a hole, as much of it as fits. Readings count as missing only if the disk has
+    /// answered.
     private func chunk(of read: ReadResult, limit: Int) -> ChunkOutcome {
         guard read.failure == nil, !read.overwritten else { return .failed }
         guard let first = read.readings.first else {
@@ -87,7 +89,8 @@ struct RangeRead: Sendable {
     }
 }
 
-/// Adds the readings that are evicted next to their windows. This takes some microseconds for each reading, so it runs on the storage thread.
+/// Adds the readings that are evicted next to their windows. This takes some microseconds for each reading, so it runs
+/// on the storage thread.
 struct DownsamplingRead: Sendable {
     let plan: ReadPlan
     let downsampler: Downsampler

@@ -6,8 +6,8 @@ package import Model
 package import SupervisionCore
 import Synchronization
 
-/// Limits the log lines of each source, so that a bad sensor or an unstable link cannot fill the journal. In addition, ``LogCeiling`` limits all lines
-/// of the gateway together.
+/// Limits the log lines of each source, so that a bad sensor or an unstable link cannot fill the journal. In addition,
+/// ``LogCeiling`` limits all lines of the gateway together.
 package final class LimitedLog: Sendable {
     /// For lines that do not repeat. Only the common limit applies to them.
     package let logger: Logger
@@ -44,7 +44,8 @@ package final class LimitedLog: Sendable {
         ceiling.flush(to: logger)
     }
 
-    /// For the metrics: the lines that were written, by level, and those that were suppressed by each of the two limits.
+    /// For the metrics: the lines that were written, by level, and those that were suppressed by each of the two
+    /// limits.
     package var counts: (written: [Logger.Level: UInt64], bySource: UInt64, byCeiling: UInt64) {
         let (written, suppressed) = ceiling.counts
         return (written, limiter.withLock(\.suppressed), suppressed)

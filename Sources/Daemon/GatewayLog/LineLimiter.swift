@@ -2,8 +2,9 @@
 import Environment
 import Logging
 
-/// Limits repeating log lines: each source may write a number of lines within an interval. Of the others, the newest one is written at the end of the
-/// interval, with the number of events. No event is thus left out of the counts, also if the source falls silent.
+/// Limits repeating log lines: each source may write a number of lines within an interval. Of the others, the newest
+/// one is written at the end of the interval, with the number of events. No event is thus left out of the counts, also
+/// if the source falls silent.
 package struct LineLimiter: Sendable {
     package typealias Text = @Sendable () -> String
 

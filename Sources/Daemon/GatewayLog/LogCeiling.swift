@@ -3,12 +3,14 @@ import Logging
 import Model
 import Synchronization
 
-/// Limits all log lines of a gateway together. A journal on an SD card wears the flash, and too many lines hide the important ones. Further lines are
-/// counted, and their number is logged at the end of the window. Critical lines are always written.
+/// Limits all log lines of a gateway together. A journal on an SD card wears the flash, and too many lines hide the
+/// important ones. Further lines are counted, and their number is logged at the end of the window. Critical lines are
+/// always written.
 final class LogCeiling: Sendable {
     /// Lines within one window: more than a healthy site writes in a day.
     static let lines = 100
-    /// Errors have a limit of their own, so that warnings do not suppress them. A site may have an error for each quarantined device.
+    /// Errors have a limit of their own, so that warnings do not suppress them. A site may have an error for each
+    /// quarantined device.
     static let errors = 400
     static let window = Duration.seconds(10)
 
@@ -41,7 +43,8 @@ final class LogCeiling: Sendable {
         state.withLock { ($0.totals, $0.suppressed) }
     }
 
-    /// Logs the number of suppressed lines if the window is over. Call it regularly, as the next line may be hours away.
+    /// Logs the number of suppressed lines if the window is over. Call it regularly, as the next line may be hours
+    /// away.
     func flush(to logger: Logger) {
         if let held = state.withLock({ beginWindowIfDue(&$0) }) { logSuppressed(held, logger.handler) }
     }

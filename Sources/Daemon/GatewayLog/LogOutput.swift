@@ -15,8 +15,8 @@ package final class LogThreshold: Sendable {
     }
 }
 
-/// Writes log lines to standard error. Each begins with its priority if that is the journal, which removes and stores it, and otherwise with the time.
-/// Metadata follows the message as `key=value`, sorted by key.
+/// Writes log lines to standard error. Each begins with its priority if that is the journal, which removes and stores
+/// it, and otherwise with the time. Metadata follows the message as `key=value`, sorted by key.
 package struct LogOutput: LogHandler {
     package var logLevel: Logger.Level {
         get { own ?? threshold.level }
@@ -35,8 +35,8 @@ package struct LogOutput: LogHandler {
             getenv("JOURNAL_STREAM").map { String(cString: $0) }, descriptor: STDERR_FILENO)
     }
 
-    /// `true` if `descriptor` is the stream that systemd names in `$JOURNAL_STREAM` (`DEVICE:INODE`). A child may inherit the variable while its standard
-    /// error is a file or a terminal, which must not contain priorities.
+    /// `true` if `descriptor` is the stream that systemd names in `$JOURNAL_STREAM` (`DEVICE:INODE`). A child may
+    /// inherit the variable while its standard error is a file or a terminal, which must not contain priorities.
     static func isJournal(_ stream: String?, descriptor: Int32) -> Bool {
         guard let parts = stream?.split(separator: ":"), parts.count == 2 else { return false }
         var status = stat()
@@ -56,8 +56,8 @@ package struct LogOutput: LogHandler {
         _ = bytes.withUnsafeBytes { write(STDERR_FILENO, $0.baseAddress, $0.count) }
     }
 
-    /// A line of at most ``longestLine`` bytes with its line feed, cut between two characters. For equal keys, metadata of the line replaces that of the
-    /// provider, and that replaces the logger's own.
+    /// A line of at most ``longestLine`` bytes with its line feed, cut between two characters. For equal keys, metadata
+    /// of the line replaces that of the provider, and that replaces the logger's own.
     package static func line(
         _ head: String, _ event: LogEvent, own: Logger.Metadata = [:], provided: Logger.Metadata = [:]
     ) -> [UInt8] {

@@ -7,8 +7,9 @@ import Posix
 import Supervision
 import Synchronization
 
-/// The state of a gateway that leaves its cluster for good. It accepts no more readings, waits until other gateways hold all of its readings,
-/// announces its departure, and then stays idle. It does not exit, as systemd would start it again, and it would join again.
+/// The state of a gateway that leaves its cluster for good. It accepts no more readings, waits until other gateways
+/// hold all of its readings, announces its departure, and then stays idle. It does not exit, as systemd would start it
+/// again, and it would join again.
 package final class ClusterLeave: Sendable {
     private let held = Mutex(Departure.staying)
     private let abandoned = Mutex<(uploads: [OptionalBacklog], copies: UInt64)>(([], 0))

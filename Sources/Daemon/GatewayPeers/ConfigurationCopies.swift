@@ -8,7 +8,8 @@ import Logging
 import Model
 import Posix
 
-/// Keeps the configurations of the cluster's gateways in the key-value store, and publishes those that ``ConfigurationBook`` selects.
+/// Keeps the configurations of the cluster's gateways in the key-value store, and publishes those that
+/// ``ConfigurationBook`` selects.
 package actor ConfigurationCopies {
     /// Time between two looks at the cluster.
     private static let interval = Duration.seconds(10)

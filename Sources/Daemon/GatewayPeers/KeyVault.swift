@@ -4,8 +4,8 @@ import Glibc
 import Model
 import Synchronization
 
-/// The cluster's keys on this gateway's disk. A person provides the key file, which the service cannot write. A key rotation writes its result to a
-/// file of its own in the data directory.
+/// The cluster's keys on this gateway's disk. A person provides the key file, which the service cannot write. A key
+/// rotation writes its result to a file of its own in the data directory.
 ///
 /// | key file | keys in use |
 /// |---|---|
@@ -15,7 +15,8 @@ import Synchronization
 /// | new keys come first, and some earlier ones follow | the new ones, then those of the rotation |
 /// | has none of the earlier keys | those of the key file |
 ///
-/// A person can therefore change the key by hand, as described in `Documentation/Guides/Security.md`, without regard to the second file.
+/// A person can therefore change the key by hand, as described in `Documentation/Guides/Security.md`, without regard to
+/// the second file.
 final class KeyVault: Sendable {
     /// The name of the rotation's file in the data directory.
     static let name = "cluster.key"

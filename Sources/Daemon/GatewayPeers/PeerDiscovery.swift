@@ -32,8 +32,9 @@ package final class DiscoveryStatus: Sendable {
     }
 }
 
-/// Announces this gateway on its network by mDNS, and searches for others of its cluster. Blocks its thread. Without Avahi it logs that once and tries
-/// again and again, as the daemon may be installed later, or start after this gateway.
+/// Announces this gateway on its network by mDNS, and searches for others of its cluster. Blocks its thread. Without
+/// Avahi it logs that once and tries again and again, as the daemon may be installed later, or start after this
+/// gateway.
 package struct PeerDiscovery: Sendable {
     /// The pauses between attempts to reach Avahi. The first is short, as daemons start at the same time.
     static let (shortestPause, longestPause) = (Duration.seconds(2), Duration.seconds(300))

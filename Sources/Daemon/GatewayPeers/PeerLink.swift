@@ -11,8 +11,8 @@ package import Settings
 import Synchronization
 package import TOMLConfiguration
 
-/// Runs the link to the cluster. Each start makes a new one, which reads the key file again. Messages that are sent while there is no link are lost, as
-/// on any network.
+/// Runs the link to the cluster. Each start makes a new one, which reads the key file again. Messages that are sent
+/// while there is no link are lost, as on any network.
 package final class PeerLink: Sendable {
     private let current: Mutex<PeerAddress>
     /// `true` while the core announces the loopback address only because this machine has no other.
@@ -55,8 +55,8 @@ package final class PeerLink: Sendable {
     /// The address at which peers reach this gateway.
     package var address: PeerAddress { current.withLock(\.self) }
 
-    /// Finds out whether this gateway's address has changed, and passes a new one to the core. A board may get its address late, or get another one
-    /// with its next lease.
+    /// Finds out whether this gateway's address has changed, and passes a new one to the core. A board may get its
+    /// address late, or get another one with its next lease.
     ///
     /// - Parameter seeds: They show the right network interface, as the members do.
     func updateAddress(of gateway: GatewayActor, seeds: [PeerAddress]) async {
@@ -76,7 +76,8 @@ package final class PeerLink: Sendable {
         lacksAddress.store(address.isLoopback, ordering: .releasing)
     }
 
-    /// A peer on another machine must not learn the loopback address: it would probe itself, and declare this gateway dead.
+    /// A peer on another machine must not learn the loopback address: it would probe itself, and declare this gateway
+    /// dead.
     private func maySend(to peer: PeerAddress) -> Bool { !lacksAddress.load(ordering: .acquiring) || peer.isLoopback }
 
     /// `true` if the cluster has a key of its own, which can be rotated.

@@ -8,7 +8,8 @@ package import Supervision
 import TOMLConfiguration
 import Threads
 
-/// Resolves the names of the seeds again and again, as their addresses may change, and the name server may start after this gateway.
+/// Resolves the names of the seeds again and again, as their addresses may change, and the name server may start after
+/// this gateway.
 package struct SeedFinder: Sendable {
     package static let pause = Duration.seconds(30)
     /// Short, as a person waits for the result of `covey join`.

@@ -40,7 +40,8 @@ package actor SeedList {
         for address in configured + announced where !all.contains(address) && all.count < MembershipLimits.seeds {
             all.append(address)
         }
-        // An empty list changes nothing, as when the mDNS daemon ends. A gateway that joins at that moment would otherwise stay alone.
+        // An empty list changes nothing, as when the mDNS daemon ends. A gateway that joins at that moment would
+        // otherwise stay alone.
         guard all != published, !all.isEmpty else { return }
         published = all
         // First, so that the new seeds learn the address of the interface that leads to them.

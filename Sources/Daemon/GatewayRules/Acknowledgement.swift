@@ -2,7 +2,8 @@ package import ControlAPI
 package import GatewayControl
 package import Model
 
-/// That somebody has acknowledged an alarm, for the monthly report. The history of alarms has only the last hundred events.
+/// That somebody has acknowledged an alarm, for the monthly report. The history of alarms has only the last hundred
+/// events.
 ///
 /// Stored as one JSON object with `alarm`, `by` and `t`, at a key that sorts by time.
 package struct Acknowledgement: Sendable {

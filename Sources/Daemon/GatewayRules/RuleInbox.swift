@@ -5,7 +5,8 @@ import Rules
 import Supervision
 import Synchronization
 
-/// What waits for the rules. It drops the oldest, so that rules cannot delay ingest, and costs nothing on a gateway without rules.
+/// What waits for the rules. It drops the oldest, so that rules cannot delay ingest, and costs nothing on a gateway
+/// without rules.
 package final class RuleInbox: Sendable {
     let inputs = Mailbox<RuleInput>(capacity: 8192, overflow: .dropOldest)
     let isOpen = Atomic(false)

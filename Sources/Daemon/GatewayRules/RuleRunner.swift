@@ -35,7 +35,8 @@ actor RuleRunner {
     private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
     private var tickets: [UInt64: Mailbox<OrderRefusal?>] = [:]
     private var lastTicket: UInt64 = 0
-    /// Of the configuration, and of the site's devices, the catalogue and the adjustments together, as the engine has them.
+    /// Of the configuration, and of the site's devices, the catalogue and the adjustments together, as the engine has
+    /// them.
     private var defined: (edition: Int, names: Int)?
     private var isSite = false
     private var stateKeys: [String] = []

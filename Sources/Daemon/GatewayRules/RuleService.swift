@@ -68,7 +68,8 @@ package final class RuleService: Sendable {
         try Task.checkCancellation()
     }
 
-    /// Applies the present configuration. Returns the notifiers whose tasks must stop, and those whose tasks must then start.
+    /// Applies the present configuration. Returns the notifiers whose tasks must stop, and those whose tasks must then
+    /// start.
     package func reconfigure() -> (stopped: [String], started: [Notifier]) {
         let configuration = context.configuration
         // In a site, the rules of any peer may read this gateway's series.

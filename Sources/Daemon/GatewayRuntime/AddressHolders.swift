@@ -12,8 +12,8 @@ package final class AddressHolders: Sendable {
         set { state.withLock { $0 = newValue } }
     }
 
-    /// `true` for a broker of the site while another one is known to have the address. Its clients have moved on, and their
-    /// wills are out of date.
+    /// `true` for a broker of the site while another one is known to have the address. Its clients have moved on, and
+    /// their wills are out of date.
     package func isFormer(_ broker: String) -> Bool {
         guard BrokerConfiguration.feed(of: broker) == SiteConfiguration.brokerName else { return false }
         return state.withLock { !$0.isEmpty && !$0.contains(broker) }

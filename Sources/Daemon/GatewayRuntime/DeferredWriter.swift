@@ -3,8 +3,8 @@ package import KeyValue
 import Logging
 import Synchronization
 
-/// Writes to the key-value store in the background, in order and one batch at a time. A disk may hang for minutes, and records for the next start
-/// must not delay the running gateway.
+/// Writes to the key-value store in the background, in order and one batch at a time. A disk may hang for minutes, and
+/// records for the next start must not delay the running gateway.
 package final class DeferredWriter: Sendable {
     /// Enough for one write of each series and each device of a gateway.
     private static let maxWaiting = KeyValueLimits.batchWrites

@@ -6,7 +6,8 @@ package import Model
 import Synchronization
 package import TOMLConfiguration
 
-/// All devices of this gateway, configured and discovered ones. The broker feeds, the intake and the control API share it.
+/// All devices of this gateway, configured and discovered ones. The broker feeds, the intake and the control API share
+/// it.
 package final class DeviceDirectory: Sendable {
     package struct Entry: Sendable {
         package let device: Device
@@ -47,7 +48,8 @@ package final class DeviceDirectory: Sendable {
         slots.withLock { $0.map { (id: $0.key, entry: $0.value.entry) } }.sorted { $0.id < $1.id }
     }
 
-    /// Returns the device with this name, and makes it if there is none. The caller has added the name to the roster before.
+    /// Returns the device with this name, and makes it if there is none. The caller has added the name to the roster
+    /// before.
     package func findOrMake(_ id: DeviceID, _ configured: DeviceConfiguration, now: MonotonicInstant) -> (
         entry: Entry, isNew: Bool
     ) {
@@ -62,7 +64,8 @@ package final class DeviceDirectory: Sendable {
         }
     }
 
-    /// Replaces the configuration of the device with this name, and makes the device if there is none. Its series and counts stay.
+    /// Replaces the configuration of the device with this name, and makes the device if there is none. Its series and
+    /// counts stay.
     @discardableResult
     package func place(_ id: DeviceID, _ configured: DeviceConfiguration, now: MonotonicInstant) -> Entry {
         slots.withLock { slots in

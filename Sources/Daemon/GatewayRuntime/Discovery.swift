@@ -7,8 +7,8 @@ package import Model
 package import Supervision
 import TOMLConfiguration
 
-/// Adds devices that were found by a topic with `{device}` to the supervision tree, and saves them. After a restart they are there, and reported as
-/// silent, before their first message.
+/// Adds devices that were found by a topic with `{device}` to the supervision tree, and saves them. After a restart
+/// they are there, and reported as silent, before their first message.
 package struct Discovery: Sendable {
     package struct Find: Sendable {
         package let device: DeviceID

@@ -8,8 +8,8 @@ package import Supervision
 package import Threads
 package import Uploads
 
-/// Owns the core: steps it, performs its directives, and resumes waiting sources. Everything that blocks runs elsewhere, so the actor is never busy
-/// for long.
+/// Owns the core: steps it, performs its directives, and resumes waiting sources. Everything that blocks runs
+/// elsewhere, so the actor is never busy for long.
 package actor GatewayActor {
     /// A send and the source of its readings.
     package struct SendOrder: Sendable {
@@ -167,7 +167,8 @@ package actor GatewayActor {
         if let index = sinkKeys.firstIndex(of: key) { step(make(index)) }
     }
 
-    /// Begins no more sends of these sinks, which must be removed next. Waits for those under way, as their readings would be sent again if a sink returns with other settings.
+    /// Begins no more sends of these sinks, which must be removed next. Waits for those under way, as their readings
+    /// would be sent again if a sink returns with other settings.
     package func waitForSends(of keys: [Int], within limit: Duration) async {
         retiring.formUnion(keys)
         let end = clock.now.advanced(by: limit)

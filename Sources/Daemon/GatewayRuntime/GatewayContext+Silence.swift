@@ -6,8 +6,8 @@ package import Model
 import Rules
 import TOMLConfiguration
 
-// Decides which series look dead at receivers of current values. The age of the newest reading decides, as it is the same on
-// every gateway and after a restart.
+// Decides which series look dead at receivers of current values. The age of the newest reading decides, as it is the
+// same on every gateway and after a restart.
 extension GatewayContext {
     /// The time that a reading may need to a disk and to the gateway that shows it.
     private static let transit = Duration.seconds(2)
@@ -24,7 +24,8 @@ extension GatewayContext {
     /// - Parameters:
     ///   - newest: The newest reading of each series.
     ///   - countsPeers: `false` if a device is dead here while another gateway reads it.
-    ///   - isConfirmed: Says if a device is silent whose messages need not give readings, and that this gateway does not hear.
+    ///   - isConfirmed: Says if a device is silent whose messages need not give readings, and that this gateway does
+    ///     not hear.
     package func silentSeries(
         among newest: [NativeBatch.Item], countsPeers: Bool, isConfirmed: (DeviceID) -> Bool
     ) async -> Set<Series> {

@@ -67,8 +67,8 @@ extension GatewayContext {
 }
 
 extension GatewayContext {
-    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``. Retired devices are left out, and so is the last value in a unit
-    /// that a series no longer has.
+    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``. Retired devices are left out, and so is the last value
+    /// in a unit that a series no longer has.
     ///
     /// - Parameter entries: `nil` for all series.
     package func newestValues(of core: GatewayCore, among entries: [LatestTable.Entry]? = nil, node: NodeID? = nil)

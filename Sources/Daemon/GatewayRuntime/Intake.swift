@@ -9,8 +9,8 @@ import RingLog
 package import Supervision
 import Synchronization
 
-/// Passes the samples of drivers to the core. Each driver has a bounded mailbox, and one task empties them in turn. A device that sends too much
-/// fills only its own.
+/// Passes the samples of drivers to the core. Each driver has a bounded mailbox, and one task empties them in turn. A
+/// device that sends too much fills only its own.
 package final class Intake: Sendable {
     /// Samples of one driver that may wait: nearly two minutes at ten a second.
     static let mailboxCapacity = 1024

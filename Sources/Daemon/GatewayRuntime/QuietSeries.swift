@@ -6,8 +6,8 @@ package import Model
 import RingLog
 import Synchronization
 
-/// Saves the newest reading of series that seldom get one, so that `covey latest` shows them after a restart. The others are found in the newest
-/// readings of their gateway's logs, so they need no writes.
+/// Saves the newest reading of series that seldom get one, so that `covey latest` shows them after a restart. The
+/// others are found in the newest readings of their gateway's logs, so they need no writes.
 package final class QuietSeries: Sendable {
     /// The newest readings of each gateway that a start searches.
     package static let recalledReadings = 16_384
@@ -30,7 +30,8 @@ package final class QuietSeries: Sendable {
         self.store = store
     }
 
-    /// The readings to save now, as a start might not find them in the ring: at least half of ``recalledReadings`` newer ones have followed.
+    /// The readings to save now, as a start might not find them in the ring: at least half of ``recalledReadings``
+    /// newer ones have followed.
     package func writes(for core: GatewayCore) -> [KeyValueWrite] {
         var following: [LogID: Int] = [:]
         var count = 0
@@ -61,7 +62,8 @@ package final class QuietSeries: Sendable {
         return copies.filter { $0.log != log || $0.offset.distance(to: end) > recalledReadings / 2 }
     }
 
-    /// The saved readings by the gateway that has stored them, which is `nil` for this one. Unreadable records are left out.
+    /// The saved readings by the gateway that has stored them, which is `nil` for this one. Unreadable records are left
+    /// out.
     package func load() async throws(KeyValueError) -> [NodeID?: [StoredReading]] {
         let records = try await store.scan(.latest, prefix: "", limit: 2 * Limits.series).compactMap {
             StoredReadingRecord(encoded: $0.value)

@@ -2,8 +2,8 @@ package import Model
 import Synchronization
 package import Uploads
 
-/// A sink that is made at its first use, and again after a reload that changes it. If a file is missing, such as a certificate, only the uploads of
-/// this sink fail: each send tries again, and reports the missing file.
+/// A sink that is made at its first use, and again after a reload that changes it. If a file is missing, such as a
+/// certificate, only the uploads of this sink fail: each send tries again, and reports the missing file.
 package final class ReplaceableSink: Sink {
     package typealias Maker = @Sendable () throws(GatewayError) -> any Sink
 

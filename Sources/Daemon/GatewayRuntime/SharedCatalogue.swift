@@ -60,7 +60,8 @@ extension GatewayContext {
         return catalogue
     }
 
-    /// The gateway whose hardware a device is; `nil` if it is the same device whichever gateway has stored its readings.
+    /// The gateway whose hardware a device is; `nil` if it is the same device whichever gateway has stored its
+    /// readings.
     package func board(of device: DeviceID, storedBy owner: LogOwners.Owner) -> String? {
         let configuration = configuration
         let brokers = sharedCatalogue.sharedBrokers

@@ -8,7 +8,8 @@ package import Supervision
 package import TOMLConfiguration
 import Uploads
 
-/// The supervised child of one sink. It reads the readings of each send, encodes and sends them, and reports the outcome to the core.
+/// The supervised child of one sink. It reads the readings of each send, encodes and sends them, and reports the
+/// outcome to the core.
 package struct SinkRunner: Sendable {
     /// What the runners of all sinks need.
     package struct Surroundings: Sendable {
@@ -108,7 +109,8 @@ package struct SinkRunner: Sendable {
         return batch
     }
 
-    /// The event for a range that could not be read completely. If it was overwritten meanwhile, a new plan will show what is left.
+    /// The event for a range that could not be read completely. If it was overwritten meanwhile, a new plan will show
+    /// what is left.
     private func explain(_ request: SendRequest, _ result: ReadResult, at index: Int) -> GatewayEvent {
         if result.gaps.isEmpty, result.damage.isEmpty, !result.overwritten {
             let reason = "only \(result.readings.count) readings of \(request.range) could be read from the ring"

@@ -3,7 +3,8 @@ package import Model
 import Synchronization
 package import TOMLConfiguration
 
-/// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload it.
+/// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload
+/// it.
 ///
 /// Its encoding is the byte 1 and four lists of texts: `shared`, `local`, `board`, `formerBoard`.
 package struct DeviceOwnership: Hashable, Sendable {
@@ -139,8 +140,8 @@ package final class SiteNames: Sendable {
         set(ownership, of: gateway)
     }
 
-    /// - Parameter owner: The gateway that has stored the readings; `nil` for this one. The devices of one that takes no part
-    ///   in the site are all its own. For one whose name is forgotten, this gateway's configuration decides.
+    /// - Parameter owner: The gateway that has stored the readings; `nil` for this one. The devices of one that takes
+    ///   no part in the site are all its own. For one whose name is forgotten, this gateway's configuration decides.
     package func isOfSite(_ device: DeviceID, storedBy owner: String? = nil) -> Bool {
         let element = owner ?? gateway == gateway ? directory[device]?.pattern : nil
         return state.withLock { state in
@@ -150,7 +151,8 @@ package final class SiteNames: Sendable {
         }
     }
 
-    /// Like ``isOfSite(_:storedBy:)``, but a device of the site's file is the site's also at a gateway that has not said so.
+    /// Like ``isOfSite(_:storedBy:)``, but a device of the site's file is the site's also at a gateway that has not
+    /// said so.
     package func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
         isOfSite(device, storedBy: state.withLock { $0.gateways[owner] == nil } ? "" : owner)
     }

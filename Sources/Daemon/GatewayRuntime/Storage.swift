@@ -12,7 +12,8 @@ package import RingLog
 import SQLiteStore
 package import TOMLConfiguration
 
-/// The ring and the key-value store of a gateway. Damaged files do not keep a gateway from starting: they are renamed, and reported in ``findings``.
+/// The ring and the key-value store of a gateway. Damaged files do not keep a gateway from starting: they are renamed,
+/// and reported in ``findings``.
 package struct Storage: Sendable {
     package let disk: FileDisk
     package let ring: RingLog
@@ -54,8 +55,8 @@ package struct Storage: Sendable {
         }
     }
 
-    /// Without a writable disk the gateway still runs. Readings stay in memory and are uploaded from there, older ones are uploaded if they can be
-    /// read, and writing is tried again and again.
+    /// Without a writable disk the gateway still runs. Readings stay in memory and are uploaded from there, older ones
+    /// are uploaded if they can be read, and writing is tried again and again.
     private static func openRing(
         _ configuration: GatewayConfiguration, now: MonotonicInstant, wasUsed: Bool, _ findings: inout [String]
     ) throws(GatewayError) -> (FileDisk, RingLog) {
@@ -191,7 +192,8 @@ package struct Storage: Sendable {
         return "\(path).set-aside-\(number)"
     }
 
-    /// The configured node id, or the stored one, or a new one. Both the key-value store and the ring store it, so that one of them may be lost.
+    /// The configured node id, or the stored one, or a new one. Both the key-value store and the ring store it, so that
+    /// one of them may be lost.
     private static func identity(
         _ configuration: GatewayConfiguration, store: any KeyValueStore, ring: RingLog,
         random: inout SystemRandomNumberGenerator, _ findings: inout [String]

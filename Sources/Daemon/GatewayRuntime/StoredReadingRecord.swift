@@ -1,7 +1,7 @@
 import Model
 
-/// The record of a reading in the key-value store: a version byte, fields of fixed width, and texts after their lengths. Decoding is total: other
-/// bytes give `nil`.
+/// The record of a reading in the key-value store: a version byte, fields of fixed width, and texts after their
+/// lengths. Decoding is total: other bytes give `nil`.
 struct StoredReadingRecord {
     /// Raw values are the version byte. Earlier versions read only their own readings, and must skip the others.
     private enum Kind: UInt8 {

@@ -28,7 +28,8 @@ package final class BrokerRoute: Sendable, Equatable {
         decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
         var naming: [String] = []
         if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
-        // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are set, so that it stays equal.
+        // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are
+        // set, so that it stays equal.
         var parts = [
             topic.filter.text, topic.id, kind.name, decoding.metric ?? "", decoding.unit ?? "",
             "[\(decoding.paths.map(\.fingerprint).joined(separator: ", "))]",
@@ -71,7 +72,8 @@ extension [BrokerRoute] {
 }
 
 extension GatewayConfiguration {
-    /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not have.
+    /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not
+    /// have.
     ///
     /// - Parameter announced: Returns the topics of the devices that a source has announced.
     package func routes(

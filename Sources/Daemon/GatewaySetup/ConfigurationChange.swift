@@ -110,8 +110,8 @@ extension GatewayConfiguration {
             || uploads.contains { $0.target.brokerUse?.broker == broker.name && $0.target.sessionBroker == nil }
     }
 
-    /// A gateway that has silently lost the broker keeps its relays and its topics until it notices that, and a pump may run dry
-    /// meanwhile. So a broker with protected relays is watched as closely as that of a site.
+    /// A gateway that has silently lost the broker keeps its relays and its topics until it notices that, and a pump
+    /// may run dry meanwhile. So a broker with protected relays is watched as closely as that of a site.
     package func settings(of broker: BrokerConfiguration, commitWindow: Duration, publishes: Bool = false)
         -> BrokerSettings
     {

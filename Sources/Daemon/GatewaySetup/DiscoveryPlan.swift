@@ -9,7 +9,8 @@ package import TOMLConfiguration
 package struct DiscoveryPlan: Hashable, Sendable {
     package let broker: BrokerConfiguration
     package let sources: [AnnouncementSource]
-    /// Victron's devices publish only while they get keep-alive requests. These are the filters of their serial numbers.
+    /// Victron's devices publish only while they get keep-alive requests. These are the filters of their serial
+    /// numbers.
     package let victronSerials: [String]
 }
 

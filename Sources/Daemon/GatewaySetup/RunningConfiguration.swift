@@ -67,8 +67,8 @@ package struct ReloadSteps: Sendable {
     /// Brokers with at least one device.
     package var usedBrokers: [BrokerConfiguration] { new.brokers.filter { new.reads(from: $0.name) } }
 
-    /// The uploads that the core must drop and add, and those that only need a new sink. Most need one even with the same
-    /// settings, because tokens and certificates may have changed in files with the same names.
+    /// The uploads that the core must drop and add, and those that only need a new sink. Most need one even with the
+    /// same settings, because tokens and certificates may have changed in files with the same names.
     package var uploads: (removed: [UploadConfiguration], added: [UploadConfiguration], remade: [UploadConfiguration]) {
         func stays(_ was: UploadConfiguration, _ now: UploadConfiguration) -> Bool {
             guard now.isSameSink(as: was), old.duty(of: was) == new.duty(of: now) else { return false }
@@ -115,7 +115,8 @@ package struct ReloadSteps: Sendable {
 }
 
 extension GatewayConfiguration {
-    /// `true` if any device uses this broker. The site's broker on this board is always read, which shows whether it lives.
+    /// `true` if any device uses this broker. The site's broker on this board is always read, which shows whether it
+    /// lives.
     package func reads(from broker: String) -> Bool {
         let feed = BrokerConfiguration.feed(of: broker)
         return devices.contains { $0.mqtt?.broker == feed }

@@ -9,8 +9,8 @@ package import TOMLConfiguration
 
 // The duties of a configuration. Without `[site]`, only notifications and relays are shared.
 //
-// A duty's id has only what makes it other work: the server of a device, the series of an alarm. So it stays the same when a limit
-// changes or an element moves to the site file, and is done once while gateways have different versions.
+// A duty's id has only what makes it other work: the server of a device, the series of an alarm. So it stays the same
+// when a limit changes or an element moves to the site file, and is done once while gateways have different versions.
 
 extension GatewayConfiguration {
     package var duties: [Duty] {
@@ -54,7 +54,8 @@ extension GatewayConfiguration {
 
     private func pollingDuty(of relay: String) -> Duty? { device(configuredAs: relay).flatMap(duty(of:)) }
 
-    /// Its holder switches and polls these relays. Only gateways that know their protections offer it, so no other keeps them.
+    /// Its holder switches and polls these relays. Only gateways that know their protections offer it, so no other
+    /// keeps them.
     private func duty(ofGroup relays: [String]) -> Duty {
         let servers = relays.compactMap { name -> String? in
             if case .polled(let server) = device(configuredAs: name)?.source.reach { "\(server)" } else { nil }
@@ -85,7 +86,8 @@ extension GatewayConfiguration {
         return Duty("heartbeat \(notifier.name)", variant: fingerprints[ElementName("notify", notifier.name)] ?? "")
     }
 
-    /// Only uploads that show current values are duties, and they need a name for the site. Gateways share the others by logs.
+    /// Only uploads that show current values are duties, and they need a name for the site. Gateways share the others
+    /// by logs.
     package func duty(of upload: UploadConfiguration) -> Duty? {
         guard let name = site?.name, let broker = brokers.first(where: { $0.name == upload.target.sessionBroker }),
             broker.siteAddress != nil || isCommon(broker.address)
@@ -93,8 +95,8 @@ extension GatewayConfiguration {
         return Duty("upload \(upload.name)", variant: "\(name) \(upload.target.name) \(upload.target.place)")
     }
 
-    /// `true` if all gateways mean the same server by this address. A loopback address means each board's own, unless the whole
-    /// cluster is on one machine.
+    /// `true` if all gateways mean the same server by this address. A loopback address means each board's own, unless
+    /// the whole cluster is on one machine.
     private func isCommon(_ server: HostPort) -> Bool {
         !server.isLoopback || (cluster?.advertise ?? cluster?.listen)?.isLoopback ?? false
     }

@@ -2,8 +2,8 @@
 import Rules
 package import TOMLConfiguration
 
-/// Refuses a configuration with protections while a gateway that does not know them is in the cluster. That one would keep its
-/// earlier configuration, and switch the relay without them.
+/// Refuses a configuration with protections while a gateway that does not know them is in the cluster. That one would
+/// keep its earlier configuration, and switch the relay without them.
 package struct UpgradeCheck {
     /// The names of those gateways, also of dead ones.
     private let outdated: [String]

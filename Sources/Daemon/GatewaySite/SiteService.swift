@@ -156,7 +156,8 @@ package final class SiteService: Sendable {
         }
     }
 
-    /// After a new router, no board has the address that its peers know. All boards of a site with an address are in one network.
+    /// After a new router, no board has the address that its peers know. All boards of a site with an address are in
+    /// one network.
     private func searchPeers() async throws {
         while true {
             try await surroundings.clock.sleep(for: Self.searchInterval)

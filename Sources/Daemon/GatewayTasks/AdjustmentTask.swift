@@ -7,8 +7,8 @@ import Rules
 
 /// Gives the rules what people have adjusted on the page of any gateway.
 ///
-/// The bucket opens after the rules have started. The store has a copy for that time, so that no restart switches a relay by the
-/// file's limit, or ends an alarm that was made on the page.
+/// The bucket opens after the rules have started. The store has a copy for that time, so that no restart switches a
+/// relay by the file's limit, or ends an alarm that was made on the page.
 package struct AdjustmentTask: Sendable {
     private static let key = "adjustments"
 

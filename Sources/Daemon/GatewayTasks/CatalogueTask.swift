@@ -12,8 +12,8 @@ package import Model
 import Posix
 import SharedFeeds
 
-/// Keeps the catalogue up to date: with what this gateway's devices declare, what peers know, and the two buckets that people
-/// write to.
+/// Keeps the catalogue up to date: with what this gateway's devices declare, what peers know, and the two buckets that
+/// people write to.
 package struct CatalogueTask: Sendable {
     private static let space = KeySpace("catalogue")
     private static let interval = Duration.seconds(1)
@@ -107,7 +107,8 @@ package struct CatalogueTask: Sendable {
         }
     }
 
-    /// Only a change is declared, so that two gateways that have both read a device do not overwrite each other for ever.
+    /// Only a change is declared, so that two gateways that have both read a device do not overwrite each other for
+    /// ever.
     private func declare(_ declared: inout [DeviceID: [String: SeriesTraits]], as own: LogOwners.Owner) async {
         var changes: [(Declarations.Key, [String: SeriesTraits])] = []
         for (id, entry) in parts.directory.all {

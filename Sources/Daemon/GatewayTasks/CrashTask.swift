@@ -5,8 +5,8 @@ import Model
 import Posix
 import SupervisionCore
 
-/// Advances the ``CrashRecord``, and shares its suspect messages with the peers. It may block on the disk, so it needs a
-/// thread of its own.
+/// Advances the ``CrashRecord``, and shares its suspect messages with the peers. It may block on the disk, so it needs
+/// a thread of its own.
 package struct CrashTask: Sendable {
     private static let interval = Duration.seconds(5)
 

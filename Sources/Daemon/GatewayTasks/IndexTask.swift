@@ -68,7 +68,8 @@ package struct IndexTask: Sendable {
                 failurePause = failurePause.doubled(upTo: Self.longestPause)
                 try await parts.clock.sleep(for: failurePause)
             } else {
-                // A card that spoils what is written must not be worn by endless attempts, so success shortens the pause slowly.
+                // A card that spoils what is written must not be worn by endless attempts, so success shortens the
+                // pause slowly.
                 failurePause = max(failurePause * 0.95, Self.interval)
                 // It takes half a core at most.
                 try await parts.clock.sleep(for: began.duration(to: parts.clock.now))

@@ -12,8 +12,8 @@ package import Posix
 import RingLog
 package import Supervision
 
-/// The periodic work of a gateway: checks the clock, reports silent devices and ended values, and saves the values of quiet series.
-/// It never waits for the disk.
+/// The periodic work of a gateway: checks the clock, reports silent devices and ended values, and saves the values of
+/// quiet series. It never waits for the disk.
 package struct PeriodicTasks: Sendable {
     package let parts: GatewayParts
     package let clock: SystemClock
@@ -26,7 +26,8 @@ package struct PeriodicTasks: Sendable {
     }
 
     private static let lookEvery = Duration.seconds(60)
-    /// A turn takes a second. The memory that a start, a burst or a query has freed returns to the system after so many.
+    /// A turn takes a second. The memory that a start, a burst or a query has freed returns to the system after so
+    /// many.
     private static let turnsPerTrim = 5
 
     package func run(_ context: ChildContext) async throws {

@@ -44,8 +44,8 @@ package final class QueryMail: Sendable {
         var isRung = false
     }
 
-    /// The limit for reports of broken streams. Answers need none, as there is at most one for each question. Without the report, the question runs into
-    /// its timeout.
+    /// The limit for reports of broken streams. Answers need none, as there is at most one for each question. Without
+    /// the report, the question runs into its timeout.
     private static let maxNews = 64
 
     private let state = Mutex(State())

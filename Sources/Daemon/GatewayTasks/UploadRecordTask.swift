@@ -6,7 +6,8 @@ import Posix
 import TOMLConfiguration
 import Uploads
 
-/// Carries what uploads must remember through restarts, besides their progress: the bytes of the month, and an order to resend.
+/// Carries what uploads must remember through restarts, besides their progress: the bytes of the month, and an order to
+/// resend.
 package struct UploadRecordTask: Sendable {
     private static let interval = Duration.seconds(5)
     /// The count is saved with each such part of the budget, so that a power cut loses little and the card is spared.

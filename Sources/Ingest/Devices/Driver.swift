@@ -26,11 +26,13 @@ package struct DriverPort: Sendable {
     package let clock: any Clock
     /// Sends samples to the device's bounded mailbox. Samples that do not fit are dropped and counted there.
     package let emit: @Sendable ([Sample]) -> Void
-    /// Reports that the source still has the value of its last sample. That is no reading, but keeps the value current for rules.
+    /// Reports that the source still has the value of its last sample. That is no reading, but keeps the value current
+    /// for rules.
     package let confirm: @Sendable (Sample) -> Void
     /// Reports that the driver is alive. A driver without a heartbeat past its deadline is replaced.
     package let heartbeat: @Sendable () -> Void
-    /// Returns the value of the newest stored reading of a metric, also one of an earlier process, before any rule scaled it.
+    /// Returns the value of the newest stored reading of a metric, also one of an earlier process, before any rule
+    /// scaled it.
     package var lastValue: @Sendable (_ metric: String) async -> Double? = { _ in nil }
 
     package init(

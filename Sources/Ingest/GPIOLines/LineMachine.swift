@@ -83,7 +83,8 @@ package struct LineMachine: Sendable {
         return readings
     }
 
-    /// Returns the last reading with the time of a later level read, once for each. A line that is read has not fallen silent.
+    /// Returns the last reading with the time of a later level read, once for each. A line that is read has not fallen
+    /// silent.
     package mutating func takeConfirmation() -> LineReading? {
         guard let time = confirmedAt.take(), let last = lastContent else { return nil }
         // With one edge, the last reading says nothing of the present level.

@@ -3,7 +3,8 @@ package final class OutputLine {
     private let line: RequestedLine
     package private(set) var level: Bool
 
-    /// Requests the line with its first level, so that it never has another one. Uses chip, line and polarity of `settings`.
+    /// Requests the line with its first level, so that it never has another one. Uses chip, line and polarity of
+    /// `settings`.
     package init(_ settings: GPIOSettings, level: Bool) throws(GPIOError) {
         let chip = try Chip(opening: settings.chip)
         let output = GPIOSettings(

@@ -53,7 +53,8 @@ package struct LinkBatch: Sendable {
 /// Events of a link. Handlers run on the link's thread and must not block.
 package enum LinkEvent: Hashable, Sendable {
     case connecting(attempt: Int)
-    /// The IP addresses of the broker's host. A link that receives messages reports them before each ``connected(sessionPresent:version:)``.
+    /// The IP addresses of the broker's host. A link that receives messages reports them before each
+    /// ``connected(sessionPresent:version:)``.
     case resolved([String])
     /// Without a session, the broker restarts the message ids, and stored marks of earlier messages do not apply.
     case connected(sessionPresent: Bool, version: MQTTVersion)

@@ -11,14 +11,15 @@ package struct ReceivedStamp: Sendable {
     /// The broker's wall clock when the message arrived here.
     let brokerTime: UnixTime
 
-    /// The broker's time counts if it is within these milliseconds of the gateway's estimate, which may be a second late.
+    /// The broker's time counts if it is within these milliseconds of the gateway's estimate, which may be a second
+    /// late.
     private static let agreement: ClosedRange<Int64> = -1500...250
     /// Milliseconds after its boot by which a machine has set its clock, if it can.
     private static let synchronizationTime: Int64 = 300_000
     private static let day: Int64 = 86_400_000_000
 
-    /// When the message reached the broker, on this gateway's clocks; `nil` if that is not known. Gateways whose clocks agree with
-    /// the broker's get the same millisecond.
+    /// When the message reached the broker, on this gateway's clocks; `nil` if that is not known. Gateways whose clocks
+    /// agree with the broker's get the same millisecond.
     ///
     /// | the broker's machine | time |
     /// |---|---|

@@ -2,9 +2,9 @@
 
 /// Finds the filters for which a broker ends the connection in place of an answer, as mosquitto does for `$share`.
 ///
-/// When two connections in a row have ended with unanswered requests, the filters of those are *suspects*. Suspects are requested
-/// last, and one at a time; an answer clears one. A suspect is *fatal* once two connections have ended at its request after they
-/// had answered another. So a broker that ends every connection makes no filter fatal.
+/// When two connections in a row have ended with unanswered requests, the filters of those are *suspects*. Suspects are
+/// requested last, and one at a time; an answer clears one. A suspect is *fatal* once two connections have ended at its
+/// request after they had answered another. So a broker that ends every connection makes no filter fatal.
 struct FatalFilters: Sendable {
     private struct Suspect {
         /// Connections that have ended at its request.

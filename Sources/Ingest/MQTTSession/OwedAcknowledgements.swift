@@ -3,8 +3,9 @@ package import Environment
 
 /// The acknowledgements of delivered batches that wait for other gateways.
 ///
-/// libmosquitto sends all queued acknowledgements or none. With a steady flow, some message that was read is always still open. So the
-/// link pauses after a batch until the others have stored it too. The messages of that pause join the next commit at its usual time.
+/// libmosquitto sends all queued acknowledgements or none. With a steady flow, some message that was read is always
+/// still open. So the link pauses after a batch until the others have stored it too. The messages of that pause join
+/// the next commit at its usual time.
 package struct OwedAcknowledgements: Sendable {
     package private(set) var count = 0
     private var pause: Range<MonotonicInstant>?
@@ -14,7 +15,8 @@ package struct OwedAcknowledgements: Sendable {
     private let window: Duration
     private let pingInterval: Duration
 
-    /// The commits of two gateways may follow each other so closely that one window is never enough. Then the link waits for two.
+    /// The commits of two gateways may follow each other so closely that one window is never enough. Then the link
+    /// waits for two.
     private static let longPauseInterval = Duration.seconds(10)
     private static let commitTime = Duration.milliseconds(250)
 
@@ -26,7 +28,8 @@ package struct OwedAcknowledgements: Sendable {
 
     /// Records a delivered batch that cannot be acknowledged yet.
     ///
-    /// - Parameter mayPause: `false` under load. The broker then stops by itself, at its limit of unacknowledged messages.
+    /// - Parameter mayPause: `false` under load. The broker then stops by itself, at its limit of unacknowledged
+    ///   messages.
     package mutating func add(_ messages: Int, mayPause: Bool, now: MonotonicInstant) {
         if count == 0 { nextLongPause = now.advanced(by: Self.longPauseInterval) }
         count += messages

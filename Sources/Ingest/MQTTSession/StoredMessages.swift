@@ -13,8 +13,8 @@ package struct StoredMessages: Sendable {
 
     private var resent: [Suspect] = []
     private var queued: [Suspect] = []
-    /// A run of queued messages is a replay if this many of them match marks with a unique content. Where ids have restarted, equal ids
-    /// are to be expected, and a short run such as `OPEN`, `CLOSED` recurs by chance.
+    /// A run of queued messages is a replay if this many of them match marks with a unique content. Where ids have
+    /// restarted, equal ids are to be expected, and a short run such as `OPEN`, `CLOSED` recurs by chance.
     private var evidence: Int { hasRestartedIDs ? 8 : 2 }
     private var hasRestartedIDs = false
     /// Redeliveries come before all other messages, so none follow a batch that ends with a new message.

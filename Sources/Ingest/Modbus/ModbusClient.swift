@@ -24,9 +24,9 @@ package struct ModbusUnit: Hashable, Sendable {
 /// Exchanges requests and answers on one line, and never takes an answer for that of another request.
 ///
 /// In Modbus TCP an answer has the number of its request. In RTU it has only unit, function and length, so the client
-/// remembers the unanswered requests of each unit. A device answers in order. So an answer ends the earliest request that it
-/// fits, and all before that one. It is used only if all requests that it fits are equal. libmodbus cannot do this: it takes the
-/// first frame that arrives for the answer.
+/// remembers the unanswered requests of each unit. A device answers in order. So an answer ends the earliest request
+/// that it fits, and all before that one. It is used only if all requests that it fits are equal. libmodbus cannot do
+/// this: it takes the first frame that arrives for the answer.
 package struct ModbusClient: Sendable {
     /// Raw values are the words of the configuration.
     package enum Framing: String, Hashable, Sendable, CaseIterable {
@@ -37,8 +37,8 @@ package struct ModbusClient: Sendable {
         let request: ModbusRequest
         let transaction: UInt16
         var at: Duration
-        /// `true` if it has probably been answered, but that answer was credited to an earlier request. Then it has the time of
-        /// that one, so that the doubt ends.
+        /// `true` if it has probably been answered, but that answer was credited to an earlier request. Then it has the
+        /// time of that one, so that the doubt ends.
         var isDoubtful = false
     }
 
@@ -50,7 +50,8 @@ package struct ModbusClient: Sendable {
         var silences = 0
         /// `true` if its last frame came after the timeout.
         var isLate = false
-        /// The last time that it answered an earlier request for certain. It may be working off a queue, so none is forgotten.
+        /// The last time that it answered an earlier request for certain. It may be working off a queue, so none is
+        /// forgotten.
         var strayAt: Duration?
     }
 

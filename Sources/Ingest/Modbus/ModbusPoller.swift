@@ -20,8 +20,8 @@ package struct ModbusPoll: Sendable {
     package var failure: ModbusFailure?
 }
 
-/// Reads the registers of one device in as few requests as it accepts. A block that is refused or ignored is divided, so
-/// that a wrong address costs only itself.
+/// Reads the registers of one device in as few requests as it accepts. A block that is refused or ignored is divided,
+/// so that a wrong address costs only itself.
 package struct ModbusPoller: Sendable {
     private typealias Answer = (block: ModbusBlock, words: Result<[UInt16], ModbusFailure>, at: Duration)
 

@@ -13,7 +13,8 @@ package enum ModbusWriteResult: Hashable, Sendable {
 extension ModbusDevice {
     /// Writes, and reads the register back: devices acknowledge values that they then limit or ignore.
     ///
-    /// - Parameter repeats: How often a write is sent again that has had neither an answer nor an effect. Only for states.
+    /// - Parameter repeats: How often a write is sent again that has had neither an answer nor an effect. Only for
+    ///   states.
     package func write(_ words: [UInt16], to register: ModbusRegister, repeats: Int = 0) -> ModbusWriteResult {
         func send(isMultiple: Bool) -> ModbusFailure? {
             do throws(ModbusFailure) {

@@ -63,7 +63,8 @@ package struct SunSpec: Sendable {
 
     /// The measured values of each known model. Those of a second meter begin with `meter2.`.
     ///
-    /// - Parameter serials: For each kind, the devices that were found so far. They keep their numbers if one is removed.
+    /// - Parameter serials: For each kind, the devices that were found so far. They keep their numbers if one is
+    ///   removed.
     func registers(serials: inout [String: [[UInt16]]]) -> [(name: String, model: Model, registers: [ModbusRegister])] {
         var names: Set<String> = []
         var kinds: Set<String> = []
@@ -116,7 +117,8 @@ package struct SunSpec: Sendable {
         }
     }
 
-    /// From the SunSpec Alliance's information models. The power factor is left out: some makers send percent, others a fraction.
+    /// From the SunSpec Alliance's information models. The power factor is left out: some makers send percent, others a
+    /// fraction.
     private static func points(of model: Model) -> (kind: String, rows: String)? {
         switch model.id {
         case 101...103:

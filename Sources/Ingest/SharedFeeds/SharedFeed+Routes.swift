@@ -9,14 +9,14 @@ import Model
 /// was the first that both received. So a gateway is only the *backup* for a route that a peer reads already.
 ///
 /// If no peer does, the gateway *claims* the route: it announces it as primary in a new revision, and processes it once
-/// all peers have confirmed that revision. A peer that has the claim makes none of its own any more, and a peer that made
-/// one before says so in its confirmation. Therefore all claimants know each other before the first message, and rank
-/// the topics alike. Backups claim a route when its last primary is gone.
+/// all peers have confirmed that revision. A peer that has the claim makes none of its own any more, and a peer that
+/// made one before says so in its confirmation. Therefore all claimants know each other before the first message, and
+/// rank the topics alike. Backups claim a route when its last primary is gone.
 ///
 /// A gateway that *releases* a route counts as its primary until it has reported all messages that it processed.
 ///
-/// Legacy gateways know none of this. While one of them reads the broker, all routes are primary, and each change begins
-/// a new epoch.
+/// Legacy gateways know none of this. While one of them reads the broker, all routes are primary, and each change
+/// begins a new epoch.
 extension SharedFeed {
     /// Routes that were claimed or released.
     struct RouteChange: Sendable {
@@ -122,7 +122,8 @@ extension SharedFeed {
         return peer.entry.routes == nil || answer.revisions?.epoch == peer.entry.epoch ? answer : nil
     }
 
-    /// `true` if the peer has received this revision, and this gateway has received all claims that the peer made before.
+    /// `true` if the peer has received this revision, and this gateway has received all claims that the peer made
+    /// before.
     func hasConfirmed(_ peer: Peer, revision: UInt64) -> Bool {
         guard let known = peer.entry.routes?.revision else { return true }
         guard let revisions = answer(of: peer)?.revisions else { return false }

@@ -5,8 +5,8 @@ import Replication
 
 /// Decides which messages this gateway processes of a broker that other gateways of its cluster read, too.
 ///
-/// All of them subscribe to all topics. Each topic has one *owner*, which processes its messages. The others *stand by*, and the next
-/// in rank takes over when the owner fails.
+/// All of them subscribe to all topics. Each topic has one *owner*, which processes its messages. The others *stand
+/// by*, and the next in rank takes over when the owner fails.
 ///
 /// | situation | messages are processed by |
 /// |---|---|
@@ -23,8 +23,8 @@ import Replication
 /// - Begin and end of reading: `SharedFeed+Phases.swift`
 /// - Routes that come and go: `SharedFeed+Routes.swift`
 ///
-/// That holds for all messages. Which of them are stored already is known by ``StampedFeed`` if they have stamps, and is guessed
-/// otherwise. `Unstamped/SharedFeed+Guessing.swift` has all calls from here into that guessing.
+/// That holds for all messages. Which of them are stored already is known by ``StampedFeed`` if they have stamps, and
+/// is guessed otherwise. `Unstamped/SharedFeed+Guessing.swift` has all calls from here into that guessing.
 package struct SharedFeed<Payload: Sendable>: Sendable {
     /// The state of this gateway at the broker.
     enum Phase: Hashable {

@@ -12,7 +12,8 @@ package struct BatchID: Hashable, Comparable, Sendable {
 package enum SharedDecision: Hashable, Sendable {
     /// Decode it, make it durable, and then acknowledge it.
     case process
-    /// Another gateway processes it, and this one remembers it. ``SharedBroker/mayAcknowledge`` says when to acknowledge it.
+    /// Another gateway processes it, and this one remembers it. ``SharedBroker/mayAcknowledge`` says when to
+    /// acknowledge it.
     case standBy
     /// It was processed before, here or elsewhere.
     case duplicate

@@ -16,8 +16,9 @@ package enum SharedFeedLimits {
     /// Number of new reports that are sent without waiting for the interval. A gateway that has just begun to read may
     /// process the messages of many seconds at once, and die then.
     static let unreported: UInt64 = 64
-    /// Messages with QoS 1 that must reach this gateway and their owners at the same time, one after the other, to show that
-    /// the backlog is over. A single one may be an old message that matches the report about a repeat of its payload.
+    /// Messages with QoS 1 that must reach this gateway and their owners at the same time, one after the other, to show
+    /// that the backlog is over. A single one may be an old message that matches the report about a repeat of its
+    /// payload.
     static let matchesToEndBacklog = 16
     /// Reports in one frame: 52 KiB at most, well below the limit of the cluster's frames.
     static let frameReports = 2048

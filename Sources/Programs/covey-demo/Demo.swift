@@ -2,8 +2,8 @@ import Glibc
 import Posix
 import TestKit
 
-/// The demonstration of `make run`: a real broker with sensors, a meter, three gateways as processes of their own, and a
-/// receiver in place of the cloud. Ends on Ctrl-C, or after `--seconds N`.
+/// The demonstration of `make run`: a real broker with sensors, a meter, three gateways as processes of their own, and
+/// a receiver in place of the cloud. Ends on Ctrl-C, or after `--seconds N`.
 @main
 struct Demo {
     static let names = ["barn", "field", "house"]

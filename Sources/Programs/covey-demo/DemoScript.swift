@@ -3,9 +3,9 @@ import Glibc
 import Synchronization
 import TestKit
 
-/// The steps of the demonstration. The receiver stops, an overload begins, and the gateway that polls the meter is killed. The others
-/// take its duties and raise the alarm. The receiver returns and gets from them what the dead gateway had acknowledged; then that one
-/// returns. Each line is printed when its step has happened.
+/// The steps of the demonstration. The receiver stops, an overload begins, and the gateway that polls the meter is
+/// killed. The others take its duties and raise the alarm. The receiver returns and gets from them what the dead
+/// gateway had acknowledged; then that one returns. Each line is printed when its step has happened.
 final class DemoScript {
     let nodes: [Node]
     let receiver: HTTPReceiver

@@ -17,8 +17,8 @@ public protocol ConsistencyModel: Sendable {
     mutating func receive(_ message: [UInt8], from peer: String, in context: inout ReplicaContext) throws
     /// Called after the start, when the peers change, and as asked by ``ReplicaContext/wake(at:)``.
     mutating func tick(in context: inout ReplicaContext)
-    /// Gives up a request that has no answer after ``StateLimits/requestTime``, or was cancelled, and returns the error for
-    /// its client.
+    /// Gives up a request that has no answer after ``StateLimits/requestTime``, or was cancelled, and returns the error
+    /// for its client.
     mutating func expire(_ id: RequestID, in context: inout ReplicaContext) -> StateError
     /// The state of the protocol, for people.
     func status(in context: ReplicaContext) -> ModelStatus

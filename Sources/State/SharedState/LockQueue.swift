@@ -1,6 +1,7 @@
 // Pure.
 
-/// The clients that wait for a lock, in the order of their arrival. It is a text of their ids at a key beside the lock's.
+/// The clients that wait for a lock, in the order of their arrival. It is a text of their ids at a key beside the
+/// lock's.
 ///
 /// The queue only decides who tries first. Clients of earlier versions ignore it, and the lock is safe without it.
 package struct LockQueue: Sendable {

@@ -2,8 +2,8 @@
 
 /// Waits for a ``Lock`` in the order of its ``LockQueue``.
 ///
-/// Send ``request(now:)`` at ``due``, or as soon as the lock or its queue changes. A waiter that has died cannot leave the queue, so
-/// the others pass it when a free lock stays free.
+/// Send ``request(now:)`` at ``due``, or as soon as the lock or its queue changes. A waiter that has died cannot leave
+/// the queue, so the others pass it when a free lock stays free.
 package struct LockWaiter: Sendable {
     private enum Step {
         case readQueue, joinQueue, readLock, takeLock

@@ -43,7 +43,8 @@ public struct Replica: Sendable {
     /// The commit under way, and the directives that wait for it.
     private var commit: (since: Duration, held: [Directive])?
 
-    /// Starts `model` on the records of its store, and throws if it cannot read them. `seed` must differ for each start.
+    /// Starts `model` on the records of its store, and throws if it cannot read them. `seed` must differ for each
+    /// start.
     public init(name: String, model: any ConsistencyModel, records: [BucketKey: [UInt8]], seed: UInt64) throws {
         self.model = model
         context = ReplicaContext(name: name, seed: seed)

@@ -80,7 +80,8 @@ extension Bucket {
             } catch {
                 guard error.code == .conflict else { throw error }
             }
-            // Each attempt slows the other replicas down, so the pause follows its length. A cancellation ends the next request.
+            // Each attempt slows the other replicas down, so the pause follows its length. A cancellation ends the next
+            // request.
             let length = TickTimer.now - began + .milliseconds(1)
             let longest = (length * 4).doubled(attempt, upTo: min(length * 32, Self.longestUpdatePause))
             try? await Task.sleep(for: longest * Double.random(in: 0...1))

@@ -50,10 +50,11 @@ extension Bucket {
         try await withLock(key, lease: lease, until: nil, body)
     }
 
-    /// As ``withLock(_:lease:_:)``, but throws ``LockTimeoutError`` if another client still has the lock after `timeout`.
+    /// As ``withLock(_:lease:_:)``, but throws ``LockTimeoutError`` if another client still has the lock after
+    /// `timeout`.
     ///
-    /// With a timeout of zero it does not wait for a holder. A request that is under way is completed, so the error may come a few
-    /// seconds late.
+    /// With a timeout of zero it does not wait for a holder. A request that is under way is completed, so the error may
+    /// come a few seconds late.
     public func withLock<Output: Sendable>(
         _ key: BucketKey, lease: Duration = .seconds(10), timeout: Duration,
         @_inheritActorContext _ body: @escaping @Sendable (_ token: UInt64) async throws -> Output

@@ -1,7 +1,8 @@
 import SharedState
 import Synchronization
 
-/// Lets the tasks of one replica work on a key one after the other, so that they do not spoil each other's compare-and-sets.
+/// Lets the tasks of one replica work on a key one after the other, so that they do not spoil each other's
+/// compare-and-sets.
 final class KeyTurns: Sendable {
     /// A place in the line for a key. Call ``KeyTurns/leave(_:)`` for each.
     final class Ticket: Sendable {

@@ -9,7 +9,8 @@ package protocol LockStore: Sendable {
     /// - Returns: The result, and for how long the replica has had its entry.
     func perform(_ request: StateRequest, until deadline: Duration?) async -> (result: StateResult, age: Duration)
 
-    /// Calls `wake` when its watch has begun, and whenever a key with this prefix may have changed, until the task is cancelled.
+    /// Calls `wake` when its watch has begun, and whenever a key with this prefix may have changed, until the task is
+    /// cancelled.
     func notifyOfChanges(withPrefix prefix: BucketKey, _ wake: @escaping @Sendable () -> Void) async
 }
 

@@ -52,8 +52,8 @@ public final class ScriptedCluster {
         }
     }
 
-    /// Ends all isolations, starts all replicas, and lets at least seven seconds pass, until all are available. It gives
-    /// up after a minute, and then returns the problem.
+    /// Ends all isolations, starts all replicas, and lets at least seven seconds pass, until all are available. It
+    /// gives up after a minute, and then returns the problem.
     @discardableResult
     public func heal() -> String? { FaultInjector(cluster, allowed: []).heal() }
 

@@ -1,7 +1,7 @@
 package import Model
 
-/// Finds the readings that several gateways have stored from one message, as in a partition: they have the same time and content,
-/// and are in different logs. Equal readings of one log are different messages.
+/// Finds the readings that several gateways have stored from one message, as in a partition: they have the same time
+/// and content, and are in different logs. Equal readings of one log are different messages.
 ///
 /// It gets readings in the order of time and log, ascending or descending.
 package struct CopyFilter<Content: Hashable & Sendable>: Sendable {

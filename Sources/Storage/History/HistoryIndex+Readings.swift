@@ -4,8 +4,8 @@ import Model
 package import RingLog
 
 extension HistoryIndex {
-    /// The result of ``QueryPlan/perform(on:found:where:)``, with as few blocks of the ring as possible. Readings from the index
-    /// have a stamp that only gives their time, and the quality `clock-unsynced` if that is not trusted.
+    /// The result of ``QueryPlan/perform(on:found:where:)``, with as few blocks of the ring as possible. Readings from
+    /// the index have a stamp that only gives their time, and the quality `clock-unsynced` if that is not trusted.
     package func perform(_ plan: QueryPlan, on disk: any Disk, _ selection: SeriesSelection) -> QueryResult {
         var failed: Set<String> = []
         while true {
@@ -24,7 +24,8 @@ extension HistoryIndex {
     }
 }
 
-/// Finds the first readings of a plan in the files. It always opens the file or node that begins first in the plan's direction.
+/// Finds the first readings of a plan in the files. It always opens the file or node that begins first in the plan's
+/// direction.
 private struct ReadingSearch {
     private enum Part {
         case file(Int)
@@ -37,7 +38,8 @@ private struct ReadingSearch {
         let series: Series
     }
 
-    /// Each series costs a leaf for each page. With more of them the ring is faster, unless they are a small part of all.
+    /// Each series costs a leaf for each page. With more of them the ring is faster, unless they are a small part of
+    /// all.
     private static let fewSeries = 32
 
     private let plan: QueryPlan

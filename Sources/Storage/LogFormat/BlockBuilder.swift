@@ -97,8 +97,8 @@ package struct BlockBuilder: Sendable {
         return true
     }
 
-    /// Adds all of `readings`, with offsets from `first` on, with their mark and stamps. Returns `false` and adds nothing if they do
-    /// not fit.
+    /// Adds all of `readings`, with offsets from `first` on, with their mark and stamps. Returns `false` and adds
+    /// nothing if they do not fit.
     ///
     /// Takes an array and not any collection: generic code is not specialised across modules, and looking up its types
     /// cost more than the work itself.

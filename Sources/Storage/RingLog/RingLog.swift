@@ -146,7 +146,8 @@ extension RingLog {
         return try records.put(key, value, maxBytes: options.geometry.segmentBytes / 4)
     }
 
-    /// `entry` as ``append(_:)`` would store it: the wall offset of a clock stays constant while it changes by at most 1 ms.
+    /// `entry` as ``append(_:)`` would store it: the wall offset of a clock stays constant while it changes by at most
+    /// 1 ms.
     package mutating func withFrozenTimes(_ entry: Entry) -> Entry {
         var entry = entry
         wallOffsetFilter.freezeTimes(&entry.readings, areExact: entry.stamps != nil)

@@ -10,8 +10,8 @@ package struct RingOptions: Sendable {
         case dropOldest
         /// New readings are refused.
         case rejectNew
-        /// The oldest readings are evicted. Before that, ``RingLog/nextEvictionCandidate()`` returns them, so that fewer can be
-        /// stored in their place.
+        /// The oldest readings are evicted. Before that, ``RingLog/nextEvictionCandidate()`` returns them, so that
+        /// fewer can be stored in their place.
         case downsample
 
         /// `true` if readings that are not yet uploaded may be evicted.
@@ -197,8 +197,8 @@ extension [Entry] {
         }
     }
 
-    /// Appends the readings of one message: one entry if they fit a block. Otherwise the last entry has the mark, so that a
-    /// crash between them repeats readings and loses none.
+    /// Appends the readings of one message: one entry if they fit a block. Otherwise the last entry has the mark, so
+    /// that a crash between them repeats readings and loses none.
     package mutating func append(_ readings: [Reading], mark: DeliveryMark?) {
         // So many fit a block with the longest names and texts.
         let size = 64

@@ -48,7 +48,8 @@ final class Database {
         guard mode == "wal" else { throw KeyValueError(.failed, "open \(path): journal mode is '\(mode)', not WAL") }
         try execute("PRAGMA synchronous = FULL")
         try execute("PRAGMA journal_size_limit = 1048576")
-        // Below that limit, so that the log is overwritten in place. Syncing a file that grows also writes its metadata.
+        // Below that limit, so that the log is overwritten in place. Syncing a file that grows also writes its
+        // metadata.
         try execute("PRAGMA wal_autocheckpoint = 200")
         try execute("PRAGMA trusted_schema = OFF")
         try execute("PRAGMA cell_size_check = ON")

@@ -1,10 +1,11 @@
 // Pure.
 import Model
 
-/// The equipment of a site: a tank with a pump, a room with a heater, a sump with a float switch, beds that may freeze, and a load with a meter.
-/// Or that of an ``ExampleSite``.
+/// The equipment of a site: a tank with a pump, a room with a heater, a sump with a float switch, beds that may freeze,
+/// and a load with a meter. Or that of an ``ExampleSite``.
 ///
-/// It has no code of a gateway. Its user carries the readings to the gateways, and their commands to ``switchRelay(_:isOn:)``.
+/// It has no code of a gateway. Its user carries the readings to the gateways, and their commands to
+/// ``switchRelay(_:isOn:)``.
 package struct Plant: Sendable {
     package static let tank = Loop(
         relay: .pump, sensor: Sensor("tank", interval: .seconds(20), step: 5, qos: 1), limits: 30...70, range: 0...100,

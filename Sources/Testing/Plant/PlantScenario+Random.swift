@@ -4,7 +4,8 @@ import Environment
 extension PlantScenario {
     /// Faults of all kinds, one or two at a time, while the weather and the load change. One seed gives one scenario.
     ///
-    /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, overrides and times of turmoil.
+    /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, overrides and times of
+    ///   turmoil.
     package static func random(
         seed: UInt64, boards: Int, length: Duration, example: ExampleSite? = nil, isSimulated: Bool = false
     ) -> PlantScenario {
@@ -39,7 +40,8 @@ extension PlantScenario {
         return scenario
     }
 
-    /// A minute in which gateways are separated in changing ways, while faults overlap and all quantities jump. Then all is repaired.
+    /// A minute in which gateways are separated in changing ways, while faults overlap and all quantities jump. Then
+    /// all is repaired.
     private mutating func addTurmoil(_ dice: inout Dice) {
         var faults: [PlantFault] = [.separated(from: 0, to: 1)]
         add(.begin(faults[0]))

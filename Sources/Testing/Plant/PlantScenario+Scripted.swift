@@ -52,7 +52,8 @@ extension PlantScenario {
         return scenario
     }
 
-    /// The heater's relay loses its power while the room is cold: until polls fail to connect, and later for less than two polls.
+    /// The heater's relay loses its power while the room is cold: until polls fail to connect, and later for less than
+    /// two polls.
     package static var relayReboot: PlantScenario {
         var scenario = PlantScenario("relay-reboot", boards: 3)
         for seconds in [25, 1] {

@@ -1,6 +1,7 @@
 // Pure.
 
-/// How long the pump has run, for its `max_on`. It knows only the relay, so it has a bound on each side of what gateways may count.
+/// How long the pump has run, for its `max_on`. It knows only the relay, so it has a bound on each side of what
+/// gateways may count.
 struct PumpRun: Sendable {
     /// Since the pump went on, while a gateway was capable. Gateways must count at least that.
     private(set) var certainTime = Duration.zero
@@ -22,7 +23,8 @@ struct PumpRun: Sendable {
         !wasOn && possibleTime >= PlantRules.longestRun - Judge.reactionTime && offTime < PlantRules.rest
     }
 
-    /// - Parameter isDisturbed: `true` while a person or a separated gateway may switch it against the gateway that counts.
+    /// - Parameter isDisturbed: `true` while a person or a separated gateway may switch it against the gateway that
+    ///   counts.
     mutating func advance(by elapsed: Duration, isOn: Bool, isFull: Bool, isServed: Bool, isDisturbed: Bool) {
         let served = isServed ? elapsed : .zero
         let wasOn = exchange(&self.wasOn, with: isOn)

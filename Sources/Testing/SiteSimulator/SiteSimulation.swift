@@ -3,10 +3,11 @@ import Model
 import SiteVersions
 import StateSimulator
 
-/// The duties and site files of two to five gateways. One seed gives one history. The rules run in the main simulator, with its plant.
+/// The duties and site files of two to five gateways. One seed gives one history. The rules run in the main simulator,
+/// with its plant.
 ///
-/// The machines are those of the daemon. This file connects them with the network and the card; `SiteSimulation+Episodes.swift` has the
-/// faults and the properties.
+/// The machines are those of the daemon. This file connects them with the network and the card;
+/// `SiteSimulation+Episodes.swift` has the faults and the properties.
 package final class SiteSimulation {
     /// Mistakes between the machines and their environment that the properties must detect.
     package enum PlantedBug: String, CaseIterable, Sendable {

@@ -2,8 +2,8 @@ import CZlib
 import Console
 import Glibc
 
-// A backup is a tar file in the format of POSIX (ustar), compressed by gzip, so that people can look into it. It has only
-// regular files. A later entry replaces an earlier one of the same name.
+// A backup is a tar file in the format of POSIX (ustar), compressed by gzip, so that people can look into it. It has
+// only regular files. A later entry replaces an earlier one of the same name.
 
 private let blockBytes = 512
 private let checksumField = 148..<156

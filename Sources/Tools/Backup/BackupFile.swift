@@ -10,8 +10,8 @@ package final class BackupFile {
     /// What the data directory gets.
     package enum Extent {
         case all
-        /// Identity and readings. The gateway gets the rest from its peers, like one with a new card: old values of a bucket
-        /// could otherwise outvote newer ones.
+        /// Identity and readings. The gateway gets the rest from its peers, like one with a new card: old values of a
+        /// bucket could otherwise outvote newer ones.
         case own(withKey: Bool)
     }
 

@@ -53,7 +53,8 @@ extension BackupManifest {
 
 /// The kinds of files in the data directory that a backup has.
 ///
-/// It lacks the index, which is rebuilt, and the state of rules: an override or a run of a pump must not begin again months later.
+/// It lacks the index, which is rebuilt, and the state of rules: an override or a run of a pump must not begin again
+/// months later.
 enum DataFile {
     /// The gateway's identity and devices.
     case own

@@ -4,7 +4,8 @@ import LogFormat
 import Model
 import Posix
 
-/// Copies a file that a running gateway writes to, without stopping it. A copy is what a power cut could have left, or it is repeated.
+/// Copies a file that a running gateway writes to, without stopping it. A copy is what a power cut could have left, or
+/// it is repeated.
 final class LiveCopy {
     private static let attempts = 8
 
@@ -39,8 +40,8 @@ final class LiveCopy {
     /// For a file that is replaced as a whole.
     func add(to archive: ArchiveWriter, as entry: String) throws { try archive.add(entry, size: size, read: read) }
 
-    /// For SQLite, whose gateway locks out other readers. The write-ahead log has each page that changes in the database, until
-    /// the log begins anew with another header.
+    /// For SQLite, whose gateway locks out other readers. The write-ahead log has each page that changes in the
+    /// database, until the log begins anew with another header.
     func addDatabase(to archive: ArchiveWriter, as entry: String) throws {
         func logHeader() throws -> [UInt8]? { try LiveCopy(path + "-wal")?.read(0..<32) }
         for _ in 0..<Self.attempts {
@@ -56,8 +57,8 @@ final class LiveCopy {
         throw tooBusy
     }
 
-    /// Readings move only when a segment is begun or sealed. If that has happened during a pass, the next one copies these
-    /// segments again, and those that are open.
+    /// Readings move only when a segment is begun or sealed. If that has happened during a pass, the next one copies
+    /// these segments again, and those that are open.
     func addRing(to archive: ArchiveWriter) throws {
         let bytes = Geometry.standard.segmentBytes
         var copied: [Segment] = []

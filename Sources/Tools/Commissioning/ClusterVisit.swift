@@ -64,8 +64,8 @@ package struct ClusterVisit {
         } ?? []
     }
 
-    /// The configuration of the gateway that has this name, or a node id that begins with it. Also returns the addresses of the
-    /// living gateways.
+    /// The configuration of the gateway that has this name, or a node id that begins with it. Also returns the
+    /// addresses of the living gateways.
     package func configuration(of wanted: String, within limit: Duration) async throws -> (
         ConfigurationCopy, peers: [String]
     ) {

@@ -1,5 +1,5 @@
-/// A TOML file as lines, for changes that keep its comments and its layout. It finds only tables with a header line, and is
-/// no parser: callers load the result before they write it.
+/// A TOML file as lines, for changes that keep its comments and its layout. It finds only tables with a header line,
+/// and is no parser: callers load the result before they write it.
 struct ConfigurationText {
     /// A header line, and the lines up to the next one. Tables such as `[device.rules]` are part of their `[[device]]`.
     struct Table {

@@ -33,7 +33,8 @@ package struct DeviceProposal {
     /// The filters of the configuration, and the topics that they match. No message may be stored twice.
     private let configured: [TopicFilter]
     private let readTopics: [String]
-    /// `true` if announcements decide which topics the configuration reads. Then any element might read one of them again.
+    /// `true` if announcements decide which topics the configuration reads. Then any element might read one of them
+    /// again.
     package let hasDiscovery: Bool
 
     /// - Parameters:
@@ -76,9 +77,9 @@ package struct DeviceProposal {
         }
     }
 
-    /// `false` if the filter contains one of the others, is contained in one, overlaps one below the same first level, or
-    /// matches a topic that is read. That
-    /// `zigbee2mqtt/+/#` and `+/sensor/+/state` have topics in common does not count, as nobody uses those.
+    /// `false` if the filter contains one of the others, is contained in one, overlaps one below the same first level,
+    /// or matches a topic that is read. That `zigbee2mqtt/+/#` and `+/sensor/+/state` have topics in common does not
+    /// count, as nobody uses those.
     private func isFree(_ topic: String, beside others: [TopicFilter]) -> Bool {
         guard let filter = try? TopicFilter(topic) else { return false }
         func sample(_ filter: TopicFilter) -> String {
@@ -218,8 +219,8 @@ package struct DeviceProposal {
         }
     }
 
-    /// `true` if the configuration has no faults with this element. Two elements may not have the same subscription, for
-    /// example.
+    /// `true` if the configuration has no faults with this element. Two elements may not have the same subscription,
+    /// for example.
     private mutating func isUsable(_ device: ProposedDevice) -> Bool {
         trials += 1
         var plan = SetupPlan()

@@ -13,8 +13,8 @@ package struct ExistingSetup: Sendable {
     /// `true` if the gateway's sensors are those of a site.
     package let isInSite: Bool
 
-    /// `nil` if the file has no settings that a person has made. Throws if it has faults. A missing password file is none,
-    /// as `covey init` may be about to make it.
+    /// `nil` if the file has no settings that a person has made. Throws if it has faults. A missing password file is
+    /// none, as `covey init` may be about to make it.
     package init?(path: String) throws {
         guard SetupFile(path: path).hasSettings else { return nil }
         switch GatewayConfiguration.load(path: path, files: .none) {

@@ -43,8 +43,8 @@ struct PlainTopic {
         return levels[1]
     }
 
-    /// The element for topics of the same length and decoder. The first level in which they differ names the device, and
-    /// the others name the metric. If they differ only in the last level, it names the metric of one device.
+    /// The element for topics of the same length and decoder. The first level in which they differ names the device,
+    /// and the others name the metric. If they differ only in the last level, it names the metric of one device.
     static func device(for group: [PlainTopic]) -> ProposedDevice {
         var levels = group[0].levels
         let decoder = group[0].decoder

@@ -90,7 +90,8 @@ package struct SetupFile {
         return old
     }
 
-    /// Writes a key. The service may read it if root writes it to a folder of the service's group, and otherwise only its owner.
+    /// Writes a key. The service may read it if root writes it to a folder of the service's group, and otherwise only
+    /// its owner.
     package func write(secret: String) throws { try write(secret: Array(secret.utf8)) }
 
     package func write(secret: [UInt8]) throws {

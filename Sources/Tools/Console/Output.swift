@@ -48,7 +48,8 @@ package final class Output {
         try write(CollectionOfOne(UInt8(ascii: "\n")))
     }
 
-    /// Writes a line that has texts of devices. Files and pipes get them unchanged, and a terminal as ``printable(_:)``.
+    /// Writes a line that has texts of devices. Files and pipes get them unchanged, and a terminal as
+    /// ``printable(_:)``.
     package func record(_ text: String) throws { try line(isTerminal ? printable(text) : text) }
 
     package func flush() throws {

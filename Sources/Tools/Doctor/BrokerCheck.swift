@@ -35,8 +35,8 @@ struct BrokerCheck: Sendable {
         }
     }
 
-    /// Warns of a broker on this machine that sensors cannot reach. That is right for programs such as zigbee2mqtt on the
-    /// same board, so it is no problem.
+    /// Warns of a broker on this machine that sensors cannot reach. That is right for programs such as zigbee2mqtt on
+    /// the same board, so it is no problem.
     private var reach: [Finding] {
         guard broker.address.isLoopback, broker.siteAddress == nil, !filters.isEmpty,
             ListeningPort(broker.address.port) == .loopbackOnly

@@ -11,8 +11,8 @@ import TOMLConfiguration
 private let gatewayLimit = Duration.seconds(2)
 private let checkLimit = Duration.seconds(12)
 
-/// Checks the machine and everything that the configuration at `path` names. Changes nothing. A process of root becomes one
-/// of the gateway's user, as the checks send the secrets of the data directory to their servers.
+/// Checks the machine and everything that the configuration at `path` names. Changes nothing. A process of root becomes
+/// one of the gateway's user, as the checks send the secrets of the data directory to their servers.
 package func examine(configuration path: String) async -> [Finding] {
     switch GatewayConfiguration.load(path: path, inspect: { ClusterFiles.inspect($0) }) {
     case .failure(let faults):

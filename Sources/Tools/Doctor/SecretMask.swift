@@ -2,8 +2,8 @@ import Devices
 import Model
 import Settings
 
-/// Removes secrets from the texts of a bug report. It learns them from files and configurations first, as servers and programs repeat
-/// them in their errors. It also masks those that a name or a place gives away.
+/// Removes secrets from the texts of a bug report. It learns them from files and configurations first, as servers and
+/// programs repeat them in their errors. It also masks those that a name or a place gives away.
 struct SecretMask {
     /// Their values are free text, or identify a person.
     private static let privateKeys = [

@@ -24,7 +24,8 @@ package func configurationPage(_ sections: [SectionDeclaration]) -> String {
     return parts.joined(separator: "\n\n") + "\n"
 }
 
-/// - Parameter marksLocal: `true` if a site file may have the table, so that the keys which it may not have need a mark.
+/// - Parameter marksLocal: `true` if a site file may have the table, so that the keys which it may not have need a
+///   mark.
 private func tables(_ keys: [KeyDeclaration], marksLocal: Bool = false) -> [String] {
     let rows = keys.map { key in
         let help = ManualText.help(of: key) + (marksLocal && !key.isAllowedInSite ? ManualText.notInSite : "")

@@ -17,8 +17,8 @@ package protocol HTTPFormat: Sendable {
     /// What an answer with a status from 400 on says of the batch; `nil` if the status alone decides.
     func explain(status: Int, text: String, _ batch: NativeBatch) -> ReceiverAnswer?
 
-    /// `true` if the body depends on the kind of server, and no answer has shown it yet. A request without readings is then
-    /// sent first.
+    /// `true` if the body depends on the kind of server, and no answer has shown it yet. A request without readings is
+    /// then sent first.
     func needsServer(for batch: NativeBatch) -> Bool
 
     /// Gets the headers of each answer that comes from the receiver itself.

@@ -209,7 +209,8 @@ final class Transfer: @unchecked Sendable {
 
     // MARK: The end
 
-    /// Call it about once a second, on the transport's thread. After `true`, end the transfer with `CURLE_OPERATION_TIMEDOUT`.
+    /// Call it about once a second, on the transport's thread. After `true`, end the transfer with
+    /// `CURLE_OPERATION_TIMEDOUT`.
     func hasStalled() -> Bool {
         guard case .withoutProgress = timeout else { return false }
         let socket = covey_curl_socket(handle)

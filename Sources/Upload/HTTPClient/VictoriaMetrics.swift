@@ -1,4 +1,5 @@
-/// How VictoriaMetrics tells its retention: `/metrics` lists its flags. Relays and the parts of a cluster have no such flag. Pure.
+/// How VictoriaMetrics tells its retention: `/metrics` lists its flags. Relays and the parts of a cluster have no such
+/// flag. Pure.
 package enum VictoriaMetrics {
     /// No server can be set to keep less, so it need not be asked about readings within these times.
     static let leastRetention = Retention(past: day, future: day * 2)

@@ -116,7 +116,8 @@ package struct Breaker: Hashable, Sendable {
 }
 
 extension TokenBucket {
-    /// Limits the readings per second, averaged over one second. A chunk may exceed the limit, and the next one then waits.
+    /// Limits the readings per second, averaged over one second. A chunk may exceed the limit, and the next one then
+    /// waits.
     init(readingsPerSecond: Int) {
         let rate = Double(max(readingsPerSecond, 1))
         self.init(rate: rate, burst: rate)

@@ -158,8 +158,8 @@ struct LogUpload: Sendable {
         freshStart = max(freshStart, lastChunk, Offset(ready.rawValue - UInt64(limit)))
     }
 
-    /// The first run within `bounds` that is neither completed nor in `busy` (ascending, disjoint). It has at most `limit`
-    /// readings, and is cut at a chunk boundary.
+    /// The first run within `bounds` that is neither completed nor in `busy` (ascending, disjoint). It has at most
+    /// `limit` readings, and is cut at a chunk boundary.
     func nextRun(in bounds: Range<Offset>, busy: [Range<Offset>], chunk: Int, limit: Int) -> Range<Offset>? {
         var next = firstSendable(from: bounds.lowerBound)
         while let cursor = next, let taken = busy.first(where: { $0.contains(cursor) }) {

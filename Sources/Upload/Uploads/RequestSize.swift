@@ -1,7 +1,8 @@
-/// The number of readings that the receiver and `max_rate` allow in one request. ``SendWindow`` has the limit of the link.
+/// The number of readings that the receiver and `max_rate` allow in one request. ``SendWindow`` has the limit of the
+/// link.
 ///
-/// After a request that was too large, it is the size of the first part that is accepted. It doubles again only after many full
-/// requests.
+/// After a request that was too large, it is the size of the first part that is accepted. It doubles again only after
+/// many full requests.
 struct RequestSize: Hashable, Sendable {
     private(set) var limit: Int
     private let maximum: Int

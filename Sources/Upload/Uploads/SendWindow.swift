@@ -1,9 +1,10 @@
 package import Environment
 
-/// The number of readings that may be under way to one sink. It follows the time that requests take, so it works alike for all sinks.
+/// The number of readings that may be under way to one sink. It follows the time that requests take, so it works alike
+/// for all sinks.
 ///
-/// What is under way waits in the queues of a slow link, and an alarm waits behind it. So the window is as large as the link carries
-/// in ``queueTime``. For example, if 128 readings take 6 s, the next request has 64.
+/// What is under way waits in the queues of a slow link, and an alarm waits behind it. So the window is as large as the
+/// link carries in ``queueTime``. For example, if 128 readings take 6 s, the next request has 64.
 ///
 /// | event | window |
 /// |---|---|

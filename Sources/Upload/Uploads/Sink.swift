@@ -65,7 +65,8 @@ package struct Verdict: Hashable, Sendable {
     /// `true` if the sink has stored other readings of the batch.
     package let hasStored: Bool
 
-    /// `false` if the sink itself may be at fault, so that the readings should be tried again. Late ones only get later.
+    /// `false` if the sink itself may be at fault, so that the readings should be tried again. Late ones only get
+    /// later.
     package var isFinal: Bool { hasStored || refused.allSatisfy(\.subject.isLate) }
 
     /// The parts of `range` without refused readings, ascending.

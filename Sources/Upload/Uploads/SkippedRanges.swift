@@ -31,7 +31,8 @@ extension [SkippedRange] {
                 return part
             }
         }
-        // A sink that has begun to refuse everything must not cost more than one run of readings that were not tried alone.
+        // A sink that has begun to refuse everything must not cost more than one run of readings that were not tried
+        // alone.
         if job.isPostponed, job.accepted.isEmpty {
             for index in indices where !self[index].isSearched { self[index].canRetry = false }
         }

@@ -75,9 +75,10 @@ struct UploadJob: Sendable {
         return low..<high
     }
 
-    /// Starts to send the next part, of at most `limit` readings. After the first accepted part, the order is ascending.
-    /// Before, the largest part alternates with one at the edge. The largest soon finds the good half beside a run of bad
-    /// readings, and the edge a good one among alternating bad ones. If there seem to be many, that edge is the newest reading.
+    /// Starts to send the next part, of at most `limit` readings. After the first accepted part, the order is
+    /// ascending. Before, the largest part alternates with one at the edge. The largest soon finds the good half beside
+    /// a run of bad readings, and the edge a good one among alternating bad ones. If there seem to be many, that edge
+    /// is the newest reading.
     mutating func begin(_ id: SendID, epoch: UInt64, isOrdered: Bool, limit: Int) -> Range<Offset> {
         var index = 0
         if accepted.isEmpty, !isOrdered, !isOversized {

@@ -96,8 +96,8 @@ extension UploadMachine {
         return false
     }
 
-    /// The send that need not wait for the end of a pause for refusals. It is the newest reading, as that is the least likely
-    /// to share the fault of the refused ones.
+    /// The send that need not wait for the end of a pause for refusals. It is the newest reading, as that is the least
+    /// likely to share the fault of the refused ones.
     private func earlyProbe(now: MonotonicInstant) -> Choice {
         let choice = candidate(.fresh, skippingSuspects: true, now: now)
         guard !settings.isOrdered, case .run(let log, _) = choice, let state = logs[log] else { return choice }

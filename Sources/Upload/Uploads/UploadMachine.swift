@@ -3,15 +3,16 @@ package import Model
 
 /// Decides which readings are sent to one sink, and when. Pure: no clock, no randomness, no I/O.
 ///
-/// - A send is one contiguous run of one log. ``RequestSize`` limits its length. ``SendWindow`` limits length and number
-///   to what the link carries, and at most ``UploadSettings/chunksInFlight`` run in parallel.
+/// - A send is one contiguous run of one log. ``RequestSize`` limits its length. ``SendWindow`` limits length and
+///   number to what the link carries, and at most ``UploadSettings/chunksInFlight`` run in parallel.
 /// - Fresh readings and back-fill are separate lanes. Each sends in order, except for parallel sends, for chunks that
 ///   are being split, and after chunks that the sink refuses whole, when the longest run is sent first. The lanes
 ///   alternate, and back-fill leaves one slot free for fresh readings.
-/// - After an outage the fresh lane starts at the newest readings, and the waiting ones become back-fill. Alarms pass both.
+/// - After an outage the fresh lane starts at the newest readings, and the waiting ones become back-fill. Alarms pass
+///   both.
 /// - A sink that needs order gets the oldest readings first; see `UploadMachine+Order.swift`.
-/// - Refused content is split in halves down to single readings, unless the sink names them. ``UploadJob`` describes when
-///   such a reading counts as refused. A run that the sink seems to refuse whole waits until nothing else does.
+/// - Refused content is split in halves down to single readings, unless the sink names them. ``UploadJob`` describes
+///   when such a reading counts as refused. A run that the sink seems to refuse whole waits until nothing else does.
 /// - After any other failure, all readings are kept and the sink is paused; see ``Breaker``.
 package struct UploadMachine: Sendable {
     package let settings: UploadSettings
@@ -21,8 +22,8 @@ package struct UploadMachine: Sendable {
     var order: [LogID] = []
     /// Limits for single logs. They may be set before the log is opened.
     var gates: [LogID: UploadGate] = [:]
-    /// Runs that are being sent, in the order of their start: at most ``UploadSettings/chunksInFlight``, and one that was
-    /// postponed.
+    /// Runs that are being sent, in the order of their start: at most ``UploadSettings/chunksInFlight``, and one that
+    /// was postponed.
     var jobs: [UploadJob] = []
     var skippedRanges: [SkippedRange] = []
     package internal(set) var breaker: Breaker
@@ -33,7 +34,8 @@ package struct UploadMachine: Sendable {
     var window: SendWindow
     /// `true` if one send of fresh readings need not wait for the end of the pause, as refusals of others began it.
     var mayProbeEarly = false
-    /// `true` if a postponed run is the next that is sent because nothing else is pending. They alternate with short ones.
+    /// `true` if a postponed run is the next that is sent because nothing else is pending. They alternate with short
+    /// ones.
     var isPostponedNext = false
     /// Until then, skipped readings are not sent only because nothing else is pending.
     var repetitionsWaitUntil: MonotonicInstant?
@@ -53,8 +55,8 @@ package struct UploadMachine: Sendable {
 
     /// Number of refused readings that are kept by name for the status. Their count has no limit.
     static let maxRecentRefusals = 64
-    /// Number of refusals in a row after which a run is postponed. If no part of it was accepted, the sink is paused too, so
-    /// that splitting does not flood it with requests.
+    /// Number of refusals in a row after which a run is postponed. If no part of it was accepted, the sink is paused
+    /// too, so that splitting does not flood it with requests.
     static let refusalsPerPause = 32
     /// The time between two attempts with skipped readings while the sink does not count as faulty.
     static let repetitionPause = Duration.seconds(10)

@@ -95,8 +95,8 @@ package enum UploadEvent: Sendable {
     case flush(LogID, upTo: Offset)
     /// These readings of the current log pass any backlog, unless the sink needs order. Ascending.
     case urgent(LogID, [Offset])
-    /// The logs that get no more readings, as far as is known, in the order of their ends. Replaces the earlier ones. In
-    /// ``UploadSettings/isOrdered`` mode, later logs wait for them.
+    /// The logs that get no more readings, as far as is known, in the order of their ends. Replaces the earlier ones.
+    /// In ``UploadSettings/isOrdered`` mode, later logs wait for them.
     case ended([LogID])
     /// The range could not be read, so nothing was sent. Report the reason with ``lost(_:_:_:)`` first.
     case sendAbandoned(SendID)

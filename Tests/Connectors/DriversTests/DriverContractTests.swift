@@ -11,7 +11,8 @@ import TestKit
 import Testing
 import Threads
 
-/// What the supervisor expects of every driver in the list. `IntegrationTests` and `GPIOChipTests` have the real devices.
+/// What the supervisor expects of every driver in the list. `IntegrationTests` and `GPIOChipTests` have the real
+/// devices.
 @Suite struct DriverContractTests {
     private static let names = driverConnectors.map { $0.name }
 

@@ -2,7 +2,8 @@ import ConnectorKit
 import Testing
 
 @Suite struct SizeLimitTests {
-    /// Each message is acknowledged if its size is positive. Otherwise its connection ends. Returns the limits that are learned.
+    /// Each message is acknowledged if its size is positive. Otherwise its connection ends. Returns the limits that are
+    /// learned.
     private func limits(_ messages: [Int]) -> [Int] {
         var finder = SizeLimitFinder()
         return messages.enumerated().compactMap { place, bytes in

@@ -174,7 +174,8 @@ import Testing
         #expect(!site.isOn && site.conditions == ["control-unable"])
     }
 
-    /// Berlin's clocks skip 02:00 to 03:00 on 29 March 2026, and repeat that hour on 25 October. The results are in UTC.
+    /// Berlin's clocks skip 02:00 to 03:00 on 29 March 2026, and repeat that hour on 25 October. The results are in
+    /// UTC.
     @Test(arguments: [
         ("06:00-08:00", "2026-03-28", ["05:00", "07:00"]), ("06:00-08:00", "2026-03-29", ["04:00", "06:00"]),
         ("06:00-08:00", "2026-10-24", ["04:00", "06:00"]), ("06:00-08:00", "2026-10-25", ["05:00", "07:00"]),

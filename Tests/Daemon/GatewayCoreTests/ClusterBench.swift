@@ -133,7 +133,8 @@ final class ClusterBench {
         boxes[index].disk = boxes[index].disk.afterKill()
     }
 
-    /// Three gateways that have found each other. Then the last one starts with a copy of the first one's card, and so with its node id.
+    /// Three gateways that have found each other. Then the last one starts with a copy of the first one's card, and so
+    /// with its node id.
     static func withClone(acks: Int = 1) throws -> ClusterBench {
         let cluster = try ClusterBench(gateways: 3, acks: acks)
         cluster.reachesSink = []

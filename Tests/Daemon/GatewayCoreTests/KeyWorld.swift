@@ -4,8 +4,8 @@ import Simulator
 
 @testable import GatewayCore
 
-/// Gateways that change their key while they are killed, disconnected and restarted, determined by a seed. Nothing is encrypted: the keys that each
-/// gateway has and uses determine which messages it could decrypt.
+/// Gateways that change their key while they are killed, disconnected and restarted, determined by a seed. Nothing is
+/// encrypted: the keys that each gateway has and uses determine which messages it could decrypt.
 struct KeyWorld {
     enum Bug { case none, losesAwaitedPeers, reportsBeforeSync }
 

@@ -8,8 +8,8 @@ import Testing
 
 @testable import GatewayCore
 
-/// Gateways of several versions in one cluster. The bytes here are those of protocol 1.1. Later minor versions must still read them, and may append
-/// fields.
+/// Gateways of several versions in one cluster. The bytes here are those of protocol 1.1. Later minor versions must
+/// still read them, and may append fields.
 @Suite struct VersionTests {
     @Test("The bytes are those of protocol 1.1")
     func version() {
@@ -45,7 +45,8 @@ import Testing
         }
     }
 
-    /// Fields of a later version: after the message, or after its kind for gossip, whose lists leave no room at the end.
+    /// Fields of a later version: after the message, or after its kind for gossip, whose lists leave no room at the
+    /// end.
     private static func withLaterFields(_ message: [UInt8]) -> [UInt8] {
         guard case .gossip = Envelope.open(message) else { return message + [0xEE, 0xEE, 0xEE] }
         return message[..<25] + [message[25] | 0x80, 3, 0xEE, 0xEE, 0xEE] + message[26...]

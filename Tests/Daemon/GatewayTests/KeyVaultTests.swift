@@ -81,7 +81,8 @@ struct KeyVaultTests {
             #expect(try folder.vault().load().keys == renewed)
             return renewed
         }
-        // To install a key, it is appended. To use it, it is moved to the first line. To finish, the others are removed.
+        // To install a key, it is appended. To use it, it is moved to the first line. To finish, the others are
+        // removed.
         folder.give(old, other)
         #expect(try now() == [new, other])
         folder.give(other, old)

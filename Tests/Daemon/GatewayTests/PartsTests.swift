@@ -22,7 +22,8 @@ import Testing
 @testable import SharedFeeds
 @testable import TOMLConfiguration
 
-/// Opens the parts of a gateway in this process without running them, so that a test determines the events and their order.
+/// Opens the parts of a gateway in this process without running them, so that a test determines the events and their
+/// order.
 @Suite("Parts of a gateway", .serialized)
 struct PartsTests {
     private func reading(_ device: String, _ value: Int, _ stamp: Stamp) -> Reading {

@@ -6,9 +6,11 @@ import Testing
 
 @testable import Decoders
 
-/// Sends mutated messages through a decoder and the state of a device. Nothing may trap, and each value must be counted once.
+/// Sends mutated messages through a decoder and the state of a device. Nothing may trap, and each value must be counted
+/// once.
 ///
-/// The examples of the other tests in this folder are the corpus, so it grows with them. `make fuzz` sets the seed and the rounds.
+/// The examples of the other tests in this folder are the corpus, so it grows with them. `make fuzz` sets the seed and
+/// the rounds.
 @Suite struct DeviceFuzzTests {
     private struct Fuzzer {
         private static let environment = ProcessInfo.processInfo.environment

@@ -105,7 +105,8 @@ struct BrokerCluster {
         if let batch { step(index, .durable(batch)) }
     }
 
-    /// Gives the gateway stamped messages with these numbers, on each of the topics. Their payload is `topic * 1000 + number`.
+    /// Gives the gateway stamped messages with these numbers, on each of the topics. Their payload is
+    /// `topic * 1000 + number`.
     mutating func receiveStamped(
         _ numbers: some Sequence<Int>, topics: Range<Int> = 0..<12, on route: SharedRoute = plugs, at index: Int,
         qos: UInt8 = 1,

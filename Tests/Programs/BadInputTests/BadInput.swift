@@ -1,9 +1,10 @@
 import Testing
 
-/// One row of the matrix: what is wrong and where, the line that a person reads, the counter that moves, and what to do about it.
+/// One row of the matrix: what is wrong and where, the line that a person reads, the counter that moves, and what to do
+/// about it.
 ///
-/// Each kind of source has a table of its own rows, whose last member says how the bad thing is brought about; ``Matrix`` has them all,
-/// and `Documentation/Reference/BadInput.md` is written from it.
+/// Each kind of source has a table of its own rows, whose last member says how the bad thing is brought about;
+/// ``Matrix`` has them all, and `Documentation/Reference/BadInput.md` is written from it.
 struct BadInput: Hashable, Sendable {
     /// What the page's sections are.
     enum Source: String, CaseIterable, Sendable {

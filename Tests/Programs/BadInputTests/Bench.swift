@@ -3,8 +3,8 @@ import Model
 import TestKit
 import Testing
 
-/// One process of the gateway that a group of rows shares, with the good device beside the bad ones: it counts 0, 1, 2 …, and each number
-/// that the broker acknowledged must be at the sink, once.
+/// One process of the gateway that a group of rows shares, with the good device beside the bad ones: it counts 0, 1, 2
+/// …, and each number that the broker acknowledged must be at the sink, once.
 final class Bench: Sendable {
     @TaskLocal static var current: Bench?
 
@@ -25,7 +25,8 @@ final class Bench: Sendable {
         try await publisher.publish(count: messages.count) { messages[$0 - first] }
     }
 
-    /// The neighbour speaks; returns when the sink has every word of it so far. What was published before it has been dealt with by then.
+    /// The neighbour speaks; returns when the sink has every word of it so far. What was published before it has been
+    /// dealt with by then.
     func flushHealthyDevice() async throws {
         try await healthyDevice.publish(count: 2) { ("load/neighbour", Array("\($0)".utf8)) }
         try await until("the neighbour's readings at the sink") {

@@ -10,7 +10,8 @@ import Testing
         try await publisher.publish(count: 1, retain: true) { _ in ("load/retained", [0x31]) }
     })
 struct FloodTests {
-    /// What a flood may cost beyond what the gateway had: 4096 devices with all that belongs to them, and queues that are full.
+    /// What a flood may cost beyond what the gateway had: 4096 devices with all that belongs to them, and queues that
+    /// are full.
     private static let mebibytes = 192
 
     @Test(

@@ -38,7 +38,8 @@ struct DamagedData: SuiteTrait, TestScoping {
         await site.end()
     }
 
-    /// Returns when the gateway knows that the sink has everything: what it does not know of is uploaded again by a copy of its data.
+    /// Returns when the gateway knows that the sink has everything: what it does not know of is uploaded again by a
+    /// copy of its data.
     private static func waitForUploads(_ bench: Bench) async throws {
         try await until("the upload of everything") {
             try await bench.status()["ledger.sinks.cloud.pending"]?.integer == 0

@@ -3,7 +3,8 @@ import Model
 
 @testable import covey
 
-/// Random documents in the form of a daemon's answers. Every text may be long, wide or malicious, and every number huge.
+/// Random documents in the form of a daemon's answers. Every text may be long, wide or malicious, and every number
+/// huge.
 struct RandomDocument {
     var random: SplitMix
 

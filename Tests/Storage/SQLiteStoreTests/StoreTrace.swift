@@ -115,7 +115,8 @@ struct StoreReplay {
         }
     }
 
-    /// Returns the files after a power cut now. `isQueuedOffline` selects the pending pieces that reached the disk, by index.
+    /// Returns the files after a power cut now. `isQueuedOffline` selects the pending pieces that reached the disk, by
+    /// index.
     func image(keeping isQueuedOffline: (Int) -> Bool) -> [String: [UInt8]] {
         var files = durable
         for (index, piece) in pending.enumerated() where isQueuedOffline(index) { Self.apply(piece, to: &files) }

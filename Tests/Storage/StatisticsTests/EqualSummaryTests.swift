@@ -6,7 +6,8 @@ import RingLog
 import Statistics
 import Testing
 
-/// A seeded history of a board with a small ring. After each event, its answers must equal those from all readings that it ever had.
+/// A seeded history of a board with a small ring. After each event, its answers must equal those from all readings that
+/// it ever had.
 private final class RandomSite {
     private(set) var board: SummarizingBoard
     private var random: SeededRandom

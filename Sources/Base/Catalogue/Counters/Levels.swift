@@ -1,7 +1,7 @@
 /// The values of a counter in the order of time, as far as a ``CounterFilter`` needs them.
 ///
-/// The filter judges only *breaks*, where a value falls or rises by more than a tenth, and looks at three values on each side. So the
-/// middle of a long rise is left out: 11, 12, 13 … 98, 99 becomes 11, 12, 13, 97, 98, 99.
+/// The filter judges only *breaks*, where a value falls or rises by more than a tenth, and looks at three values on
+/// each side. So the middle of a long rise is left out: 11, 12, 13 … 98, 99 becomes 11, 12, 13, 97, 98, 99.
 package struct Levels: Sendable {
     package struct Level: Sendable {
         package var value: Double

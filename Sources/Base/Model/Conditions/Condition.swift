@@ -48,8 +48,8 @@ package struct Condition: Hashable, Sendable {
 }
 
 extension Collection {
-    /// A condition for each of the first few elements, and one that counts the others. Thousands of devices may have the
-    /// same fault.
+    /// A condition for each of the first few elements, and one that counts the others. Thousands of devices may have
+    /// the same fault.
     package func conditions(
         _ kind: ConditionKind, limit: Int = 5, others: (Int) -> String, each: (Element) -> Condition
     ) -> [Condition] {

@@ -6,8 +6,8 @@ package final class Findings {
     package var namedFiles: Set<String> = []
     /// The effect of a missing file.
     package let files: FileCheck
-    /// Set for a file that is meant for other machines. It has no paths: the files that it names travel with it, and this
-    /// returns the place of each by its name; `nil` if it is missing.
+    /// Set for a file that is meant for other machines. It has no paths: the files that it names travel with it, and
+    /// this returns the place of each by its name; `nil` if it is missing.
     package var attachments: ((String) -> String?)?
     /// Lines that the syntax check has reported and replaced. Their new content must not be reported again.
     let repairedLines: Set<Int>

@@ -41,9 +41,9 @@ package struct KeyDeclaration: Sendable {
     package let help: String
     /// When the key applies, such as `with mode = "output"`; `nil` for always.
     package let condition: String?
-    /// `true` if a site file may have the key, which its declaration says with `inSite: true`. Whoever has the cluster's
-    /// key can give a site file to every board. So such a key must not name a program, a device file, or a path other
-    /// than that of a secret or a certificate. Its ``members`` are allowed with it.
+    /// `true` if a site file may have the key, which its declaration says with `inSite: true`. Whoever has the
+    /// cluster's key can give a site file to every board. So such a key must not name a program, a device file, or a
+    /// path other than that of a secret or a certificate. Its ``members`` are allowed with it.
     package let isAllowedInSite: Bool
     /// The keys of each table in its value; empty if that has no tables.
     package var members: [KeyDeclaration] = []

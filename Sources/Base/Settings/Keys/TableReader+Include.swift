@@ -1,6 +1,6 @@
 extension TableReader {
-    /// Reads another TOML text that `key` names, such as a template. Its faults are reported at the key, each with its own
-    /// place. Returns `nil` if it has any.
+    /// Reads another TOML text that `key` names, such as a template. Its faults are reported at the key, each with its
+    /// own place. Returns `nil` if it has any.
     package func include<Part>(_ text: [UInt8], named name: String, by key: String, _ body: (TableReader) -> Part)
         -> Part?
     {

@@ -104,8 +104,9 @@ extension UploadCoordinator {
         digestQueue.insertSorted(key)
     }
 
-    /// Usually an accepted reading confirms that a refused one is bad. If peers have uploaded all good ones and the ring is full, none
-    /// will come. The claim of a gateway with a copy serves as well: unlike the log's own gateway, it never completes lost readings.
+    /// Usually an accepted reading confirms that a refused one is bad. If peers have uploaded all good ones and the
+    /// ring is full, none will come. The claim of a gateway with a copy serves as well: unlike the log's own gateway,
+    /// it never completes lost readings.
     mutating func confirmRefusal(
         _ key: UploadKey, _ offset: Offset, now: MonotonicInstant, _ out: inout [CoordinatorDirective]
     ) {

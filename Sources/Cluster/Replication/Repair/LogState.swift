@@ -41,7 +41,8 @@ struct LogState: Sendable {
     var uploaded = OffsetRanges()
     /// Claims of other gateways, ascending by node.
     var claims: [PeerClaim] = []
-    /// For a log of this process: the peers that have claimed to be clones. Their claims stop saying so when the log ends.
+    /// For a log of this process: the peers that have claimed to be clones. Their claims stop saying so when the log
+    /// ends.
     var clones: [NodeID] = []
 
     /// The live gateways that should hold the log, in no particular order.

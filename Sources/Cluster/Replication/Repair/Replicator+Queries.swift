@@ -56,8 +56,8 @@ extension Replicator {
 
     /// End of the run from `start` on that at least `copies` live gateways hold; `start` if fewer hold the first
     /// reading. Uploaded readings count as held. If fewer gateways should hold the log, or are alive, that number is
-    /// enough. A log that has ended does not wait for clones, which can never store its rest. Without `start`: from the end
-    /// of the uploaded prefix.
+    /// enough. A log that has ended does not wait for clones, which can never store its rest. Without `start`: from the
+    /// end of the uploaded prefix.
     package func replicatedEnd(of log: LogName, copies: Int, from start: Offset? = nil) -> Offset {
         guard let state = logs[log] else { return start ?? .zero }
         let start = start ?? state.uploaded.prefixEnd
@@ -100,7 +100,8 @@ extension Replicator {
     ///
     /// - Parameters:
     ///   - completed: The ranges of a log that need no copy, in addition to those that the replicator has as uploaded.
-    ///   - claimed: Those that need none according to a peer. Others will not copy them, so it is enough that this peer holds them.
+    ///   - claimed: Those that need none according to a peer. Others will not copy them, so it is enough that this
+    ///     peer holds them.
     package func heldOnlyHere(besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges)
         -> UInt64
     {

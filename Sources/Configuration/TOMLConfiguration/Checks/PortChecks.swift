@@ -30,8 +30,8 @@ private struct Listener {
 }
 
 extension GatewayConfiguration {
-    /// Why a device must not open its port; `nil` if it may. If it took the cluster's port, no corrected site file could
-    /// reach this gateway.
+    /// Why a device must not open its port; `nil` if it may. If it took the cluster's port, no corrected site file
+    /// could reach this gateway.
     package func portConflict(of device: DeviceConfiguration) -> String? {
         guard let address = device.source.listenAddress else { return nil }
         let listeners = permanentListeners(brokers: brokers.map { Located($0, at: .local) }, apiPosition: .local)

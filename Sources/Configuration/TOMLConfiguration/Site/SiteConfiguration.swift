@@ -96,7 +96,8 @@ extension SiteConfiguration {
         table.document.impliedNames["broker"] = table.has("address") ? [Self.brokerName] : []
     }
 
-    /// `true` for an IPv4 address that a board can have. It has only digits and dots, as it is written to the files of keepalived.
+    /// `true` for an IPv4 address that a board can have. It has only digits and dots, as it is written to the files of
+    /// keepalived.
     package static func isHost(_ text: String) -> Bool {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         let numbers = parts.compactMap { part in UInt8(part).flatMap { String($0) == part ? $0 : nil } }

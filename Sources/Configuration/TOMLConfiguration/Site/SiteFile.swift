@@ -1,13 +1,14 @@
 import Rules
 package import Settings
 
-// A site file is read on its own, so its elements name only its own brokers and notifiers: it cannot redirect an element of
-// `covey.toml`, or use the login of one of its brokers.
+// A site file is read on its own, so its elements name only its own brokers and notifiers: it cannot redirect an
+// element of `covey.toml`, or use the login of one of its brokers.
 
 extension GatewayConfiguration {
     /// This configuration with the elements of a site file. Faults have positions in that file.
     ///
-    /// An element that both files have must be the same in both. Thus a site can begin with a copy of what its gateways have.
+    /// An element that both files have must be the same in both. Thus a site can begin with a copy of what its gateways
+    /// have.
     ///
     /// - Parameters:
     ///   - attachment: Returns the path of a file that the site file names; `nil` if it is missing.
@@ -39,8 +40,8 @@ extension GatewayConfiguration {
         return merged
     }
 
-    /// The configuration of a gateway in a cluster that has nothing of its own, against which a site file is checked where no
-    /// gateway runs.
+    /// The configuration of a gateway in a cluster that has nothing of its own, against which a site file is checked
+    /// where no gateway runs.
     package static var empty: GatewayConfiguration {
         let text = "[gateway]\nname = '(gateway)'\n[cluster]\nkey_file = 'key'\n"
         guard case .success(let configuration) = load(text: text, path: "/covey.toml", files: .none) else {

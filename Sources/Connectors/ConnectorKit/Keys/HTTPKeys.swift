@@ -9,7 +9,8 @@ extension HTTPSinkConfiguration {
     ///   - example: A URL, for the message about a missing one.
     ///   - mayCompress: `false` if the format has a compression of its own.
     ///   - mayConfirm: `false` if the protocol defines the answers.
-    ///   - service: For a known service, the meanings of `url` and `token_file`. Then `url` is empty if it is not given.
+    ///   - service: For a known service, the meanings of `url` and `token_file`. Then `url` is empty if it is not
+    ///     given.
     package init?(
         _ table: TableReader, example: String, mayCompress: Bool = true, mayConfirm: Bool = true,
         service: (url: String, token: String)? = nil

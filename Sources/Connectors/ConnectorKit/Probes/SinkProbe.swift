@@ -47,8 +47,8 @@ package struct SinkProbe: Sendable {
         return [finding]
     }
 
-    /// For a sink that writes the file at `path`. Checks only its folder, as a reader of the file may not expect an empty
-    /// batch.
+    /// For a sink that writes the file at `path`. Checks only its folder, as a reader of the file may not expect an
+    /// empty batch.
     package func checkFolder(of path: String) -> Finding {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         guard let ownership = Account.Ownership(of: folder) else {

@@ -2,11 +2,11 @@ import Devices
 import Model
 
 extension [Entity] {
-    /// Gives each value a series of its own. The result depends only on the announcements, and not on their order, so it is
-    /// the same on all gateways.
+    /// Gives each value a series of its own. The result depends only on the announcements, and not on their order, so
+    /// it is the same on all gateways.
     ///
-    /// An entity without a device name belongs to the device with its identifier. If different values would still share a
-    /// series, their devices become `NAME@IDENTIFIER`; within one device, their metrics become `NAME@UNIQUE_ID`.
+    /// An entity without a device name belongs to the device with its identifier. If different values would still share
+    /// a series, their devices become `NAME@IDENTIFIER`; within one device, their metrics become `NAME@UNIQUE_ID`.
     var distinctlyNamed: [Entity] {
         let named = filter { $0.hasDeviceName && !$0.deviceIdentity.isEmpty }
         let names = Dictionary(named.map { ($0.deviceIdentity, $0.device) }, uniquingKeysWith: Swift.min)

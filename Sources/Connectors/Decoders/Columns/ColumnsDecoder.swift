@@ -3,8 +3,8 @@ import Model
 
 /// `columns`: each line has one value for each configured name, such as `21.5,55`.
 ///
-/// The separator is a semicolon or a tab if the line has one, or else a comma, or else spaces. A line with another number of columns is
-/// rejected whole, as its values could land in the wrong series.
+/// The separator is a semicolon or a tab if the line has one, or else a comma, or else spaces. A line with another
+/// number of columns is rejected whole, as its values could land in the wrong series.
 struct ColumnsDecoder: Decoder {
     let settings: DecoderSettings
 

@@ -1,8 +1,8 @@
 package import Devices
 import Model
 
-/// `dsmr`: a telegram of a smart meter's P1 port, from `/` to `!` and its checksum. Values that have no name here keep their
-/// OBIS code.
+/// `dsmr`: a telegram of a smart meter's P1 port, from `/` to `!` and its checksum. Values that have no name here keep
+/// their OBIS code.
 struct DSMRDecoder: Decoder {
     private struct Line {
         /// `1-0`. The second number is the channel of a gas or water meter.
@@ -91,7 +91,8 @@ struct DSMRDecoder: Decoder {
     private static func lines(of payload: [UInt8]) throws(Rejection) -> [Line] {
         guard payload.count <= Limits.payloadBytes, let start = payload.firstIndex(of: UInt8(ascii: "/")),
             let end = payload[start...].firstIndex(of: UInt8(ascii: "!")),
-            // Some meters fill unused fields with the byte FF. Without a checksum, only ASCII shows that the line is set up right.
+            // Some meters fill unused fields with the byte FF. Without a checksum, only ASCII shows that the line is
+            // set up right.
             payload[start...end].allSatisfy({ $0 < 0x7F && $0 > 0 }) || hasRightChecksum(payload[start...], end: end)
         else {
             throw Rejection(

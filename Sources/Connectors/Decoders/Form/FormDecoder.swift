@@ -63,8 +63,8 @@ package struct FormFields {
     }
 }
 
-/// `form`: each field is a value. Those of Ecowitt's, Wunderground's and Ambient's weather stations get their units. Passwords
-/// are no readings.
+/// `form`: each field is a value. Those of Ecowitt's, Wunderground's and Ambient's weather stations get their units.
+/// Passwords are no readings.
 struct FormDecoder: Decoder {
     /// What weather stations say about themselves.
     private static let skipped: Set<String> = [

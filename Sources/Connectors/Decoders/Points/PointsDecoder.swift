@@ -2,7 +2,8 @@ import Catalogue
 package import Devices
 import Model
 
-/// `points`: one poll of an adapter, such as `{"points":[{"name":"flow","value":21.5,"unit":"°C"}]}` or `{"error":"no answer"}`.
+/// `points`: one poll of an adapter, such as `{"points":[{"name":"flow","value":21.5,"unit":"°C"}]}` or
+/// `{"error":"no answer"}`.
 ///
 /// A point may also have `quality`, `time` and `kind`, or an `error` in place of its value.
 struct PointsDecoder: Decoder {

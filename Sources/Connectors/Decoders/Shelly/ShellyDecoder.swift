@@ -16,7 +16,8 @@ struct ShellyDecoder: Decoder {
     private static let skippedInStatus: Set<String> = ["counters", "timestamp", "time", "unixtime", "serial"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
-    /// From Gen 2 on, a notification has only what has changed. Temperatures are left out, as they may be those of a dead probe.
+    /// From Gen 2 on, a notification has only what has changed. Temperatures are left out, as they may be those of a
+    /// dead probe.
     private static let sentOnChange = SentOnChange(
         ["*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos"])
 

@@ -54,7 +54,8 @@ package struct SparkplugHost: Sendable {
         var node = nodes.removeValue(forKey: topic.node) ?? Node()
         defer { nodes[topic.node] = node }
         if topic.isNode, topic.kind == .death {
-            // The will of an earlier connection may come after the birth of the next. Some nodes number only their births.
+            // The will of an earlier connection may come after the birth of the next. Some nodes number only their
+            // births.
             let session = payload[SparkplugPayload.session]
             let isLate = node.session != nil && session != nil && node.session != session
             if isLate { return (Decoded(), nil) }

@@ -19,8 +19,8 @@ indirect enum TemplateNode: Sendable {
     case sequence([TemplateNode])
 }
 
-/// Parses the part of Jinja that value templates use. It has no loops and no macros, so a template's time is bounded by its
-/// length.
+/// Parses the part of Jinja that value templates use. It has no loops and no macros, so a template's time is bounded by
+/// its length.
 struct TemplateParser {
     /// Real templates nest three or four levels. Recursion costs stack.
     private static let depthLimit = 24

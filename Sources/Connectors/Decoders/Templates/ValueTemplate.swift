@@ -3,8 +3,8 @@ import Model
 
 /// A `value_template` of Home Assistant's discovery.
 ///
-/// Unlike there, a result counts only if the message had a value for it. The `0` of `x if x is defined else 0` keeps Home
-/// Assistant's log quiet, and is no measurement.
+/// Unlike there, a result counts only if the message had a value for it. The `0` of `x if x is defined else 0` keeps
+/// Home Assistant's log quiet, and is no measurement.
 struct ValueTemplate: Sendable {
     static let sourceBytes = 2048
 
@@ -51,8 +51,8 @@ struct ValueTemplate: Sendable {
         }
     }
 
-    /// The path in `{{ value_json.a['b'][0] | float }}`; `nil` for templates that compute. Such a value is stored with all its
-    /// digits.
+    /// The path in `{{ value_json.a['b'][0] | float }}`; `nil` for templates that compute. Such a value is stored with
+    /// all its digits.
     static func path(of template: String) -> [String]? {
         func trimmed(_ text: Substring) -> Substring {
             String(decoding: PlainValue.trimmed(text.utf8), as: UTF8.self)[...]

@@ -2,7 +2,8 @@ import Catalogue
 package import Devices
 import Model
 
-/// `wmbusmeters`: one JSON object for each telegram of a wired or wireless M-Bus meter. Names end in their units: `total_m3`.
+/// `wmbusmeters`: one JSON object for each telegram of a wired or wireless M-Bus meter. Names end in their units:
+/// `total_m3`.
 struct WMBusMetersDecoder: Decoder {
     /// The endings of fields that are times, which are no readings.
     private static let timeEndings: Set<Substring> = ["date", "datetime", "time", "ut", "utc", "lt"]

@@ -39,8 +39,8 @@ package struct SensorFile {
         (unit, factor) = (kind?.unit, kind?.factor ?? 1)
     }
 
-    /// - Parameter sibling: The content of another file in the same folder: `nil` if it does not exist, and empty if it cannot
-    ///   be read.
+    /// - Parameter sibling: The content of another file in the same folder: `nil` if it does not exist, and empty if
+    ///   it cannot be read.
     package func measurement(of content: [UInt8], sibling: (String) -> [UInt8]?) throws(Rejection) -> Measurement {
         var text = PlainValue.trimmed(content)
         if let faultFile, sibling(faultFile)?.first == UInt8(ascii: "1") {
@@ -83,7 +83,8 @@ package struct SensorFile {
         return measurement
     }
 
-    /// The kernel's driver of the BME680 gives percent in place of thousandths, and before Linux 6.10 hPa in place of kPa.
+    /// The kernel's driver of the BME680 gives percent in place of thousandths, and before Linux 6.10 hPa in place of
+    /// kPa.
     private func factor(for number: Double, sibling: (String) -> [UInt8]?) -> Double {
         guard metric == "humidityrelative" && number <= 100 || metric == "pressure" && number > 200,
             sibling("name")?.starts(with: "bme68".utf8) == true

@@ -32,8 +32,8 @@ package enum SMSText {
         return table
     }()
 
-    /// - Parameter keepsOtherScripts: `true` keeps letters without a replacement, such as Greek ones. The modem then sends up to three
-    ///   parts.
+    /// - Parameter keepsOtherScripts: `true` keeps letters without a replacement, such as Greek ones. The modem then
+    ///   sends up to three parts.
     package static func fit(_ text: String, keepsOtherScripts: Bool) -> String {
         let plain = text.map { character -> String in
             if let replacement = replacements[character] { return replacement }

@@ -3,7 +3,8 @@ import HTTPClient
 import Model
 import Uploads
 
-/// The requests and answers of chat, push and monitoring services. Pure. `Documentation/Reference/Alarms.md` has their sources.
+/// The requests and answers of chat, push and monitoring services. Pure. `Documentation/Reference/Alarms.md` has their
+/// sources.
 ///
 /// Names come from devices, so each service gets its text in the form in which it interprets nothing.
 enum NotificationService: String, CaseIterable {
@@ -104,7 +105,8 @@ enum NotificationService: String, CaseIterable {
         }
     }
 
-    /// A request that reaches no person, and the statuses that show that the login is right. Without them, it only connects.
+    /// A request that reaches no person, and the statuses that show that the login is right. Without them, it only
+    /// connects.
     func probe(_ account: Account) -> (call: HTTPCall, successes: [Int]) {
         let base = Self.split(account.url).base
         switch self {
@@ -128,7 +130,8 @@ enum NotificationService: String, CaseIterable {
 
     // MARK: Answers
 
-    /// All messages have the same form and a safe length. So a refusal means a wrong setting, and the message waits for the right one.
+    /// All messages have the same form and a safe length. So a refusal means a wrong setting, and the message waits for
+    /// the right one.
     func outcome(of answer: HTTPCall.Answer) -> SendOutcome {
         let json = JSONValue(answer.body)
         let text = String(decoding: answer.body.prefix(160), as: UTF8.self).filter { !$0.isNewline }

@@ -3,8 +3,8 @@ import ConnectorKit
 package import Model
 package import Settings
 
-/// Chooses the device class and the state class of a series. Home Assistant takes a fall in a `total_increasing` series for a
-/// new meter, so only counters may have that class.
+/// Chooses the device class and the state class of a series. Home Assistant takes a fall in a `total_increasing` series
+/// for a new meter, so only counters may have that class.
 package struct HomeAssistantClasses: Hashable, Sendable {
     package enum Kind: Sendable {
         case number, flag, text

@@ -33,7 +33,8 @@ package actor HomeAssistantSink: SessionSink {
     private var unknown: Set<Series> = []
     private let startedAt: UnixTime
 
-    /// Messages that are under way at a time, so that neither each waits for a round trip nor the link's queue overflows.
+    /// Messages that are under way at a time, so that neither each waits for a round trip nor the link's queue
+    /// overflows.
     private static let window = 32
 
     package init(_ context: SessionContext, prefix: String, classes: HomeAssistantClasses = HomeAssistantClasses()) {
@@ -130,7 +131,8 @@ package actor HomeAssistantSink: SessionSink {
         return .accepted
     }
 
-    /// A shared device keeps its entities when another gateway takes over, whereas each gateway's own `door` has its own.
+    /// A shared device keeps its entities when another gateway takes over, whereas each gateway's own `door` has its
+    /// own.
     private func owner(of device: DeviceID) -> String? { context.isShared(device) ? context.site : context.publicName }
 
     private func publish(device: DeviceID, isAvailable available: Bool) async -> SendOutcome {

@@ -24,7 +24,8 @@ package struct MQTTSink: Sink {
         case site, gateway, node, log
     }
 
-    /// - Parameter topic: A topic without wildcards. `{site}`, `{gateway}`, `{node}` and `{log}` are replaced by their values.
+    /// - Parameter topic: A topic without wildcards. `{site}`, `{gateway}`, `{node}` and `{log}` are replaced by
+    ///   their values.
     package init(
         topic: String, encode: @escaping @Sendable (NativeBatch) -> [UInt8] = \.json, publish: @escaping Publish
     ) throws(TopicTemplateError) {

@@ -30,8 +30,8 @@ package actor PostgresSink: Sink {
                 > (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user)
         FROM pg_stat_activity WHERE datname IS NOT NULL
         """
-    /// At a crowded server, a connection is closed when it has been idle for this long. Elsewhere it stays, as a new one costs
-    /// some kilobytes.
+    /// At a crowded server, a connection is closed when it has been idle for this long. Elsewhere it stays, as a new
+    /// one costs some kilobytes.
     private static let crowdedIdleTime = Duration.seconds(3)
 
     private let url: String
@@ -229,7 +229,8 @@ package actor PostgresSink: Sink {
             """
     }
 
-    /// It leaves out repetitions itself: TimescaleDB 2.16 to 2.18.0 drops all rows after a conflict in a compressed chunk.
+    /// It leaves out repetitions itself: TimescaleDB 2.16 to 2.18.0 drops all rows after a conflict in a compressed
+    /// chunk.
     ///
     /// - Parameter ignoringTime: `true` if the rows may be there with another time, which they then keep.
     private func insert(from source: String, ignoringTime: Bool) -> String {

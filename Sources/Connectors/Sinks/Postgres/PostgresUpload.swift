@@ -53,7 +53,8 @@ struct PostgresUpload: SinkConnector {
     /// Parameters of libpq that name no file, service or program.
     private static let siteParameters = ["sslmode", "connect_timeout", "application_name", "target_session_attrs"]
 
-    /// libpq reads files that its URI names, takes a host that is a path for a Unix socket, and looks for a password itself.
+    /// libpq reads files that its URI names, takes a host that is a path for a Unix socket, and looks for a password
+    /// itself.
     var siteFault: (key: String, message: String)? {
         guard let (_, authority, path) = Address.parts(url) else { return nil }
         let server = authority.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).last ?? ""

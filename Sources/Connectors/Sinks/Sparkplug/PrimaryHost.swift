@@ -10,8 +10,8 @@ struct PrimaryHost: Sendable {
     private(set) var isOnline = false
     private var time: Int64?
 
-    /// Ignores a message that cannot be read, and one that is older than the last: the will of an earlier session of the host
-    /// may arrive after the birth of its next.
+    /// Ignores a message that cannot be read, and one that is older than the last: the will of an earlier session of
+    /// the host may arrive after the birth of its next.
     mutating func receive(_ payload: [UInt8]) -> Change? {
         guard let state = JSONValue(payload), case .flag(let online)? = state["online"] else { return nil }
         let stamp = state["timestamp"]?.integer

@@ -6,7 +6,8 @@ import Uploads
 
 /// Publishes each batch as one message of ThingsBoard's gateway API.
 ///
-/// ThingsBoard answers "quota exceeded" for its limit of devices, and for a rate limit. After the latter it closes the connection.
+/// ThingsBoard answers "quota exceeded" for its limit of devices, and for a rate limit. After the latter it closes the
+/// connection.
 final class ThingsBoardSink: Sink {
     /// The pace after a rate limit was hit.
     private struct Throttle {

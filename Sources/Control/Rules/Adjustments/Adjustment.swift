@@ -1,9 +1,10 @@
 package import Model
 
-/// A change that somebody has made to a rule on the page, or an alarm that was made there. It is checked whenever it is applied, as
-/// the configuration may have changed since.
+/// A change that somebody has made to a rule on the page, or an alarm that was made there. It is checked whenever it is
+/// applied, as the configuration may have changed since.
 ///
-/// Stored as one JSON object: `limits`, `schedule`, `file` with those two as the configuration had them, `alarm`, `by` and `t`.
+/// Stored as one JSON object: `limits`, `schedule`, `file` with those two as the configuration had them, `alarm`, `by`
+/// and `t`.
 package struct Adjustment: Hashable, Sendable {
     package struct Fault: Error, Hashable {
         package let text: String
@@ -54,7 +55,8 @@ package struct Adjustment: Hashable, Sendable {
     package let author: String?
     package let time: UnixTime
 
-    /// Keeps only the values that differ from the rule's, so that later changes of the others in the configuration apply.
+    /// Keeps only the values that differ from the rule's, so that later changes of the others in the configuration
+    /// apply.
     package init(_ wanted: Values, of rule: some AdjustableRule, by author: String?, at time: UnixTime) {
         let periods = wanted.schedule.map { Schedule.Period($0)?.text ?? $0 }
         values = Values(

@@ -3,11 +3,13 @@ import Model
 
 /// Carries out the verdicts of the ``AlarmMachine``: in the ledger, in the ring, to notifiers and to devices.
 struct AlarmAnnouncer: Sendable {
-    /// The metrics of the device `(alarms)` whose last reading in this gateway's log is `true`; `nil` until the ring was read.
+    /// The metrics of the device `(alarms)` whose last reading in this gateway's log is `true`; `nil` until the ring
+    /// was read.
     private var stored: Set<String>?
     /// The revision of the ledger with which ``stored`` was last compared.
     private var comparedRevision: UInt64?
-    /// The notifiers to which the rules from before the last reload escalate. They must hear of the end of a removed rule.
+    /// The notifiers to which the rules from before the last reload escalate. They must hear of the end of a removed
+    /// rule.
     var formerEscalations: [DutyID: [String]] = [:]
 
     /// Only the first call counts, as later states may still be on their way to the ring.
@@ -113,7 +115,8 @@ struct AlarmAnnouncer: Sendable {
         if isStored(metric) { store(metric, isActive: false, &step) }
     }
 
-    /// Stores the end of the alarms that another gateway has ended, or whose rules are gone. Gateways without a site go by their logs.
+    /// Stores the end of the alarms that another gateway has ended, or whose rules are gone. Gateways without a site go
+    /// by their logs.
     mutating func endStoredAlarms(except undecided: [String], _ step: inout Step) {
         guard let stored, !stored.isEmpty,
             exchange(&comparedRevision, with: step.ledger.revision) != step.ledger.revision
@@ -152,7 +155,8 @@ struct AlarmAnnouncer: Sendable {
         return alarm
     }
 
-    /// Without a site, a dead gateway cannot end its own alarm. Returns `true` if somebody has acknowledged one of them.
+    /// Without a site, a dead gateway cannot end its own alarm. Returns `true` if somebody has acknowledged one of
+    /// them.
     @discardableResult
     private func endAlarmsOfAbsentOwners(_ key: AlarmKey, _ step: inout Step) -> Bool {
         var isAcknowledged = false

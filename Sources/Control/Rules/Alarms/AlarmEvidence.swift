@@ -28,8 +28,8 @@ struct AlarmEvidence: Sendable {
         case successor
     }
 
-    /// A violation that began and ended while this gateway did not decide: between two looks at its conditions, or while its
-    /// holder may have been dead already.
+    /// A violation that began and ended while this gateway did not decide: between two looks at its conditions, or
+    /// while its holder may have been dead already.
     struct Missed: Sendable {
         let detail: String
         let measurement: AlarmChange.Measurement?

@@ -2,8 +2,8 @@ import Catalogue
 import Duties
 import Model
 
-/// Decides when alarms begin and end. Every gateway collects the evidence. The *owner* of an alarm compares it with the ledger, and
-/// announces the difference. A takeover, a restart and the end of a partition are thus the same case.
+/// Decides when alarms begin and end. Every gateway collects the evidence. The *owner* of an alarm compares it with the
+/// ledger, and announces the difference. A takeover, a restart and the end of a partition are thus the same case.
 ///
 /// In a site, the owner is the holder of the rule's duty. Otherwise it is the gateway that stores the series.
 ///
@@ -274,8 +274,8 @@ struct AlarmMachine: Sendable {
         return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
     }
 
-    /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner announces such an
-    /// alarm again, unless the readings of the peers end it first.
+    /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner
+    /// announces such an alarm again, unless the readings of the peers end it first.
     mutating func reviewGuesses(_ step: inout Step) {
         guard !guesses.isEmpty else { return }
         if !step.duties.presentPeers.isEmpty {
@@ -341,8 +341,9 @@ struct AlarmMachine: Sendable {
         return verdict == announced || watches[watch].conditions.admits(onset, by: rule, at: time) ? verdict : announced
     }
 
-    /// Settles an alarm that is active only by the ring: a peer has taken this gateway for dead, or a power cut has come between the
-    /// ring and the ledger. Returns `false` while the peer may turn out to have read the series meanwhile.
+    /// Settles an alarm that is active only by the ring: a peer has taken this gateway for dead, or a power cut has
+    /// come between the ring and the ledger. Returns `false` while the peer may turn out to have read the series
+    /// meanwhile.
     private mutating func reconcileWithRing(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) -> Bool
     {
         let since = watches[watch].alarms[place].missingSince.take() ?? step.now
@@ -381,7 +382,8 @@ struct AlarmMachine: Sendable {
             &step)
     }
 
-    /// Ends an alarm whose rule, device or gateway is gone, and watches the series of one that this gateway has not seen.
+    /// Ends an alarm whose rule, device or gateway is gone, and watches the series of one that this gateway has not
+    /// seen.
     private mutating func checkSubject(of alarm: ActiveAlarm, raisedBy author: String, _ step: inout Step) {
         let key = alarm.key
         if let owner = key.owner, owner != step.name {

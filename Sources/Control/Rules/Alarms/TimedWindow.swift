@@ -1,7 +1,8 @@
 import Catalogue
 import Model
 
-/// A sliding window for the aggregates that follow values through time. It has 60 steps, and takes a share of the oldest.
+/// A sliding window for the aggregates that follow values through time. It has 60 steps, and takes a share of the
+/// oldest.
 struct TimedWindow: Sendable {
     /// Times are seconds.
     private struct Step: Sendable {

@@ -13,8 +13,8 @@ package struct Dependent: Hashable, Sendable {
 }
 
 extension RuleSet {
-    /// The rules that would lack an input or their relay without the device. Alarms that only notify are left out, as they end
-    /// with it.
+    /// The rules that would lack an input or their relay without the device. Alarms that only notify are left out, as
+    /// they end with it.
     ///
     /// - Parameter known: The series that the device has had.
     package func dependents(on device: DeviceID, series known: [Series]) -> [Dependent] {

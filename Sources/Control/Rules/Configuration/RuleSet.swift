@@ -31,7 +31,8 @@ package struct RuleSet: Sendable {
         }
     }
 
-    /// In a site, the holder of a rule's duty decides for all series. Otherwise each gateway decides for the series that it stores.
+    /// In a site, the holder of a rule's duty decides for all series. Otherwise each gateway decides for the series
+    /// that it stores.
     package var isSite = true
     package var alarms: [Alarm] = []
     package var derived: [(duty: DutyID, rule: DerivedSeries)] = []

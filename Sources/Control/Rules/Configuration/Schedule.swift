@@ -112,8 +112,8 @@ package struct Schedule: Hashable, Sendable {
     /// 1970-01-01 was a Thursday.
     private static func weekday(of day: Int64) -> Int { Int((day % 7 + 10) % 7) }
 
-    /// Each period runs once on each of its days. A time that clocks show twice means the first, and one that they skip means an
-    /// hour later.
+    /// Each period runs once on each of its days. A time that clocks show twice means the first, and one that they skip
+    /// means an hour later.
     package func contains(_ time: UnixTime) -> Bool {
         let now = time.rawValue.flooredDivision(by: 1000)
         let today = day(at: now)

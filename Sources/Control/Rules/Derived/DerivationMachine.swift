@@ -2,11 +2,12 @@ import Catalogue
 import Duties
 import Model
 
-/// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where another has
-/// stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the first input does, and
-/// each gateway has its own mean, minimum and maximum.
+/// Computes the derived series from the ``CurrentValues``. Every gateway follows the inputs, so that it can go on where
+/// another has stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the
+/// first input does, and each gateway has its own mean, minimum and maximum.
 ///
-/// Invariant: energy from the network joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess, which a peer's total replaces.
+/// Invariant: energy from the network joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess,
+/// which a peer's total replaces.
 struct DerivationMachine: Sendable {
     private struct Derivation: Sendable {
         let duty: DutyID
@@ -230,8 +231,8 @@ struct DerivationMachine: Sendable {
         return rule.function == .energy ? usable : converted(usable, for: rule, values)
     }
 
-    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies. Returns `nil` if the
-    /// units measure different things. A sum accepts units that Covey does not know.
+    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies. Returns
+    /// `nil` if the units measure different things. A sum accepts units that Covey does not know.
     private func converted(_ inputs: [Observation], for rule: DerivedSeries, _ values: CurrentValues) -> [Observation]?
     {
         let unit = rule.inputs.lazy.flatMap { values[$0] }.compactMap(\.newest?.series.unit).first

@@ -1,4 +1,5 @@
-/// An energy total, in kWh. Both parts only grow, so the larger of two values is the later one, and a merge never takes anything back.
+/// An energy total, in kWh. Both parts only grow, so the larger of two values is the later one, and a merge never takes
+/// anything back.
 struct EnergyTotal: Hashable, Sendable {
     var imported = 0.0
     var exported = 0.0

@@ -79,8 +79,8 @@ extension RuleEngine {
         }
     }
 
-    /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a line of this
-    /// gateway's audit trail, or a will from its own broker.
+    /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a
+    /// line of this gateway's audit trail, or a will from its own broker.
     private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
         let device = source.series.device
         guard source.board == nil, !reading.mayBeOutdated, device != .derived, device != .alarms else { return }
@@ -197,7 +197,8 @@ extension RuleEngine {
         }
     }
 
-    /// Earlier versions send an undated reading only to alarms and derived series, and the end of a value only to controls.
+    /// Earlier versions send an undated reading only to alarms and derived series, and the end of a value only to
+    /// controls.
     private mutating func withKind(_ reading: Observation, duties: [DutyID], _ step: Step) -> Observation {
         let controls = interests.match(reading.series, step.rules).controls
         var reading = reading
@@ -232,8 +233,8 @@ extension RuleEngine {
         if step.ledger.revision != revision { alarms.ledgerMerged(from: earlier, step) }
     }
 
-    /// The ledger never travels without the evidence: a holder would end an alarm of which it has no readings. The current values
-    /// go first, as a peer may act once it has the state.
+    /// The ledger never travels without the evidence: a holder would end an alarm of which it has no readings. The
+    /// current values go first, as a peer may act once it has the state.
     mutating func stateMessages(at stamp: Stamp) -> [Directive] {
         let now = stamp.sinceBoot
         let due = exchange.takeDue(now: now)

@@ -10,8 +10,8 @@ package import Model
 ///      peers ─────────┘        └────────────────────────────────┘
 ///     AlarmMachine, FaultMachine ─▶ Outbox ─▶ NotificationQueue ─▶ LastWords
 ///
-/// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a site, each gateway
-/// decides for the series that it stores, and gets those of others from the copies of their logs.
+/// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a
+/// site, each gateway decides for the series that it stores, and gets those of others from the copies of their logs.
 package struct RuleEngine: Sendable {
     /// Messages that could not be read.
     package internal(set) var ignoredMessages = 0
@@ -202,7 +202,8 @@ package struct RuleEngine: Sendable {
     /// Without a site, totals continue from the ring.
     var savedRules: SavedRules { SavedRules(ledger: ledger.set, totals: rules.isSite ? derivation.totals : []) }
 
-    /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a run.
+    /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a
+    ///   run.
     func stateForDisk(now: Duration, margin: Duration) -> [UInt8] {
         var bytes = savedRules.encoded
         let ages = ledger.ages(now: now, margin: margin)

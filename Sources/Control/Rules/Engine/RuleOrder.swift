@@ -8,7 +8,8 @@ package enum RuleOrder: Hashable, Sendable {
     case endOverride(device: String)
     /// Ends the lockout after a failed proof.
     case reset(device: String)
-    /// Asks whether the protections of a relay permit a plain command. If so, it must be sent at once. `isOn` is `nil` if its effect is not known.
+    /// Asks whether the protections of a relay permit a plain command. If so, it must be sent at once. `isOn` is `nil`
+    /// if its effect is not known.
     case command(device: String, isOn: Bool?)
 
     /// Of a silence and of an override. Nobody remembers a longer one.

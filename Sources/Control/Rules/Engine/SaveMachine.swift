@@ -1,5 +1,5 @@
-/// Decides when the state of the rules is saved, and holds back the directives that need it on the disk. A relay that is switched
-/// or an alarm that is notified before that would never be taken back after a power cut.
+/// Decides when the state of the rules is saved, and holds back the directives that need it on the disk. A relay that
+/// is switched or an alarm that is notified before that would never be taken back after a power cut.
 ///
 /// Invariant: no revision is durable before it was requested.
 struct SaveMachine: Sendable {
@@ -38,7 +38,8 @@ struct SaveMachine: Sendable {
 
     private var pause: Duration { .seconds(1 + (bytes?.count ?? 0) / Self.bytesPerSecond) }
 
-    /// Totals and ages change all the time. A power cut without the time costs a run or an override of `limit` up to this much.
+    /// Totals and ages change all the time. A power cut without the time costs a run or an override of `limit` up to
+    /// this much.
     static func longestPause(limit: Duration?) -> Duration {
         min(.seconds(60), max(.seconds(2), (limit ?? .seconds(600)) / 10))
     }

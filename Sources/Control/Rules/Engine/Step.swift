@@ -74,7 +74,8 @@ struct Step {
     /// The time until which silence of the series was real silence. No peer knows more of the devices of this board.
     func heardUntil(_ source: SiteSeries) -> Duration { source.board == name ? now : contact.heardUntil(now: now) }
 
-    /// `true` if an output of this board depends on a series that it cannot hear any more. No peer can switch it instead.
+    /// `true` if an output of this board depends on a series that it cannot hear any more. No peer can switch it
+    /// instead.
     func isBlind(_ relay: Relay, to source: SiteSeries) -> Bool {
         !relay.isShared && source.board != name && contact.isDeaf(now: now)
     }
@@ -85,13 +86,15 @@ struct Step {
 
     func isPresent(_ gateway: String) -> Bool { gateway == name || duties.presentPeers.contains(gateway) }
 
-    /// `true` if this gateway looks after an entry of `author`: it is the author, or the first present gateway if that is away.
+    /// `true` if this gateway looks after an entry of `author`: it is the author, or the first present gateway if that
+    /// is away.
     func isResponsible(for author: String) -> Bool {
         let peers = duties.presentPeers
         return author == name || !peers.contains(author) && peers.allSatisfy { name < $0 }
     }
 
-    /// `true` if the membership has given it up. One that is only out of reach may get a removal through others, and undo it.
+    /// `true` if the membership has given it up. One that is only out of reach may get a removal through others, and
+    /// undo it.
     func isDead(_ gateway: String) -> Bool {
         guard !isPresent(gateway) else { return false }
         return !duties.knownPeers.contains(gateway)
@@ -100,8 +103,8 @@ struct Step {
             }
     }
 
-    /// `true` if no present gateway has the duty any more, and this one must clear up the entries of `author`. A duty that only a
-    /// gateway which is away has had is not gone.
+    /// `true` if no present gateway has the duty any more, and this one must clear up the entries of `author`. A duty
+    /// that only a gateway which is away has had is not gone.
     func isAbandoned(_ duty: DutyID, of author: String) -> Bool {
         !duties.isOffered(duty) && isResponsible(for: author) && (author == name || formerDuties.contains(duty))
     }

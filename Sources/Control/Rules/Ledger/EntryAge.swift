@@ -1,7 +1,8 @@
 import Model
 
-/// For how long gateways have had an entry that ends with time: a run, an override, a silence or the record of a relay. It is kept beside the
-/// ledger. A board without the time continues from it, and one with the time learns from it how long no gateway was running.
+/// For how long gateways have had an entry that ends with time: a run, an override, a silence or the record of a relay.
+/// It is kept beside the ledger. A board without the time continues from it, and one with the time learns from it how
+/// long no gateway was running.
 struct EntryAge: Sendable {
     let id: RuleLedger.EntryID
     let age: Duration

@@ -1,8 +1,8 @@
 import Duties
 import Model
 
-// An entry is its id, its author, its time as a signed varint, a byte that is 1 if that is trusted, a byte for the kind, and the
-// members of the content in their order. An id is a varint and 8 bytes.
+// An entry is its id, its author, its time as a signed varint, a byte that is 1 if that is trusted, a byte for the
+// kind, and the members of the content in their order. An id is a varint and 8 bytes.
 
 /// A name or value of a notification's members is its place here, from 1, or else the byte 0 and a text.
 private let commonWords = [

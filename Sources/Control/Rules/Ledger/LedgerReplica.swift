@@ -1,7 +1,7 @@
 import Model
 
-/// This gateway's copy of the ``RuleLedger``, with its index. Removals take effect at ``commit()``, so that thousands of them in one
-/// step cost one pass.
+/// This gateway's copy of the ``RuleLedger``, with its index. Removals take effect at ``commit()``, so that thousands
+/// of them in one step cost one pass.
 ///
 /// Invariant: between two steps, no removal waits.
 struct LedgerReplica: Sendable {
@@ -29,7 +29,8 @@ struct LedgerReplica: Sendable {
         now - (firstSeen[id] ?? now) + agesAtArrival[id, default: .zero]
     }
 
-    /// The time since an entry was added. Where clocks are not trusted, it lacks the times in which no gateway was running.
+    /// The time since an entry was added. Where clocks are not trusted, it lacks the times in which no gateway was
+    /// running.
     func age(of entry: RuleLedger.Entry, run: UInt64, siteTime: Stamp, now: Duration) -> Duration {
         let seen = now - (arrival(of: entry.id) ?? now)
         guard entry.id.origin != run else { return seen }
@@ -45,7 +46,8 @@ struct LedgerReplica: Sendable {
         }
     }
 
-    /// Also those of the records of relays. These are not saved: that would wear the card, and too small an age is safe.
+    /// Also those of the records of relays. These are not saved: that would wear the card, and too small an age is
+    /// safe.
     func agesForPeers(now: Duration) -> [EntryAge] {
         let records = index.records.map { EntryAge(id: $0.entry.id, age: watchedAge(of: $0.entry.id, now: now)) }
         return Array((ages(now: now) + records).prefix(EntryAge.limit))

@@ -1,11 +1,12 @@
 import Duties
 import Model
 
-/// What the gateways of a cluster have in common of alarms, notifications and relays: a set that every gateway may change, also in a
-/// partition.
+/// What the gateways of a cluster have in common of alarms, notifications and relays: a set that every gateway may
+/// change, also in a partition.
 ///
-/// It is an observed-remove set without tombstones (Bieniusa et al., 2012). A removal only affects entries that its author has
-/// seen. So an alarm that the other part of a partition has raised is still there after the merge, and gets its `cleared`.
+/// It is an observed-remove set without tombstones (Bieniusa et al., 2012). A removal only affects entries that its
+/// author has seen. So an alarm that the other part of a partition has raised is still there after the merge, and gets
+/// its `cleared`.
 package struct RuleLedger: Hashable, Sendable {
     /// Identifies an entry. Entries are in the order of their causes, as `clock` is a Lamport clock.
     package struct EntryID: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -27,8 +28,8 @@ package struct RuleLedger: Hashable, Sendable {
         case event(AlarmEvent)
         /// No gateway has delivered it yet.
         case notification(SiteNotification)
-        /// It is the last that a gateway has begun to deliver about one fault, or one alarm of a site. After a partition there may be
-        /// several.
+        /// It is the last that a gateway has begun to deliver about one fault, or one alarm of a site. After a
+        /// partition there may be several.
         case sent(SiteNotification)
         case fault(Fault)
         /// The notifier has been told of the fault.

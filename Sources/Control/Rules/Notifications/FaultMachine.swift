@@ -1,8 +1,8 @@
 import Duties
 import Model
 
-/// Each gateway enters those of its conditions that people must know of. The holder of a notifier compares them with what it has
-/// told, and sends one message for all that have begun, and one for all that have ended.
+/// Each gateway enters those of its conditions that people must know of. The holder of a notifier compares them with
+/// what it has told, and sends one message for all that have begun, and one for all that have ended.
 struct FaultMachine: Sendable {
     /// All gateways that have one of these mean the same.
     private static let commonKinds: [ConditionKind] = [
@@ -50,7 +50,8 @@ struct FaultMachine: Sendable {
         return rules.relays.first { $0.device == device && $0.isShared }
     }
 
-    /// An unreadable device is one only if a total misses its energy. Controls and `silent` report their sensors themselves.
+    /// An unreadable device is one only if a total misses its energy. Controls and `silent` report their sensors
+    /// themselves.
     private static func isFault(_ condition: Condition, _ rules: RuleSet) -> Bool {
         guard condition.peer == nil, codes.contains(condition.code) else { return false }
         guard condition.code == ConditionKind.deviceUnreadable.code else { return true }

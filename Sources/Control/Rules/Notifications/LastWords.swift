@@ -1,9 +1,10 @@
 import Duties
 import Model
 
-/// Both parts of a partition deliver the notifications that waited when it began, each at its own pace, and so does a gateway that
-/// starts without its peers. So the last one that a person has got may be out of date after the merge. The ledger therefore has the
-/// last word of each part about each fault and each alarm of a site, and the holder of the notifier corrects it.
+/// Both parts of a partition deliver the notifications that waited when it began, each at its own pace, and so does a
+/// gateway that starts without its peers. So the last one that a person has got may be out of date after the merge. The
+/// ledger therefore has the last word of each part about each fault and each alarm of a site, and the holder of the
+/// notifier corrects it.
 struct LastWords: Sendable {
     private struct Attempt: Sendable {
         let ids: [RuleLedger.EntryID]
@@ -28,7 +29,8 @@ struct LastWords: Sendable {
             Attempt(ids: ids, notifications: notifications, peers: peers), forKey: notifier)
         let earlier = step.index.sent.filter { notifications.contains(where: $0.content.concernsSame) }
         let words = Self.lastWords(of: notifications)
-        // Further attempts behind a dead uplink must not wear the card. But a peer that has left may replace the records.
+        // Further attempts behind a dead uplink must not wear the card. But a peer that has left may replace the
+        // records.
         let isRecorded = former?.ids == ids && former?.peers == peers && earlier.map(\.content) == words
         if !isRecorded { replace(earlier, by: words, &step) }
     }
@@ -100,7 +102,8 @@ struct LastWords: Sendable {
 }
 
 extension SiteNotification {
-    /// What the ledger keeps of it: a record for its alarm if that is of a site or for a fallback, or one for each of its faults.
+    /// What the ledger keeps of it: a record for its alarm if that is of a site or for a fallback, or one for each of
+    /// its faults.
     fileprivate var lastWords: [SiteNotification] {
         let kept = members.filter { ["alarm", "state", "severity", "id", "time", Self.primaryKey].contains($0.key) }
         let record = SiteNotification(notifier: notifier, notifierName: notifierName, alarm: alarm, members: kept)

@@ -34,7 +34,8 @@ package struct Delivery: Sendable {
 struct NotificationQueue {
     typealias Item = (id: RuleLedger.EntryID, content: SiteNotification, age: Duration)
 
-    /// The notifications about one alarm, or all about faults, or all history. The oldest is first, and there is at least one.
+    /// The notifications about one alarm, or all about faults, or all history. The oldest is first, and there is at
+    /// least one.
     struct Topic {
         enum Subject: Hashable {
             case alarm(AlarmKey)

@@ -1,7 +1,8 @@
 import Duties
 import Model
 
-/// The notifications that wait for their delivery. They are in the ledger, so that any gateway with the notifier can send them.
+/// The notifications that wait for their delivery. They are in the ledger, so that any gateway with the notifier can
+/// send them.
 ///
 /// Invariant: after ``review(_:)``, the gateway that is responsible for them keeps at most ``totalLimit``.
 struct Outbox: Sendable {
@@ -84,8 +85,9 @@ struct Outbox: Sendable {
         step.remove(copies.map(\.entry))
     }
 
-    /// `true` if people have got later news of its alarm already. That happens when the parts of a partition meet again. The
-    /// notifications of one part about one alarm are sent in their order, so their records are never later than one that waits.
+    /// `true` if people have got later news of its alarm already. That happens when the parts of a partition meet
+    /// again. The notifications of one part about one alarm are sent in their order, so their records are never later
+    /// than one that waits.
     static func isOvertaken(_ item: LedgerIndex.Item<SiteNotification>, _ index: LedgerIndex) -> Bool {
         guard item.content.alarm != nil, item.content.saysActive, item.entry.isTimeTrusted else { return false }
         return index.sent.contains { entry, sent in
@@ -97,7 +99,8 @@ struct Outbox: Sendable {
         }
     }
 
-    /// The notifier that takes the place of a removed one: that with its name, or a new one of an alarm that is still active.
+    /// The notifier that takes the place of a removed one: that with its name, or a new one of an alarm that is still
+    /// active.
     private static func successor(for notification: SiteNotification, _ step: Step) -> RuleSet.Notifier? {
         if let namesake = step.rules.notifiers.first(where: { $0.name == notification.notifierName }) {
             return namesake
@@ -154,6 +157,7 @@ struct Outbox: Sendable {
 }
 
 extension SiteNotification {
-    /// `true` for the record that counts one sent message. Earlier versions keep and remove it like that of an ended alarm.
+    /// `true` for the record that counts one sent message. Earlier versions keep and remove it like that of an ended
+    /// alarm.
     var isTally: Bool { members.isEmpty }
 }

@@ -8,8 +8,8 @@ import Model
 /// | a `Retry-After` | not before then, but within an hour |
 /// | a message that only some recipients have got | at once, with the next message |
 ///
-/// The ledger takes such a message for delivered, so that it counts for the budget, and nobody gets it twice. It is repeated from
-/// here for the other recipients, until an hour has passed or a later message replaces it.
+/// The ledger takes such a message for delivered, so that it counts for the budget, and nobody gets it twice. It is
+/// repeated from here for the other recipients, until an hour has passed or a later message replaces it.
 package struct RetrySchedule: Sendable {
     private struct Partial {
         let delivery: Delivery

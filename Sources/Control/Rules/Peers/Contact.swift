@@ -1,5 +1,5 @@
-/// Tells a last survivor from a board without a network. Both have lost all peers, but only the survivor gets answers from sensors,
-/// relays, polled devices or notifiers. The other must not conclude anything from what it does not hear.
+/// Tells a last survivor from a board without a network. Both have lost all peers, but only the survivor gets answers
+/// from sensors, relays, polled devices or notifiers. The other must not conclude anything from what it does not hear.
 ///
 /// | state | event | next |
 /// |---|---|---|
@@ -26,7 +26,8 @@ struct Contact: Sendable {
     private static let reunionTime = Duration.seconds(5)
     /// A longer gap between two steps means that the process was suspended.
     private static let suspensionTime = Duration.seconds(4)
-    /// All that is left of a site may be one board and its dead sensors. Their silence is reported late, but it is reported.
+    /// All that is left of a site may be one board and its dead sensors. Their silence is reported late, but it is
+    /// reported.
     private static let longestDoubt = Duration.seconds(3600)
 
     private var state = State.withPeers
@@ -94,8 +95,8 @@ struct Contact: Sendable {
         return lastAnswer <= lostPeersAt && now - lostPeersAt > Self.longestGap
     }
 
-    /// `true` if a relay that is in reach since `time` may mean that this board's own network is back. A peer has then switched the
-    /// relay meanwhile, and is about to appear.
+    /// `true` if a relay that is in reach since `time` may mean that this board's own network is back. A peer has then
+    /// switched the relay meanwhile, and is about to appear.
     func expectsPeers(afterReturnAt time: Duration, now: Duration) -> Bool {
         !isCurrent(now: now) && time - lostPeersAt > Self.longestGap && now - time < Self.reunionTime
     }

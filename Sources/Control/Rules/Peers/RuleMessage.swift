@@ -3,8 +3,8 @@ import Model
 
 /// What a gateway needs after all gateways of the site were off.
 ///
-/// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``. On the disk a
-/// list of ``EntryAge``s follows, which earlier versions ignore.
+/// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``.
+/// On the disk a list of ``EntryAge``s follows, which earlier versions ignore.
 struct SavedRules: Sendable {
     var ledger = RuleLedger()
     var totals: [(duty: DutyID, total: EnergyTotal)] = []
@@ -33,8 +33,9 @@ extension SavedRules {
 
 /// A message between the rules of two gateways.
 ///
-/// It begins with its kind as a byte, 8 bytes of the sender's run, and the sender's time. Times are signed varints: milliseconds of the
-/// sender's monotonic clock. Further kinds and further bytes are of later versions, and are ignored.
+/// It begins with its kind as a byte, 8 bytes of the sender's run, and the sender's time. Times are signed varints:
+/// milliseconds of the sender's monotonic clock. Further kinds and further bytes are of later versions, and are
+/// ignored.
 ///
 /// | kind | rest | trailer, which earlier versions lack |
 /// |---|---|---|

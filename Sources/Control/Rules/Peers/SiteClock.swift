@@ -41,7 +41,8 @@ struct SiteClock: Sendable {
         return corrected.isTrusted ? Offer(time: corrected.wall, isOwn: stamp.isTrusted) : nil
     }
 
-    /// One for each present peer whose trusted clock differs from this gateway's. Only the gateway with the lower name reports it.
+    /// One for each present peer whose trusted clock differs from this gateway's. Only the gateway with the lower name
+    /// reports it.
     func conditions(at stamp: Stamp, of name: String, presentPeers: [String]) -> [Condition] {
         guard stamp.isTrusted else { return [] }
         return presentPeers.filter { name < $0 }.compactMap { peer in

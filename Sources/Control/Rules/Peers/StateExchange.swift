@@ -61,7 +61,8 @@ struct StateExchange: Sendable {
 
     mutating func markChanged() { schedule.markChanged() }
 
-    /// - Parameter sentAt: On this gateway's clock. A state that has waited in the socket of a paused process is no news.
+    /// - Parameter sentAt: On this gateway's clock. A state that has waited in the socket of a paused process is no
+    ///   news.
     mutating func receivedState(from name: String, wantsAnswer: Bool, sentAt: Duration) {
         guard let index = peers.firstIndex(where: { $0.name == name }) else { return }
         if let end = peers[index].awaitedUntil, end - sentAt <= Self.patience * 2 { peers[index].awaitedUntil = nil }
@@ -90,8 +91,8 @@ struct StateExchange: Sendable {
         busyUntil = max(busyUntil, now) + .seconds(1) * bytes / Self.bytesPerSecond
     }
 
-    /// Returns this gateway's clock minus the peer's. The fastest message gives the best estimate, so a message that has
-    /// waited in a stream does not make old readings look new.
+    /// Returns this gateway's clock minus the peer's. The fastest message gives the best estimate, so a message that
+    /// has waited in a stream does not make old readings look new.
     mutating func offset(of peer: String, run: UInt64, sentAt: Duration, now: Duration) -> Duration {
         var offset = now - sentAt
         if let known = clocks[peer], known.run == run {

@@ -27,7 +27,8 @@ struct ProofMachine: Sendable {
     private var count: Count?
     private var evaluation = Evaluation()
 
-    /// Call it while a peer switches the relay. The duty of a pump whose partner is dead moves faster than a proof can fail.
+    /// Call it while a peer switches the relay. The duty of a pump whose partner is dead moves faster than a proof can
+    /// fail.
     ///
     /// - Parameter level: As this gateway or that peer has it.
     mutating func follow(_ relay: Relay, _ times: RelayTimes, level: Bool?, _ values: CurrentValues, _ step: Step) {

@@ -9,7 +9,8 @@ import Model
 /// | `min_on`, `min_off`, `interlock`, `interlock_pause` | a change is held back | every wish |
 /// | `dead_man_timer` | it is renewed while the relay is on, and may stay so | |
 ///
-/// Invariant: a relay that is not known to be on gets an `on` only while all that are interlocked with it have confirmed off.
+/// Invariant: a relay that is not known to be on gets an `on` only while all that are interlocked with it have
+/// confirmed off.
 struct RelayGuard: Sendable {
     /// Why a state is not sent yet.
     struct Hold: Sendable {
@@ -193,7 +194,8 @@ struct RelayGuard: Sendable {
         if let time = times.timeOn(relay, step), let hold = Self.wait("on", for: protections.minimumOn - time) {
             return hold
         }
-        // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered yet.
+        // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered
+        // yet.
         let isStarting = times.unanswered.map { $0.isOn && step.now - $0.sentAt < relay.timeout } == true
         // When the network returns, the first poll must come before the first write.
         // A needless off over MQTT would wait in its connection, and arrive then too.

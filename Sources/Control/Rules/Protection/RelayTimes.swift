@@ -1,4 +1,5 @@
-/// The level of a relay, and for how long it has had that. In doubt the time is too short, so that no relay starts early.
+/// The level of a relay, and for how long it has had that. In doubt the time is too short, so that no relay starts
+/// early.
 ///
 /// | the time off counts from | as |
 /// |---|---|

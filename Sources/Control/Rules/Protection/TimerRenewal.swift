@@ -1,7 +1,7 @@
 /// Decides when the dead man's timer of a relay that is on is renewed.
 ///
-/// A renewal is an `on`, and would start a relay whose report of off was lost. So the relay is asked first. One that does not answer
-/// gets the renewal all the same, as not every device can be asked.
+/// A renewal is an `on`, and would start a relay whose report of off was lost. So the relay is asked first. One that
+/// does not answer gets the renewal all the same, as not every device can be asked.
 struct TimerRenewal: Sendable {
     enum Action {
         case ask

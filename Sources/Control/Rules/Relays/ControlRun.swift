@@ -19,7 +19,8 @@ struct ControlRun {
         case corrected
         /// No gateway ran for a part of it, or the relay was offline, and the relay has not reported yet.
         case awaitingReport
-        /// The longest run has ended in a time in which this gateway has heard nothing. Peers may have stopped the relay long before.
+        /// The longest run has ended in a time in which this gateway has heard nothing. Peers may have stopped the
+        /// relay long before.
         case unheard
     }
 

@@ -1,6 +1,7 @@
 import Model
 
-/// The controls of a gateway: it finds the relay and the ``ControlRun`` of each, and ends the runs of those that are removed.
+/// The controls of a gateway: it finds the relay and the ``ControlRun`` of each, and ends the runs of those that are
+/// removed.
 struct Controls: Sendable {
     private var controllers: [Controller] = []
 

@@ -10,7 +10,8 @@ package struct Relay: Hashable, Sendable {
     /// How long it may take to report a state.
     let timeout: Duration
     let duty: DutyID
-    /// Those that the rules apply. The output service has the minimum times of GPIO outputs, and the interlocks among them.
+    /// Those that the rules apply. The output service has the minimum times of GPIO outputs, and the interlocks among
+    /// them.
     package var protections = Protections()
     /// `true` if only the gateway that polls it gets its reports.
     package var isPolled = false

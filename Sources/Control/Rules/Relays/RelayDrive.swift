@@ -86,8 +86,8 @@ struct RelayDrive: Sendable {
     private var restorations = 0
     private var restoredAt = Duration.zero
     private var count: UInt64 = 0
-    /// What this gateway could not achieve before its duty has moved, until a successor achieves it. The duty of a relay that nobody
-    /// reaches moves on before any holder has lost its patience.
+    /// What this gateway could not achieve before its duty has moved, until a successor achieves it. The duty of a
+    /// relay that nobody reaches moves on before any holder has lost its patience.
     private var failure: (isOn: Bool, since: Duration, obstacle: String)?
 
     /// - Parameter lastReport: What the ledger has of the relay.

@@ -7,7 +7,8 @@ import Model
 ///                                  Demands ─┼▶ RelayDecision ─▶ RelayDrive
 ///                               RelayGuard ─┴───────────────────────┘
 ///
-/// Invariant: a shared relay gets a state only from the holder of its duty, and only after that has the states of its peers.
+/// Invariant: a shared relay gets a state only from the holder of its duty, and only after that has the states of its
+/// peers.
 struct RelayMachine: Sendable {
     private(set) var conditions: [Condition] = []
     /// Those of the last steering.
@@ -197,7 +198,8 @@ struct RelayMachine: Sendable {
         return drive.obstacle == nil ? nil : goal?.hold
     }
 
-    /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have switched.
+    /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have
+    /// switched.
     private func holdForPeers(_ place: Int, _ step: Step) -> RelayGuard.Hold? {
         guard drives[place].relay.isShared, let time = drives[place].returnedAt,
             step.contact.expectsPeers(afterReturnAt: time, now: step.now)

@@ -38,7 +38,8 @@ struct RelayPosition: Sendable {
     /// `nil` unless the relay is known to be off.
     var offSince: Duration? { if case .off(let since) = state { since } else { nil } }
 
-    /// - Parameter isFirstAnswer: `true` if the report may only be the effect of the first state that this gateway has sent.
+    /// - Parameter isFirstAnswer: `true` if the report may only be the effect of the first state that this gateway
+    ///   has sent.
     mutating func report(isOn: Bool, isFirstAnswer: Bool, now: Duration) {
         lostAt = nil
         if past == .notKnownYet { past = isOn || isFirstAnswer ? .mayHaveBeenOn : .wasOff }

@@ -1,7 +1,8 @@
 import Duties
 
-/// Both parts of a partition switch a shared relay, and each takes its own confirmation for the relay's state. So the ledger has
-/// the last switching of each part. If they disagree after the merge, nobody knows which came last, and the wanted state is sent again.
+/// Both parts of a partition switch a shared relay, and each takes its own confirmation for the relay's state. So the
+/// ledger has the last switching of each part. If they disagree after the merge, nobody knows which came last, and the
+/// wanted state is sent again.
 struct Switchings: Sendable {
     /// For each shared relay, the peers that were present when this gateway last recorded its switching.
     private var peersAtLastSwitching: [String: [String]] = [:]

@@ -1,7 +1,8 @@
 import Duties
 import Model
 
-/// Looks after the demands that no present gateway serves. An older gateway may have the device, and gets them as commands.
+/// Looks after the demands that no present gateway serves. An older gateway may have the device, and gets them as
+/// commands.
 struct UnservedDemands: Sendable {
     private static let commandInterval = Duration.seconds(10)
 

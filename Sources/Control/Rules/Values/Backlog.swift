@@ -75,7 +75,8 @@ struct Backlog: Sendable {
         return false
     }
 
-    /// Returns the last readings of the bursts that are over, and one change for each alarm that their history has raised.
+    /// Returns the last readings of the bursts that are over, and one change for each alarm that their history has
+    /// raised.
     mutating func tick(now: Duration) -> (current: [Observation], history: [AlarmChange]) {
         var current: [Observation] = []
         var history: [AlarmChange] = []

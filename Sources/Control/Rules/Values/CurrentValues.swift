@@ -1,7 +1,7 @@
 import Model
 
-/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and derived series
-/// read it, and keep no inputs of their own.
+/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and
+/// derived series read it, and keep no inputs of their own.
 ///
 /// Invariant: a reading is replaced only by a later one, and a confirmation is later than the reading.
 struct CurrentValues: Sendable {
@@ -16,7 +16,8 @@ struct CurrentValues: Sendable {
         /// When a broker has had this value as its retained one.
         fileprivate var retained: (value: Value, at: Duration)?
 
-        /// The newest value, unless it has ended or a change may have been lost since. That includes the time before the start.
+        /// The newest value, unless it has ended or a change may have been lost since. That includes the time before
+        /// the start.
         var undoubted: Observation? {
             guard let newest, newest.kind != .ended else { return nil }
             // A meter that is no longer idle soon says so, and a total must not wait for one that is.
@@ -60,7 +61,8 @@ struct CurrentValues: Sendable {
     /// Of boards with a series of one name.
     private static let boardLimit = 16
 
-    /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the series.
+    /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the
+    /// series.
     private var entries: [String: [Entry]] = [:]
     /// The keys of ``entries`` by device, so that a will or a sign of life needs no search.
     private var names: [DeviceID: [String]] = [:]

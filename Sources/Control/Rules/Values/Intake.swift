@@ -9,7 +9,8 @@ struct Intake: Sendable {
 
     private var backlog = Backlog()
     private var lastStep: Duration?
-    /// Messages wait in the socket while a process is suspended, and then get the time of its return. Those of this time may be old.
+    /// Messages wait in the socket while a process is suspended, and then get the time of its return. Those of this
+    /// time may be old.
     private var suspension: ClosedRange<Duration>?
     private var recallsUntil = Duration.zero
     private var seenCopies: Set<RingSnapshot.Entry> = []
@@ -56,8 +57,8 @@ struct Intake: Sendable {
         }
     }
 
-    /// The last readings of the site and of this board. The hardware of other boards is left out, as a gateway of an earlier version
-    /// may not send its further readings.
+    /// The last readings of the site and of this board. The hardware of other boards is left out, as a gateway of an
+    /// earlier version may not send its further readings.
     func recalled(from ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
         ring.latest.filter { $0.storer != .outsider && [nil, gateway].contains($0.source.board) }.map { entry in
             Observation(

@@ -22,8 +22,8 @@ struct Interest: Hashable, Sendable {
     }
 }
 
-/// Finds the rules that read a series: those of this gateway, and those that its peers have announced. So a rule sees all series of
-/// a site, even if only one gateway has it.
+/// Finds the rules that read a series: those of this gateway, and those that its peers have announced. So a rule sees
+/// all series of a site, even if only one gateway has it.
 struct Interests: Sendable {
     struct Match: Sendable {
         /// `DEVICE/METRIC`.

@@ -7,7 +7,8 @@ package enum RuleInput: Sendable {
     case unchanged(Reading)
     /// A GPIO line was read, and still has the stored value.
     case lineRead(Reading)
-    /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on change.
+    /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on
+    /// change.
     case heard(DeviceID, Stamp, holds: @Sendable (String, Value) -> Bool)
     /// A change of this metric may have been lost until then, or of any if it is `nil`.
     case missedChange(DeviceID, metric: String?, Stamp)
@@ -26,11 +27,13 @@ struct Observation: Sendable {
         case sent
         /// A GPIO line still has the value. That does not count against `silent`, which people use for missing pulses.
         case held
-        /// The value may be old: it comes from a broker's queue, or from before this process started. Controls do not use it.
+        /// The value may be old: it comes from a broker's queue, or from before this process started. Controls do not
+        /// use it.
         case undated
         /// The series has no value from now on.
         case ended
-        /// The source has sent a value within the `deadband` of this one, or sends only changes and has sent other values.
+        /// The source has sent a value within the `deadband` of this one, or sends only changes and has sent other
+        /// values.
         case repeated
 
         /// `true` if it only extends the life of a value.
@@ -102,8 +105,8 @@ extension Stamp {
 }
 
 extension Reading {
-    /// A stale reading has the time of its arrival, although its device may have said how old it is. A clock that is off by more
-    /// than a year was never set.
+    /// A stale reading has the time of its arrival, although its device may have said how old it is. A clock that is
+    /// off by more than a year was never set.
     var measuredAt: Duration {
         guard quality == .stale, stamp.isTrusted, let deviceTime,
             stamp.wall.rawValue &- deviceTime.rawValue < 365 * 86_400_000

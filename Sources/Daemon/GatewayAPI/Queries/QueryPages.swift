@@ -36,7 +36,8 @@ actor QueryPages {
     }
 }
 
-/// Lines of an answer, followed by its notes. An empty line shows the caller and the control API that the query is still running.
+/// Lines of an answer, followed by its notes. An empty line shows the caller and the control API that the query is
+/// still running.
 func chunk(_ lines: [UInt8], notes: [String]) -> [UInt8] {
     var bytes = lines
     for note in notes {

@@ -25,10 +25,12 @@ actor QueryReadings {
     private var pager: QueryPager
     /// Notes for people, sent with the next page.
     private var notes: [String] = []
-    /// The newest readings, newest first, for a query with a limit. All of them are in memory, so the limit bounds that too.
+    /// The newest readings, newest first, for a query with a limit. All of them are in memory, so the limit bounds that
+    /// too.
     private var newest: [QueryReading] = []
     private var isCollected = false
-    /// Readings that are fetched for a query with a limit, and how many of them have come. They are more than the limit if some are copies.
+    /// Readings that are fetched for a query with a limit, and how many of them have come. They are more than the limit
+    /// if some are copies.
     private var fetchLimit: Int
     private var fetched = 0
     private var copies = CopyFilter<Content>()
@@ -109,7 +111,8 @@ actor QueryReadings {
 
     private var limit: Int? { request.limit.map { min($0, QueryResult.newestReadings) } }
 
-    /// The next readings of the answer. With a limit, there are none until all have arrived, and then the oldest come first.
+    /// The next readings of the answer. With a limit, there are none until all have arrived, and then the oldest come
+    /// first.
     private func readings(of query: inout ClusterQuery) async -> [QueryReading] {
         guard let limit else {
             while true {
@@ -162,7 +165,8 @@ actor QueryReadings {
         }
     }
 
-    /// Processes the answers that have arrived, and performs the directives of the query. Returns `false` if there were none.
+    /// Processes the answers that have arrived, and performs the directives of the query. Returns `false` if there were
+    /// none.
     private func advance(_ query: inout ClusterQuery) async throws -> Bool {
         let news = mail.drain()
         var directives: [ClusterQueryDirective] = []

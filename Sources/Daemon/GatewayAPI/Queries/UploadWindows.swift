@@ -18,11 +18,12 @@ import Statistics
 import TOMLConfiguration
 import Threads
 
-/// Computes the windows that uploads send in place of readings, and stores them in the ring. From there any gateway delivers them
-/// like other readings.
+/// Computes the windows that uploads send in place of readings, and stores them in the ring. From there any gateway
+/// delivers them like other readings.
 ///
-/// Each gateway computes those of its own hardware, and the holder of a duty those of the other series. A window is computed again
-/// if a late reading arrives. A crash between the commit and the saved progress repeats windows, and loses none.
+/// Each gateway computes those of its own hardware, and the holder of a duty those of the other series. A window is
+/// computed again if a late reading arrives. A crash between the commit and the saved progress repeats windows, and
+/// loses none.
 package actor UploadWindows {
     /// The windows of one length that one gateway computes.
     private struct Work {
@@ -33,7 +34,8 @@ package actor UploadWindows {
         let key: String
     }
 
-    /// After its end, a window waits for the commits and copies of its last readings: for half of its length, and at most this.
+    /// After its end, a window waits for the commits and copies of its last readings: for half of its length, and at
+    /// most this.
     private static let grace = Duration.seconds(15)
     /// A gateway that has just started must first learn the progress of its peers.
     private static let learningTime = Duration.seconds(15)

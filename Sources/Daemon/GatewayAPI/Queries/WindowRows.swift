@@ -33,9 +33,11 @@ actor WindowRows {
 
     /// A damaged block may have a note for each of its readings.
     private static let noteLimit = 32
-    /// Peers that do not copy all logs compare their hours more often than this, so only newer readings are fetched for context.
+    /// Peers that do not copy all logs compare their hours more often than this, so only newer readings are fetched for
+    /// context.
     private static let contextAtPeers = Duration.seconds(3 * 3600)
-    /// With more readings than this outside of the statistics, a query of many series looks only an hour beyond its range.
+    /// With more readings than this outside of the statistics, a query of many series looks only an hour beyond its
+    /// range.
     private static let backlogLimit: UInt64 = 1 << 20
 
     private let parts: GatewayParts

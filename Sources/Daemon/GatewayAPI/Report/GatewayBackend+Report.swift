@@ -96,8 +96,8 @@ extension GatewayBackend {
         return byTitle.filter(\.hasLimit) + byTitle.filter { !$0.hasLimit }
     }
 
-    /// The numbers and flags of the devices in service, and of those that were retired since then. A successor has the history of its
-    /// predecessor.
+    /// The numbers and flags of the devices in service, and of those that were retired since then. A successor has the
+    /// history of its predecessor.
     private func candidates(matching globs: [Glob], since: UnixTime) async -> [(
         series: Series, board: String?, isFlag: Bool
     )] {

@@ -11,8 +11,8 @@ import Rules
 import TOMLConfiguration
 
 extension GatewayBackend {
-    /// `GET /v1/rules`: the limits of this gateway's alarms and controls, and its devices that accept commands. `PUT` and `DELETE`
-    /// of `/v1/rules/KIND/NAME` adjust one, and undo that.
+    /// `GET /v1/rules`: the limits of this gateway's alarms and controls, and its devices that accept commands. `PUT`
+    /// and `DELETE` of `/v1/rules/KIND/NAME` adjust one, and undo that.
     func rules(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         switch (request.path.count, request.method) {
         case (1, "GET"): try request.parameters.finish()

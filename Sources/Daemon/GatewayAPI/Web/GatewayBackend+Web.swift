@@ -14,8 +14,8 @@ import TLS
 import TOMLConfiguration
 
 extension GatewayBackend {
-    /// `POST /v1/web` opens the page on all gateways, and returns its tokens. `DELETE` closes it. With `phone=`, they make or revoke
-    /// one token. `GET` lists the phones.
+    /// `POST /v1/web` opens the page on all gateways, and returns its tokens. `DELETE` closes it. With `phone=`, they
+    /// make or revoke one token. `GET` lists the phones.
     func web(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         guard let web else { throw ControlError(.notFound, "there is no page here") }
         var parameters = request.parameters

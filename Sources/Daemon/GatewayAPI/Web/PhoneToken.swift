@@ -1,7 +1,7 @@
 import Model
 
-/// The token of one phone, which can be revoked alone. Stored as one JSON object with `phone`, `role` and `token`, which earlier
-/// versions ignore.
+/// The token of one phone, which can be revoked alone. Stored as one JSON object with `phone`, `role` and `token`,
+/// which earlier versions ignore.
 struct PhoneToken: Hashable, Sendable {
     static let limit = 64
 

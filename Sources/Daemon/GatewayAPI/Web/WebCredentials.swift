@@ -1,8 +1,8 @@
 import Model
 import TLS
 
-/// The tokens and the certificate that `covey web` makes. All gateways of a cluster use the same, so that a browser stays
-/// signed in when the site's address moves.
+/// The tokens and the certificate that `covey web` makes. All gateways of a cluster use the same, so that a browser
+/// stays signed in when the site's address moves.
 ///
 /// Stored as one JSON object with `read`, `control`, `key` (the scalar of a P-256 key) and `certificate` (DER), all in
 /// hexadecimal digits.

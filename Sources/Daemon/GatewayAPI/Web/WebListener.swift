@@ -11,8 +11,8 @@ import Synchronization
 /// | `TIME RANDOM` | ``WebCredentials`` or a ``PhoneToken`` that were made at this time, in milliseconds |
 /// | `TIME revoked` | empty. All earlier credentials are invalid, also those that its gateway did not know |
 ///
-/// Gateways that were separated may each have made credentials. Then all their tokens are valid, and the oldest certificate
-/// is shown.
+/// Gateways that were separated may each have made credentials. Then all their tokens are valid, and the oldest
+/// certificate is shown.
 package final class WebListener: Sendable {
     /// All that is valid, the oldest first.
     struct Grants: Equatable {
@@ -110,7 +110,8 @@ package final class WebListener: Sendable {
         return !keys.isEmpty
     }
 
-    /// Revokes all earlier credentials if `revokes`, and adds the stored form of new ones. Without any, the listeners close.
+    /// Revokes all earlier credentials if `revokes`, and adds the stored form of new ones. Without any, the listeners
+    /// close.
     func change(revokes: Bool, adding new: String?, now: UnixTime) async throws(ControlError) {
         let old = try await bucket.entries()
         // Later than all that is known, even if the clock is behind.

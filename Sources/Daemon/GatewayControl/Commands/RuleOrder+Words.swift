@@ -5,8 +5,8 @@ package import Rules
 // Pure.
 
 extension RuleOrder {
-    /// Reads an order as MQTT has it: `ack PATTERN` or `silence DURATION PATTERN` for the device `(alarms)`, and `override on DURATION`,
-    /// `override off DURATION`, `override end` or `override reset` for a relay.
+    /// Reads an order as MQTT has it: `ack PATTERN` or `silence DURATION PATTERN` for the device `(alarms)`, and
+    /// `override on DURATION`, `override off DURATION`, `override end` or `override reset` for a relay.
     package init(_ words: [String], for device: String) throws(CommandRefusal) {
         let isAlarms = device == DeviceID.alarms.rawValue
         switch (words.first, words.count) {

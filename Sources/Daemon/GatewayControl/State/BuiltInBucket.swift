@@ -33,8 +33,8 @@ package final class BuiltInBucket: Sendable {
         }
     }
 
-    /// `true` if the store has failed lately, so that it may lack a change of a peer. While the fault lasts, each restart of
-    /// the bucket fails again within this time.
+    /// `true` if the store has failed lately, so that it may lack a change of a peer. While the fault lasts, each
+    /// restart of the bucket fails again within this time.
     package var mayBeOutdated: Bool { failedAt.withLock { $0.map { TickTimer.now - $0 < .seconds(30) } ?? false } }
 
     /// The first message of a peer is dropped, as the store is not open yet. The peer repeats it.

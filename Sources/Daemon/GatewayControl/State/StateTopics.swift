@@ -92,8 +92,8 @@ final class StateTopics: Sendable {
             group.addTask { try await self.publishChanges() }
             while true {
                 try await Task.sleep(for: Self.repairInterval)
-                // A bucket without its store or its voters may lack values that the broker still has. So may one that has
-                // just started, until it answers a list.
+                // A bucket without its store or its voters may lack values that the broker still has. So may one that
+                // has just started, until it answers a list.
                 guard bucket.bucket.status.unavailable == nil,
                     case .success = await bucket.bucket.perform(StateRequest(.list))
                 else { continue }

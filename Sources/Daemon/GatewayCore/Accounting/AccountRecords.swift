@@ -3,10 +3,11 @@ import Uploads
 
 // The stored form of the sinks' accounts. Total: arbitrary bytes give `nil`, never a trap.
 //
-// Accounts are not stored with every block. A start reads the readings that were completed since and counts them. For that it must find out which
-// readings a record includes: all records of one checkpoint have its number, and include the readings that were completed at its moment. The
-// moments are in a record of their own, which is written first. If a stream has no record of the latest number, either none of these readings is
-// its own, or the record did not become durable. Reading them again is right in both cases.
+// Accounts are not stored with every block. A start reads the readings that were completed since and counts them. For
+// that it must find out which readings a record includes: all records of one checkpoint have its number, and include
+// the readings that were completed at its moment. The moments are in a record of their own, which is written first. If
+// a stream has no record of the latest number, either none of these readings is its own, or the record did not become
+// durable. Reading them again is right in both cases.
 
 /// The readings that were completed at one sink at one moment.
 struct Frontier: Hashable {
@@ -16,7 +17,8 @@ struct Frontier: Hashable {
         let settled: [Range<UInt64>]
     }
 
-    /// All readings of logs up to this one, in the order of their age, were completed, and none of later logs. ``logs`` lists the exceptions.
+    /// All readings of logs up to this one, in the order of their age, were completed, and none of later logs. ``logs``
+    /// lists the exceptions.
     var newest: LogID?
     var logs: [Log] = []
 

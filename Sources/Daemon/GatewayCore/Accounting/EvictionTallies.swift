@@ -4,8 +4,8 @@ import Model
 import RingLog
 import Uploads
 
-/// Finds out the devices of evicted readings that a sink lacked. Their blocks stay readable until the ring writes the segment again, which is
-/// at least some commits later.
+/// Finds out the devices of evicted readings that a sink lacked. Their blocks stay readable until the ring writes the
+/// segment again, which is at least some commits later.
 struct EvictionTallies: Sendable {
     /// Segments that are read at a time. Evictions come one by one, unless the ring is far too small for its readings.
     private static let maxUnderWay = 2

@@ -3,8 +3,8 @@ import Model
 import RingLog
 import Uploads
 
-// Attributes readings that came to an end at a sink to their streams. Uploads are attributed by their sends, evicted readings by a read of
-// the ring, and the rest by subtraction.
+// Attributes readings that came to an end at a sink to their streams. Uploads are attributed by their sends, evicted
+// readings by a read of the ring, and the rest by subtraction.
 extension GatewayCore {
     mutating func recordUpload(_ sink: Int, _ completed: CompletedRange) {
         guard sinks[sink].account.isOpen else { return }
@@ -12,7 +12,8 @@ extension GatewayCore {
         tallies.request(sinks[sink].account.record(completed), of: completed, at: sink)
     }
 
-    /// A sink has answered a send. The devices of its readings are kept until the upload machine has completed the chunk.
+    /// A sink has answered a send. The devices of its readings are kept until the upload machine has completed the
+    /// chunk.
     mutating func sent(
         _ sink: Int, _ id: SendID, _ outcome: SendOutcome, _ devices: SendDevices?, now: MonotonicInstant
     ) {
@@ -58,11 +59,13 @@ extension GatewayCore {
         }
     }
 
-    /// Adds readings to the first equation if a sink has completed more readings of a stream than were counted as stored.
+    /// Adds readings to the first equation if a sink has completed more readings of a stream than were counted as
+    /// stored.
     ///
-    /// A faulty disk can lose the record of a stream. A start notices that by the sum of all streams, unless the disk has also lost counted
-    /// readings. For example, 7 counted readings of one stream are gone, and 5 readings of another are in no record: the start finds only
-    /// that 2 are gone. The 5 appear when they are uploaded, which proves that 5 more are gone.
+    /// A faulty disk can lose the record of a stream. A start notices that by the sum of all streams, unless the disk
+    /// has also lost counted readings. For example, 7 counted readings of one stream are gone, and 5 readings of
+    /// another are in no record: the start finds only that 2 are gone. The 5 appear when they are uploaded, which
+    /// proves that 5 more are gone.
     private mutating func recoverUncounted(at sink: Int, now: MonotonicInstant) {
         let grown = sinks[sink].account.drainGrown()
         let streams = sinks[sink].account.streams
@@ -89,8 +92,8 @@ extension GatewayCore {
         }
     }
 
-    /// Once nothing is pending at a sink, each stream lacks exactly its readings that have no stream yet. They are attributed if all of them
-    /// met the same end.
+    /// Once nothing is pending at a sink, each stream lacks exactly its readings that have no stream yet. They are
+    /// attributed if all of them met the same end.
     mutating func attributeTheRest(now: MonotonicInstant) {
         guard tallies.isAttributionDue else { return }
         tallies.isAttributionDue = false

@@ -18,8 +18,8 @@ struct AccountCheckpoint {
 }
 
 extension GatewayCore {
-    /// Adds the accounts that are due to the next block. They are stored seldom, as a start can count the missing readings again, and never cause
-    /// a block. The upload progress must have been put before.
+    /// Adds the accounts that are due to the next block. They are stored seldom, as a start can count the missing
+    /// readings again, and never cause a block. The upload progress must have been put before.
     mutating func putAccounts(now: MonotonicInstant) {
         for index in sinks.indices {
             let checkpoint = sinks[index].account.checkpoint

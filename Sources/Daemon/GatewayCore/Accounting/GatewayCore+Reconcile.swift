@@ -4,8 +4,9 @@ import Model
 import RingLog
 import Uploads
 
-// At the start, accounts and upload progress may come from different blocks. Readings that were completed in between are read again and counted. If
-// they cannot be read any more, they have no stream. All sums are checked against the counts of the sink and of the first equation.
+// At the start, accounts and upload progress may come from different blocks. Readings that were completed in between
+// are read again and counted. If they cannot be read any more, they have no stream. All sums are checked against the
+// counts of the sink and of the first equation.
 //
 // | stored records | account |
 // |---|---|
@@ -86,7 +87,8 @@ extension GatewayCore {
         }
     }
 
-    /// Removes the records of sinks that are no longer configured. If such a sink is configured again, its account begins anew.
+    /// Removes the records of sinks that are no longer configured. If such a sink is configured again, its account
+    /// begins anew.
     private mutating func forgetForeignAccounts() {
         let names = sinks.map(\.name)
         for (key, _) in ring.states {
@@ -173,8 +175,8 @@ extension GatewayCore {
                 if draft.sum[result] < own[result] { draft.add(1, result, to: device) }
             }
         }
-        // Below the watermark, only the last refused readings are known one by one. The others may all be of any single device, so as many
-        // readings of each device have no stream.
+        // Below the watermark, only the last refused readings are known one by one. The others may all be of any single
+        // device, so as many readings of each device have no stream.
         unnamed = min(unnamed, own[.refused] - min(draft.sum[.refused], own[.refused]))
         for device in nameless.keys.sorted() {
             let rest = own[.uploaded] - min(draft.sum[.uploaded], own[.uploaded])

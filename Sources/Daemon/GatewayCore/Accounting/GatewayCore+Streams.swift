@@ -2,13 +2,14 @@ import LogFormat
 package import Model
 package import Uploads
 
-// The second equation of each stream. Completed readings are counted one by one, stored ones come from the first equation, and the difference is
-// pending. It is still a check: the sums over all streams must be equal to the counts of the sink's upload machine, which come from offsets alone.
+// The second equation of each stream. Completed readings are counted one by one, stored ones come from the first
+// equation, and the difference is pending. It is still a check: the sums over all streams must be equal to the counts
+// of the sink's upload machine, which come from offsets alone.
 extension GatewayCore {
     /// The second equation of every stream at one sink, by device; `nil` if the account contradicts itself.
     ///
-    /// Completed readings whose stream is not known are listed under ``Ledger/unattributed``. They are subtracted from the streams in proportion to
-    /// their pending readings, which is exact as soon as nothing is pending.
+    /// Completed readings whose stream is not known are listed under ``Ledger/unattributed``. They are subtracted from
+    /// the streams in proportion to their pending readings, which is exact as soon as nothing is pending.
     package func streams(at sink: Int) -> [(device: DeviceID, counts: UploadCounts)]? {
         let account = sinks[sink].account
         guard var rows = openRows(account.streams) else { return nil }
@@ -27,8 +28,8 @@ extension GatewayCore {
         return rows
     }
 
-    /// The stored and pending readings of every stream; `nil` if more readings were completed than stored. If a stream completed more than it stored,
-    /// the difference comes from the stored readings of unknown streams.
+    /// The stored and pending readings of every stream; `nil` if more readings were completed than stored. If a stream
+    /// completed more than it stored, the difference comes from the stored readings of unknown streams.
     func openRows(_ settled: [DeviceID: UploadCounts]) -> [(device: DeviceID, counts: UploadCounts)]? {
         let (rows, uncounted) = rowsAndUncounted(settled)
         return uncounted == 0 ? rows : nil

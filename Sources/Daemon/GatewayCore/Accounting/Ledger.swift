@@ -1,6 +1,7 @@
 package import Model
 
-/// The counts of one stream (the feed of one device) since the ring was made. Cumulative. A message that was not decoded counts as one reading.
+/// The counts of one stream (the feed of one device) since the ring was made. Cumulative. A message that was not
+/// decoded counts as one reading.
 package struct StreamCounts: Hashable, Sendable {
     package var received: UInt64 = 0
     package var stored: UInt64 = 0
@@ -22,9 +23,11 @@ package struct StreamCounts: Hashable, Sendable {
     }
 }
 
-/// The first equation of the accounting: `received = waiting + stored + duplicate + rejected + dropped`, per stream and per gateway.
+/// The first equation of the accounting: `received = waiting + stored + duplicate + rejected + dropped`, per stream and
+/// per gateway.
 ///
-/// `waiting` is counted separately, as readings enter and leave the intake. The equation is therefore a check, not a definition.
+/// `waiting` is counted separately, as readings enter and leave the intake. The equation is therefore a check, not a
+/// definition.
 package struct Ledger: Sendable {
     private struct Stream {
         var counts = StreamCounts()

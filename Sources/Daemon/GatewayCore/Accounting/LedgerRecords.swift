@@ -4,7 +4,8 @@ import Model
 
 /// The counts of one stream with their position. Each stream has its own, as a crash may separate their records.
 struct StreamRecord: Hashable {
-    /// `received` is not stored. Readings that were waiting are lost with the process, so after a restart it is the sum of the others.
+    /// `received` is not stored. Readings that were waiting are lost with the process, so after a restart it is the sum
+    /// of the others.
     var counts: StreamCounts
     /// `nil` if no reading had been stored.
     var position: LedgerPosition?

@@ -1,8 +1,8 @@
 package import Model
 package import Uploads
 
-/// The completed readings of each stream at one sink, for the second equation of the accounting. These counts come from the readings, and those of
-/// the upload machine from ranges of offsets, so that each checks the other.
+/// The completed readings of each stream at one sink, for the second equation of the accounting. These counts come from
+/// the readings, and those of the upload machine from ranges of offsets, so that each checks the other.
 package struct SinkAccount: Sendable {
     /// By stream. `stored` and `pending` are always zero here.
     package private(set) var streams: [DeviceID: UploadCounts] = [:]
@@ -60,8 +60,8 @@ package struct SinkAccount: Sendable {
         return rest
     }
 
-    /// Takes back `count` completed readings of these devices, which are pending again. If more readings were restored than that, it is not known whose
-    /// they are: devices with readings of this result come first, in their order.
+    /// Takes back `count` completed readings of these devices, which are pending again. If more readings were restored
+    /// than that, it is not known whose they are: devices with readings of this result come first, in their order.
     mutating func reopen(_ count: UInt64, _ result: UploadResult, of devices: [DeviceID: Int]) {
         var rest = count
         for device in devices.keys.sorted() where rest > 0 {

@@ -28,7 +28,8 @@ struct AnnouncedSinks: Sendable {
         return true
     }
 
-    /// Returns the statuses to publish; `nil` if nothing has changed. Called after every step, so it copies nothing in that case.
+    /// Returns the statuses to publish; `nil` if nothing has changed. Called after every step, so it copies nothing in
+    /// that case.
     mutating func update(_ sinks: [SinkState], ids: [SinkID], now: MonotonicInstant) -> [SinkStatus]? {
         let isUnchanged = sinks.indices.allSatisfy { index in
             index < statuses.count

@@ -32,12 +32,14 @@ package enum BrokerNews: Sendable {
     case lost(NodeID)
 }
 
-/// The pages that this gateway publishes of the brokers that it reads. The cluster carries them and does not interpret them.
+/// The pages that this gateway publishes of the brokers that it reads. The cluster carries them and does not interpret
+/// them.
 package struct ServedBrokers: Sendable {
     /// Each page fits an entry of the gossiped state.
     package private(set) var pages: [(broker: UInt64, pages: [[UInt8]])] = []
 
-    /// Replaces the pages of a broker; none mean that this gateway does not read it. Returns the entries to publish, and those to withdraw.
+    /// Replaces the pages of a broker; none mean that this gateway does not read it. Returns the entries to publish,
+    /// and those to withdraw.
     mutating func set(_ pages: [[UInt8]], of broker: UInt64) -> (new: [(StateName, [UInt8])], old: [StateName]) {
         let before = self.pages.first { $0.broker == broker }?.pages.count ?? 0
         self.pages.removeAll { $0.broker == broker }

@@ -14,17 +14,19 @@ package struct ClusterSetup: Sendable {
     package var seeds: [PeerAddress]
     /// The cluster-wide id of each sink, in the order of ``GatewayCore/sinks``.
     package var sinks: [SinkID]
-    /// How many gateways must store a reading before it is acknowledged, this one included. Fewer are enough if fewer are alive, or if fewer copies
-    /// are wanted. A reading that every required sink has is acknowledged too.
+    /// How many gateways must store a reading before it is acknowledged, this one included. Fewer are enough if fewer
+    /// are alive, or if fewer copies are wanted. A reading that every required sink has is acknowledged too.
     package var acks = 1
-    /// The protocol version of this gateway. It reads messages of other minor versions, and ignores those of other major ones.
+    /// The protocol version of this gateway. It reads messages of other minor versions, and ignores those of other
+    /// major ones.
     package var version = ClusterSetup.currentVersion
     /// A set of ``ClusterFeature``.
     package var features = ClusterFeature.queries
-    /// How long copies may wait for others to share a block with. A new reading is thus on all its disks within two seconds.
+    /// How long copies may wait for others to share a block with. A new reading is thus on all its disks within two
+    /// seconds.
     ///
-    /// Copies of awaited logs (``Holdings/isAwaited``) do not wait. Earlier versions do not mark their logs, so the window is short if they
-    /// probably wait too: if this gateway's own ``acks`` is above 1.
+    /// Copies of awaited logs (``Holdings/isAwaited``) do not wait. Earlier versions do not mark their logs, so the
+    /// window is short if they probably wait too: if this gateway's own ``acks`` is above 1.
     var copyWindow: Duration { acks > 1 ? Self.awaitedCopyWindow : .milliseconds(400) }
     /// At most 20 blocks a second, if peers commit as often.
     private static let awaitedCopyWindow = Duration.milliseconds(50)

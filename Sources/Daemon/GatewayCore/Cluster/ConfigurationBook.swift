@@ -1,7 +1,8 @@
 package import Model
 import Replication
 
-/// Decides which configurations a gateway keeps on its disk, and which it publishes: its own, and those of gateways that are away. Pure.
+/// Decides which configurations a gateway keeps on its disk, and which it publishes: its own, and those of gateways
+/// that are away. Pure.
 package struct ConfigurationBook: Sendable {
     /// Gateways that keep each configuration.
     static let holders = 8

@@ -1,6 +1,7 @@
 import Model
 
-/// The former node ids of a gateway whose card was cloned, by the logs that it wrote under them. These logs keep their names.
+/// The former node ids of a gateway whose card was cloned, by the logs that it wrote under them. These logs keep their
+/// names.
 struct FormerNodes: Sendable {
     private var nodes: [LogID: NodeID] = [:]
 

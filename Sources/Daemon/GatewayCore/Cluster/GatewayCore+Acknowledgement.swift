@@ -15,14 +15,16 @@ import Uploads
 // | has reached every required sink | the upload coordinator has the receipts |
 // | is no longer here: evicted, or uploaded while there was no disk | no peer can copy it |
 //
-// While sources wait, the claim about the current log says so (``Holdings/isAwaited``), and its holders skip their timers.
+// While sources wait, the claim about the current log says so (``Holdings/isAwaited``), and its holders skip their
+// timers.
 extension GatewayCore {
     /// The current log has become longer, durably.
     mutating func announceCurrentLog(now: MonotonicInstant) {
         guard cluster != nil, let log = ring.currentLog, let name = name(of: log) else { return }
         if cluster?.announcedLog?.name != name {
             cluster?.announcedLog = (name, .zero)
-            // Without a disk this gateway uploaded it unasked, and the coordinator may have decided by now that it shall.
+            // Without a disk this gateway uploaded it unasked, and the coordinator may have decided by now that it
+            // shall.
             for index in sinks.indices where !sinks[index].machine.hasDecision(log) {
                 stepUpload(index, .paused(log, true), now: now)
             }

@@ -67,7 +67,8 @@ extension GatewayCore {
         stepCoordinator(.refusedOnce(sink, log, offset), now: now)
     }
 
-    /// Checks a peer's receipt against the readings here. If it proves right, the sinks' accounts need to have the devices of these readings.
+    /// Checks a peer's receipt against the readings here. If it proves right, the sinks' accounts need to have the
+    /// devices of these readings.
     mutating func digestCompleted(
         _ log: LogName, _ range: Range<Offset>, _ devices: SendDevices?, now: MonotonicInstant
     ) {
@@ -108,8 +109,8 @@ extension GatewayCore {
         if cluster?.logsToUpdate.contains(log) == false { cluster?.logsToUpdate.append(log) }
     }
 
-    /// Readings that no required sink of the cluster lacks are not copied any more. They may be evicted as soon as the progress that says so
-    /// is durable.
+    /// Readings that no required sink of the cluster lacks are not copied any more. They may be evicted as soon as the
+    /// progress that says so is durable.
     mutating func updateUploadedLogs(now: MonotonicInstant) {
         guard let logs = cluster?.logsToUpdate, !logs.isEmpty else { return }
         cluster?.logsToUpdate.removeAll(keepingCapacity: true)

@@ -46,8 +46,8 @@ extension GatewayCore {
 
     // MARK: Claims
 
-    /// Publishes what this gateway holds of a log. Peers then answer their sources and release their own copies, so a claim waits until all
-    /// of it is known to be durable.
+    /// Publishes what this gateway holds of a log. Peers then answer their sources and release their own copies, so a
+    /// claim waits until all of it is known to be durable.
     private mutating func claim(_ log: LogName, _ holdings: Holdings, now: MonotonicInstant) {
         guard ring.isRecoveryDurable else {
             cluster?.withheldClaims[log] = holdings
@@ -94,7 +94,8 @@ extension GatewayCore {
         }
     }
 
-    /// Commits copies at once if sources of their gateway wait for them. Copies that arrive during a write share the next block.
+    /// Commits copies at once if sources of their gateway wait for them. Copies that arrive during a write share the
+    /// next block.
     mutating func commitAwaitedCopies(now: MonotonicInstant) {
         guard cluster?.replicator.isStoringAwaited == true, !commits.isWriting, ring.waitingCopiedReadings > 0
         else { return }

@@ -9,7 +9,8 @@ import Uploads
 
 // How a gateway joins its cluster: at its start, and again under another node id or address.
 extension GatewayCore {
-    /// Announces the logs of this ring to the machines. No message is sent before the end of the first ``ClusterStage``.
+    /// Announces the logs of this ring to the machines. No message is sent before the end of the first
+    /// ``ClusterStage``.
     mutating func joinCluster(_ setup: ClusterSetup, now: MonotonicInstant) {
         precondition(setup.sinks.count == sinks.count, "\(setup.sinks.count) sink ids for \(sinks.count) sinks")
         let key = StateKey(StateKind.incarnation, "")
@@ -46,8 +47,9 @@ extension GatewayCore {
         }
     }
 
-    /// Every start of a gateway begins a log, and a ring keeps logs for years, while gossip has room for some thousand. If there are more,
-    /// the oldest ones are not announced, so that newer ones still are: first those that all sinks have.
+    /// Every start of a gateway begins a log, and a ring keeps logs for years, while gossip has room for some thousand.
+    /// If there are more, the oldest ones are not announced, so that newer ones still are: first those that all sinks
+    /// have.
     private func unannouncedLogs(_ setup: ClusterSetup) -> Set<LogName> {
         let logs = ring.logs.map(\.log).filter { $0 != ring.currentLog } + ring.copies.map(\.log)
         // Each log has an entry for each sink. A quarter of the room is left for logs that begin later.
@@ -135,8 +137,8 @@ extension GatewayCore {
 
     // MARK: Joining again
 
-    /// Another process with this gateway's node id is alive and was there before: the card was cloned, or an image copied. The logs of
-    /// this ring keep their names, and new ones get the new id.
+    /// Another process with this gateway's node id is alive and was there before: the card was cloned, or an image
+    /// copied. The logs of this ring keep their names, and new ones get the new id.
     mutating func changeNodeID(sharedWith address: PeerAddress, now: MonotonicInstant) {
         guard var setup = cluster?.setup, let former = cluster?.node else { return }
         for log in cluster?.formerNodes.leave(former, logs: ring.logs.map(\.log)) ?? [] {
@@ -152,7 +154,8 @@ extension GatewayCore {
         joinAgain(setup, now: now)
     }
 
-    /// Joins from another address, as after a restart there: peers get no answer from the old address, and adopt the new one.
+    /// Joins from another address, as after a restart there: peers get no answer from the old address, and adopt the
+    /// new one.
     mutating func move(to address: PeerAddress, now: MonotonicInstant) {
         guard var setup = cluster?.setup, setup.address != address else { return }
         setup.address = address
@@ -168,7 +171,8 @@ extension GatewayCore {
         joinCluster(setup, now: now)
     }
 
-    /// Ends ``Cluster/logToEnd`` once nothing of it is on its way to the disk. The next reading begins a log with the present node id.
+    /// Ends ``Cluster/logToEnd`` once nothing of it is on its way to the disk. The next reading begins a log with the
+    /// present node id.
     mutating func endLogIfDue(now: MonotonicInstant) {
         guard let log = cluster?.logToEnd, log == ring.currentLog, intake.pending.isEmpty, !commits.isWriting
         else { return }

@@ -5,8 +5,8 @@ import Membership
 import Model
 import Replication
 
-// Messages to and from peers, and the machines of membership and gossip. The directives of a machine are performed at once, which may step
-// another one.
+// Messages to and from peers, and the machines of membership and gossip. The directives of a machine are performed at
+// once, which may step another one.
 extension GatewayCore {
     mutating func receive(_ bytes: [UInt8], asFrame isFrame: Bool, from address: PeerAddress, now: MonotonicInstant) {
         guard cluster?.stage.hasStarted ?? false else { return }
@@ -87,7 +87,8 @@ extension GatewayCore {
         passOnAcknowledgements(now: now)
     }
 
-    /// - Parameter log: The log that the entry is about, if any. Its holders get the entry at once; others do in the next rounds.
+    /// - Parameter log: The log that the entry is about, if any. Its holders get the entry at once; others do in the
+    ///   next rounds.
     mutating func publish(
         _ value: [UInt8], as name: StateName, forHoldersOf log: LogName? = nil, now: MonotonicInstant
     ) {
@@ -109,8 +110,8 @@ extension GatewayCore {
         perform(news, now: now)
     }
 
-    /// Sends all news of a step to each holder in one message. Of two messages the second might arrive first, and would be ignored, as it
-    /// builds on the other one.
+    /// Sends all news of a step to each holder in one message. Of two messages the second might arrive first, and would
+    /// be ignored, as it builds on the other one.
     mutating func pushNews(now: MonotonicInstant) {
         while let holders = cluster?.pushes, !holders.isEmpty {
             cluster?.pushes.removeAll(keepingCapacity: true)

@@ -6,7 +6,8 @@ package import RingLog
 
 // The ring keeps the members for the next start. ``Membership`` decides what is saved of each, and how it is restored.
 extension GatewayCore {
-    /// The records share their room with those of streams and uploads. Peers know the further members of a larger cluster.
+    /// The records share their room with those of streams and uploads. Peers know the further members of a larger
+    /// cluster.
     private static let maxSavedMembers = 256
     /// Times that differ by fewer seconds are not worth a write: each gateway rounds the ages that it passes on.
     private static let sinceTolerance: UInt64 = 60
@@ -51,8 +52,8 @@ extension GatewayCore {
         }
         guard stored != nil || makeRoomForMember(), putState(key, record.record) != nil else { return }
         cluster?.savedStates[node] = saved.state
-        // A new member and a final state must survive a power cut in the next moment. A death can wait for another block, as a member that
-        // was saved as alive is restored as dead too.
+        // A new member and a final state must survive a power cut in the next moment. A death can wait for another
+        // block, as a member that was saved as alive is restored as dead too.
         if stored == nil || saved.state >= .left { commits.schedule(by: now) } else { commits.scheduleState(now: now) }
     }
 
@@ -75,8 +76,8 @@ extension GatewayCore {
         commits.schedule(by: now)
     }
 
-    /// The running time is stored with the counts of streams. Without readings it would begin anew at each start, and a dead member might
-    /// never be forgotten.
+    /// The running time is stored with the counts of streams. Without readings it would begin anew at each start, and a
+    /// dead member might never be forgotten.
     mutating func saveRunningTimeIfDue(now: MonotonicInstant) {
         guard cluster?.membership.hasDeadMembers ?? false,
             wear(now: now).seconds >= keptWear.seconds &+ Self.runningTimeInterval

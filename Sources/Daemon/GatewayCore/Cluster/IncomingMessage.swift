@@ -15,8 +15,8 @@ enum IncomingMessage {
 }
 
 extension Cluster {
-    /// Returns `nil` for a message that is ignored, and counts it by the reason. Only membership accepts messages of strangers, and only
-    /// membership and gossip accept datagrams.
+    /// Returns `nil` for a message that is ignored, and counts it by the reason. Only membership accepts messages of
+    /// strangers, and only membership and gossip accept datagrams.
     mutating func accept(
         _ bytes: [UInt8], asFrame isFrame: Bool, from address: PeerAddress, now: MonotonicInstant
     ) -> IncomingMessage? {

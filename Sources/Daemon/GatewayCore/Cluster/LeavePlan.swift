@@ -90,8 +90,8 @@ extension GatewayCore {
         }
     }
 
-    /// Readings with too few copies while a peer is alive and no gateway requires a sink. Peers may never fetch them: they do not fetch
-    /// again what has expired or made room there.
+    /// Readings with too few copies while a peer is alive and no gateway requires a sink. Peers may never fetch them:
+    /// they do not fetch again what has expired or made room there.
     package var optionalCopies: UInt64 {
         guard let cluster, !cluster.replicator.areSinksRequired, peers.contains(where: { $0.state == .alive }) else {
             return 0

@@ -86,7 +86,8 @@ extension GatewayCore {
         return LogOwners(own: own, others: others, members: members)
     }
 
-    /// Readings that the cluster would lose with this disk: a required sink lacks them, and too few other gateways hold them.
+    /// Readings that the cluster would lose with this disk: a required sink lacks them, and too few other gateways hold
+    /// them.
     package var heldHereAlone: UInt64 {
         guard let cluster else { return 0 }
         return cluster.replicator.heldOnlyHere(

@@ -10,8 +10,8 @@ import Model
 /// | blob | ``member`` |
 /// | rest | fields of newer versions, ignored |
 struct SavedMemberRecord: Hashable, Sendable {
-    /// When the member went, in seconds of the ring's running time (``Wear/seconds``); 0 for a present one. Unlike the wall clock, this time is
-    /// also right on a board that never reaches a time server.
+    /// When the member went, in seconds of the ring's running time (``Wear/seconds``); 0 for a present one. Unlike the
+    /// wall clock, this time is also right on a board that never reaches a time server.
     let since: Int64
     /// ``SavedMember/bytes``.
     let member: [UInt8]

@@ -5,8 +5,8 @@ import Replication
 import RingLog
 import Uploads
 
-/// Decides which devices and newest values a gateway publishes for people to see anywhere in the cluster: seldom, and few however much it
-/// measures.
+/// Decides which devices and newest values a gateway publishes for people to see anywhere in the cluster: seldom, and
+/// few however much it measures.
 struct StatusPublisher: Sendable {
     /// Series whose newest value is not published yet, in the order of their change.
     private var stale: [Series] = []

@@ -18,7 +18,8 @@ package struct UploadAssignments: Sendable {
     package var relayed: [Entry] = []
     /// Logs of this gateway that another one uploads now. `gateway` is the uploader.
     package var relayedBy: [Entry] = []
-    /// The reason why no readings of this gateway are sent although some are pending; `nil` if some are sent, or if none are pending.
+    /// The reason why no readings of this gateway are sent although some are pending; `nil` if some are sent, or if
+    /// none are pending.
     package var reason: String?
 }
 

@@ -4,7 +4,8 @@ import RingLog
 
 /// Decides when the next block is cut, and keeps the updates that must wait until it is durable.
 struct CommitSchedule: Sendable {
-    /// An update that follows from small records once they are durable. Applied earlier, it would be wrong after a crash in between.
+    /// An update that follows from small records once they are durable. Applied earlier, it would be wrong after a
+    /// crash in between.
     struct DeferredUpdate: Sendable {
         var wear: Wear?
         var version: UInt64
@@ -80,7 +81,8 @@ struct CommitSchedule: Sendable {
         return changedProgress
     }
 
-    /// When the next cut makes sense. After a failure the disk is left alone until `retryAt`, and then tried if there is any work.
+    /// When the next cut makes sense. After a failure the disk is left alone until `retryAt`, and then tried if there
+    /// is any work.
     func nextCut(retryAt: MonotonicInstant?, hasWork: Bool) -> MonotonicInstant? {
         let due = deadline.orEarlier(stateDeadline).orEarlier(countsDeadline)
         guard let retryAt else { return due }
@@ -111,8 +113,8 @@ struct CommitSchedule: Sendable {
 
     // MARK: Counts of streams
 
-    /// After a crash, the next start counts the readings since the last counts again. They must be few, so that the start is quick, and young,
-    /// so that the ring still has them.
+    /// After a crash, the next start counts the readings since the last counts again. They must be few, so that the
+    /// start is quick, and young, so that the ring still has them.
     mutating func countStored(_ count: Int, now: MonotonicInstant) {
         uncountedReadings += count
         let isDue = uncountedReadings >= settings.countsReadings || uncountedBytes >= segmentBytes / 4
@@ -120,8 +122,8 @@ struct CommitSchedule: Sendable {
         countsDeadline = min(countsDeadline ?? moment, moment)
     }
 
-    /// This start has counted readings again. Their counts are due with the first commit: otherwise they would add up over short runs, until
-    /// the ring has lost the first of them.
+    /// This start has counted readings again. Their counts are due with the first commit: otherwise they would add up
+    /// over short runs, until the ring has lost the first of them.
     mutating func makeCountsDue() { uncountedReadings = settings.countsReadings }
 
     func areCountsDue(now: MonotonicInstant) -> Bool { countsDeadline.map { $0 <= now } ?? false }

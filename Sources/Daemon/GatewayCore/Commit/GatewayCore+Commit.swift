@@ -31,7 +31,8 @@ extension GatewayCore {
         handle(ring.drainEvents(), now: now)
     }
 
-    /// `true` while a stop has something to write. Records that each block adds of itself do not count, or each would bring the next.
+    /// `true` while a stop has something to write. Records that each block adds of itself do not count, or each would
+    /// bring the next.
     private var isUnwritten: Bool {
         !intake.pending.isEmpty || !intake.tickets.isEmpty || !commits.changedProgress.isEmpty || ledger.hasChanged
     }
@@ -54,8 +55,8 @@ extension GatewayCore {
 
     // MARK: Small records
 
-    /// Stores a small record with the next block. The ring refuses records that are too large or too many; counters may then lag after a
-    /// restart, readings never do.
+    /// Stores a small record with the next block. The ring refuses records that are too large or too many; counters may
+    /// then lag after a restart, readings never do.
     ///
     /// - Returns: The version of the ring's records with which it becomes durable; `nil` if it is refused.
     @discardableResult
@@ -63,7 +64,8 @@ extension GatewayCore {
         try? ring.put(key, value)
     }
 
-    /// Stores what has changed since the last block: counters of streams with their position, wear, upload progress, accounts.
+    /// Stores what has changed since the last block: counters of streams with their position, wear, upload progress,
+    /// accounts.
     private mutating func putChangedState(now: MonotonicInstant) {
         var version: UInt64 = 0
         var update = CommitSchedule.DeferredUpdate(version: 0)
@@ -97,7 +99,8 @@ extension GatewayCore {
         intake.tickets.cut(version: version)
     }
 
-    /// Releases readings that the sinks have before the record that says so is durable: that record itself may be waiting for the room.
+    /// Releases readings that the sinks have before the record that says so is durable: that record itself may be
+    /// waiting for the room.
     private mutating func releaseAhead() {
         for update in commits.deferred {
             for release in update.releases { ring.setReleased(release.log, upTo: release.upTo) }

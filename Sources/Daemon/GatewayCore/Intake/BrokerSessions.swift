@@ -1,6 +1,7 @@
 import Model
 
-/// Numbers the sessions of brokers. Message ids are valid within one session, so a new number begins when a broker loses it.
+/// Numbers the sessions of brokers. Message ids are valid within one session, so a new number begins when a broker
+/// loses it.
 struct BrokerSessions: Sendable {
     private var numbers: [String: UInt64] = [:]
 

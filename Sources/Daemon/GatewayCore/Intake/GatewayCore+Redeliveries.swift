@@ -3,17 +3,19 @@ package import LogFormat
 import Model
 import RingLog
 
-// Brokers send messages again that were not acknowledged. Each stored message left a mark in the ring, by which it is found.
+// Brokers send messages again that were not acknowledged. Each stored message left a mark in the ring, by which it is
+// found.
 extension GatewayCore {
     /// Returns `true` if a message that may be a redelivery is durable or on its way to the disk.
     package func holds(broker: String, message: UInt16, hash: UInt64) -> Bool {
         ring.hasSeen(mark(broker: broker, message: message, hash: hash))
     }
 
-    /// As ``holds(broker:message:hash:)`` for the redeliveries of one batch; `nil` for a message that may or may not be stored.
+    /// As ``holds(broker:message:hash:)`` for the redeliveries of one batch; `nil` for a message that may or may not be
+    /// stored.
     ///
-    /// A common content such as `ON` may match a mark by chance if the broker reuses ids, or if the disk has missed the loss of a session.
-    /// There are two signs of that:
+    /// A common content such as `ON` may match a mark by chance if the broker reuses ids, or if the disk has missed the
+    /// loss of a session. There are two signs of that:
     /// - One of the messages has the id of a different stored message.
     /// - The newest stored message does not come again. It was acknowledged then, and so were all before it.
     ///
@@ -25,11 +27,12 @@ extension GatewayCore {
         return zip(marks, ring.matches(marks)).map { $1 == .repeated ? nil : ring.hasSeen($0) }
     }
 
-    /// As ``redeliveries(broker:_:areLast:)`` for messages without the flag of a redelivery, in the order in which they came. A broker may have
-    /// used their ids anew, so an equal mark alone proves nothing.
+    /// As ``redeliveries(broker:_:areLast:)`` for messages without the flag of a redelivery, in the order in which they
+    /// came. A broker may have used their ids anew, so an equal mark alone proves nothing.
     ///
-    /// A broker that lost its newest state in a crash sends whole runs of messages again. A message is stored if it is in a run of
-    /// messages whose ids and contents are all known, and at least `evidence` of them have a content that no other message had.
+    /// A broker that lost its newest state in a crash sends whole runs of messages again. A message is stored if it is
+    /// in a run of messages whose ids and contents are all known, and at least `evidence` of them have a content that
+    /// no other message had.
     package func replays(broker: String, _ messages: [(message: UInt16, hash: UInt64)], evidence: Int) -> [Bool?] {
         let matches = ring.matches(messages.map { mark(broker: broker, message: $0.message, hash: $0.hash) })
         var replays: [Bool?] = matches.map { _ in false }

@@ -2,7 +2,8 @@ import LogFormat
 import Model
 import RingLog
 
-/// The way of readings into the ring: submissions that wait for room, readings that wait for their commit, and sources that wait for it.
+/// The way of readings into the ring: submissions that wait for room, readings that wait for their commit, and sources
+/// that wait for it.
 struct Intake: Sendable {
     /// Submissions for which the ring had no room. A source that waits for a ticket has at most one of them.
     private(set) var backlog: [Submission] = []

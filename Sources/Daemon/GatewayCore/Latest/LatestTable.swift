@@ -2,11 +2,11 @@ import Environment
 package import Model
 import RingLog
 
-/// The newest durable reading and the last values of every series, at most ``Limits/series`` of them. Readings of further series are stored, but
-/// not shown here.
+/// The newest durable reading and the last values of every series, at most ``Limits/series`` of them. Readings of
+/// further series are stored, but not shown here.
 ///
-/// The values of all series are in one buffer of 96 bytes each, 3 MiB at most: one allocation, which grows with the series, and which copies of
-/// the table share.
+/// The values of all series are in one buffer of 96 bytes each, 3 MiB at most: one allocation, which grows with the
+/// series, and which copies of the table share.
 package struct LatestTable: Sendable {
     /// A series with its last values.
     package struct Entry: Sendable {
@@ -83,12 +83,14 @@ package struct LatestTable: Sendable {
         remember(stored.reading.value, at: place)
     }
 
-    /// Adds a reading of an earlier process, unless this process has one of the same series. Call it with the oldest first.
+    /// Adds a reading of an earlier process, unless this process has one of the same series. Call it with the oldest
+    /// first.
     package mutating func recall(_ stored: StoredReading) {
         guard let place = place(of: stored), rows[place].arrival == nil else { return }
         let known = rows[place].stored
         if stored.reading.predates(known.reading) { return }
-        // The present reading came from the key-value store, and the ring will return it again. Its value is removed, so that it appears once.
+        // The present reading came from the key-value store, and the ring will return it again. Its value is removed,
+        // so that it appears once.
         if rows[place].held > 0, known.log == stored.log, known.offset >= stored.offset { rows[place].held = 0 }
         rows[place].advance(to: stored)
         remember(stored.reading.value, at: place)
@@ -167,7 +169,8 @@ package struct LatestTable: Sendable {
         return (0..<max(0, count)).map { values[place * Self.length + (first + $0) % Self.length] }
     }
 
-    /// Series usually come in the same order as the last time. Comparing with that row is much cheaper than hashing three names.
+    /// Series usually come in the same order as the last time. Comparing with that row is much cheaper than hashing
+    /// three names.
     private func expectedPlace(of series: Series) -> Int? {
         guard let lastNoted else { return nil }
         let place = Int(rows[lastNoted].successor)

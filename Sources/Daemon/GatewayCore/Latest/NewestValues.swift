@@ -23,8 +23,8 @@ extension GatewayCore {
             .sorted { ring.clock.time(of: $0.stamp).time < ring.clock.time(of: $1.stamp).time }
     }
 
-    /// The table behind `latest`, the page and the retained topics. A series of the site comes once, whichever gateways have
-    /// stored it. Those come first, and then the series of each gateway.
+    /// The table behind `latest`, the page and the retained topics. A series of the site comes once, whichever gateways
+    /// have stored it. Those come first, and then the series of each gateway.
     ///
     /// - Parameters:
     ///   - entries: Of ``latest`` and ``copiedLatest``.

@@ -2,8 +2,9 @@ package import Model
 
 /// Decides when a gateway may publish values of the site's series. Pure.
 ///
-/// A peer takes over a series when this gateway is silent for some seconds. So a reading is published only while it is younger than
-/// that. Older ones are *overdue*: they are compared with the copies of other logs first, once those are up to date.
+/// A peer takes over a series when this gateway is silent for some seconds. So a reading is published only while it is
+/// younger than that. Older ones are *overdue*: they are compared with the copies of other logs first, once those are
+/// up to date.
 package struct RetainedSchedule: Sendable {
     /// Shorter than the time after which peers take over.
     package static let lifetime = Duration.milliseconds(2500)
@@ -17,13 +18,15 @@ package struct RetainedSchedule: Sendable {
 
     package init() {}
 
-    /// The time for which a reading that has just become durable may still be published. It is negative if it is overdue.
+    /// The time for which a reading that has just become durable may still be published. It is negative if it is
+    /// overdue.
     package static func lifetime(of reading: Reading, commitWindow: Duration, at stamp: Stamp) -> Duration {
         let age = Duration.microseconds(stamp.uptime.rawValue - reading.stamp.uptime.rawValue)
         return min(lifetime, commitWindow + lifetime - age)
     }
 
-    /// Call it several times a second. Returns `true` if no peer is likely to have a newer reading than this gateway knows of.
+    /// Call it several times a second. Returns `true` if no peer is likely to have a newer reading than this gateway
+    /// knows of.
     ///
     /// - Parameter connections: A number that changes whenever the gateway connects to a broker.
     package mutating func step(presentPeers: [String], hasKnownPeers: Bool, connections: UInt64, now: Duration) -> Bool

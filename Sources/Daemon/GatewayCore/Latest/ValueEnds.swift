@@ -53,7 +53,8 @@ extension GatewayCore {
     }
 }
 
-// Device and metric as texts (an empty metric means all), boot id, uptime, wall offset and trust. Further bytes are ignored.
+// Device and metric as texts (an empty metric means all), boot id, uptime, wall offset and trust. Further bytes are
+// ignored.
 extension ValueEnd {
     fileprivate var encoded: [UInt8] {
         var bytes: [UInt8] = []

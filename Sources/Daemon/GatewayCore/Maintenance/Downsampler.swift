@@ -11,7 +11,8 @@ import RingLog
 /// | readings that were downsampled before | unchanged |
 /// | a metric too long for such a name | none |
 ///
-/// The results have the time of the first reading, and the worst quality. Windows are of Unix time, as far as it is known.
+/// The results have the time of the first reading, and the worst quality. Windows are of Unix time, as far as it is
+/// known.
 struct Downsampler: Sendable {
     /// Some 200 bytes each. The newest readings of a segment with more windows are left out.
     static let maxWindows = 16_384
@@ -104,7 +105,8 @@ struct Downsampler: Sendable {
         items[place] = .window(known)
     }
 
-    /// The readings to store instead: at most half as many as were added, or too little space would be saved. The newest are kept.
+    /// The readings to store instead: at most half as many as were added, or too little space would be saved. The
+    /// newest are kept.
     func readings() -> [Reading] {
         var room = taken / 2
         var kept: [[Reading]] = []

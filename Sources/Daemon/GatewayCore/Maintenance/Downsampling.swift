@@ -12,8 +12,8 @@ import RingLog
 /// | their windows are stored like other readings | some windows are stored twice, as the next start reads the segment again |
 /// | once the windows are durable, the segment is evicted | none |
 ///
-/// Windows are readings of their own: they are counted as received, uploaded and copied. The readings that they replace are counted as
-/// evicted.
+/// Windows are readings of their own: they are counted as received, uploaded and copied. The readings that they replace
+/// are counted as evicted.
 package struct Downsampling: Sendable {
     /// Of Unix time.
     package let window: Duration

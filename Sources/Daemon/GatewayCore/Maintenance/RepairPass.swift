@@ -2,8 +2,8 @@ import Environment
 import Model
 import RingLog
 
-/// One read of the whole ring, ordered by a person: at once, where a ``Scrub`` takes a week. One segment is read at a time, and the pause after it
-/// is as long as the read was.
+/// One read of the whole ring, ordered by a person: at once, where a ``Scrub`` takes a week. One segment is read at a
+/// time, and the pause after it is as long as the read was.
 ///
 /// | result of reading a segment | first round | second round |
 /// |---|---|---|
@@ -40,7 +40,8 @@ package struct RepairPass: Hashable, Sendable {
     private var readingSince: MonotonicInstant?
     private var dueAt: MonotonicInstant
 
-    /// The shortest pause between two segments. A ring of 1 GiB still takes only minutes, and commits find the disk idle.
+    /// The shortest pause between two segments. A ring of 1 GiB still takes only minutes, and commits find the disk
+    /// idle.
     static let leastPause = Duration.milliseconds(50)
 
     init(segments: Int, restoredBefore: Int, now: MonotonicInstant) {

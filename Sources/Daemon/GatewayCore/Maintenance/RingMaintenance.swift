@@ -13,7 +13,8 @@ package struct RingMaintenance: Sendable {
 
     /// Segments that the disk has failed since the start, with its error: at most one entry for each.
     package private(set) var retired: [(segment: Int, reason: String)] = []
-    /// The part of the ring that holds readings which some sink lacks, in percent. Measured after a commit, every few seconds.
+    /// The part of the ring that holds readings which some sink lacks, in percent. Measured after a commit, every few
+    /// seconds.
     package private(set) var pendingPercent = 0
     private var pendingDueAt: MonotonicInstant?
 

@@ -2,7 +2,8 @@ import Environment
 import Model
 import RingLog
 
-/// Reads the ring over and over, a segment at a time, so that damage on the card is found while a peer still has the readings.
+/// Reads the ring over and over, a segment at a time, so that damage on the card is found while a peer still has the
+/// readings.
 package struct Scrub: Sendable {
     /// The duration of one pass over the ring.
     package let interval: Duration
@@ -14,7 +15,8 @@ package struct Scrub: Sendable {
     /// Readings found damaged.
     package private(set) var damaged = 0
 
-    /// The segment whose turn is next. Passes begin anywhere, or the ring of a gateway that often starts would never be read to its end.
+    /// The segment whose turn is next. Passes begin anywhere, or the ring of a gateway that often starts would never be
+    /// read to its end.
     private var next: Int
     /// Turns since the last pass ended.
     private var turns = 0
@@ -32,8 +34,8 @@ package struct Scrub: Sendable {
         dueAt = now.advanced(by: interval / segments)
     }
 
-    /// Returns the segment to read now. Every segment has its turn in the interval, empty or not, so a pass takes as long whatever the ring
-    /// holds.
+    /// Returns the segment to read now. Every segment has its turn in the interval, empty or not, so a pass takes as
+    /// long whatever the ring holds.
     ///
     /// - Parameter isPaused: The turn passes, and no segment is read.
     mutating func nextSegment(of segments: Int, isPaused: Bool, now: MonotonicInstant) -> Int? {
@@ -78,8 +80,8 @@ extension GatewayCore {
             interval: settings.scrubInterval, first: first, segments: ring.segmentCount, now: now)
     }
 
-    /// Reads the next segment if it is due. Without a writable disk there is no scrub, as a read that fails then proves no damage; and a
-    /// repair reads all segments anyway.
+    /// Reads the next segment if it is due. Without a writable disk there is no scrub, as a read that fails then proves
+    /// no damage; and a repair reads all segments anyway.
     mutating func scrubIfDue(now: MonotonicInstant) {
         let isPaused = isMemoryOnly || isStopping || maintenance.repair?.isUnderWay ?? false
         guard

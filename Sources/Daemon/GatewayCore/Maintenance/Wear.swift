@@ -4,7 +4,8 @@ import RingLog
 
 /// The wear that a ring has caused on its flash since it was made, by all processes that wrote to it.
 package struct Wear: Hashable, Sendable {
-    /// Bytes written, merged blocks, padding and the index included. The zeros of a new ring are not, as they would mislead any rate.
+    /// Bytes written, merged blocks, padding and the index included. The zeros of a new ring are not, as they would
+    /// mislead any rate.
     package var bytes: UInt64 = 0
     /// Commits that became durable, each with one `fdatasync`.
     package var syncs: UInt64 = 0

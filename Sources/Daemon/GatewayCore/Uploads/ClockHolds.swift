@@ -1,7 +1,8 @@
 import Environment
 import Model
 
-/// Holds back readings without a trusted time, and all readings behind them, until the clock is synchronized or their wait is over.
+/// Holds back readings without a trusted time, and all readings behind them, until the clock is synchronized or their
+/// wait is over.
 struct ClockHolds: Sendable {
     /// Moments of release in one wait at most.
     private static let maxMoments = 32

@@ -5,8 +5,8 @@ import Replication
 import RingLog
 import Uploads
 
-// Sinks that a reload adds or removes. The result is that of a restart with the new configuration: a new sink gets all that the
-// ring holds, and one that returns goes on with the progress that the ring has under its name.
+// Sinks that a reload adds or removes. The result is that of a restart with the new configuration: a new sink gets all
+// that the ring holds, and one that returns goes on with the progress that the ring has under its name.
 
 extension GatewayCore {
     /// As many as one file may have.
@@ -76,7 +76,8 @@ extension GatewayCore {
         if !isCurrent { stepUpload(index, .closed(log.log), now: now) }
     }
 
-    /// The streams of readings that the sink had in an earlier run are not known, as finding them would block on the disk.
+    /// The streams of readings that the sink had in an earlier run are not known, as finding them would block on the
+    /// disk.
     private mutating func openAccount(_ index: Int, now: MonotonicInstant) {
         let stored = ledger.total.stored + earlyReadings.values.reduce(0, +)
         let counted = sinks[index].machine.counts.stored

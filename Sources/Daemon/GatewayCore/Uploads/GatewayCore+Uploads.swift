@@ -61,7 +61,8 @@ extension GatewayCore {
 
     // MARK: Readings that may be sent
 
-    /// Announces new readings of the current log to every sink: those on the disk, or those in RAM while there is no writable disk.
+    /// Announces new readings of the current log to every sink: those on the disk, or those in RAM while there is no
+    /// writable disk.
     mutating func extendCurrentLog(now: MonotonicInstant) {
         guard let log = ring.currentLog else { return }
         let end = isMemoryOnly ? intake.pending.end ?? ring.durableEnd : ring.durableEnd
@@ -114,7 +115,8 @@ extension GatewayCore {
 
     // MARK: Readings that may leave the ring
 
-    /// Up to where every required sink has the readings of `log`, or has given them up; `nil` if nothing may be released.
+    /// Up to where every required sink has the readings of `log`, or has given them up; `nil` if nothing may be
+    /// released.
     func releasable(_ log: LogID) -> Offset? {
         if cluster?.stage.holdsReleases ?? false { return nil }
         let required = sinks.filter(\.isRequired)
@@ -141,8 +143,8 @@ extension GatewayCore {
         ring.retractRelease(log, to: end)
     }
 
-    /// Without a writable disk, readings leave RAM as soon as all required sinks have them, or all sinks if none is required. Their sources are
-    /// then answered.
+    /// Without a writable disk, readings leave RAM as soon as all required sinks have them, or all sinks if none is
+    /// required. Their sources are then answered.
     mutating func releaseUploadedFromMemory(now: MonotonicInstant) {
         guard isMemoryOnly, !commits.isWriting, let log = ring.currentLog else { return }
         let required = sinks.filter(\.isRequired)

@@ -50,12 +50,14 @@ struct ProgressName: Hashable {
     }
 }
 
-/// The record of a sink's totals: a count, as many log ids of 8 bytes each, and the encoded counts of the upload machine.
+/// The record of a sink's totals: a count, as many log ids of 8 bytes each, and the encoded counts of the upload
+/// machine.
 struct SinkTotals: Hashable {
     var recent: [LogID] = []
     var counts: [UInt8] = []
 
-    /// Logs forgotten at one start at most. With the counts they must fit one record. Each start adds one log, so that is enough.
+    /// Logs forgotten at one start at most. With the counts they must fit one record. Each start adds one log, so that
+    /// is enough.
     static let maxRecent = 16
 
     init(recent: [LogID], counts: [UInt8]) {

@@ -7,8 +7,8 @@ package import Posix
 package import SupervisionCore
 import Synchronization
 
-/// The shell of ``ProcessHistory`` and ``SuspectMessages``. It keeps both in `data_dir/crashes.json`, and each suspect message in
-/// the folder `set-aside`. A card that cannot be written costs only this record.
+/// The shell of ``ProcessHistory`` and ``SuspectMessages``. It keeps both in `data_dir/crashes.json`, and each suspect
+/// message in the folder `set-aside`. A card that cannot be written costs only this record.
 package final class CrashRecord: Sendable {
     private struct State: Equatable {
         var history: ProcessHistory

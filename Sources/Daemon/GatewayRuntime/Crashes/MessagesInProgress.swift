@@ -36,7 +36,8 @@ package final class MessagesInProgress: CrashGuard {
 
     private static func payloadRoom(afterTopic bytes: Int) -> Int { slotBytes - headBytes - bytes }
 
-    /// Returns what the last process was reading when it ended, and frees the slots. Call it before any message is read.
+    /// Returns what the last process was reading when it ended, and frees the slots. Call it before any message is
+    /// read.
     func takeInterrupted() -> [Copy] {
         guard let memory else { return [] }
         return (0..<Self.slots).compactMap { slot in

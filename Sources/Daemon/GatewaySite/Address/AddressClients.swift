@@ -1,7 +1,7 @@
 import Glibc
 
-/// The machines that have a connection to the site's address at this board. A gateway without peers asks them for a sign of life,
-/// as slow sensors may send nothing for minutes.
+/// The machines that have a connection to the site's address at this board. A gateway without peers asks them for a
+/// sign of life, as slow sensors may send nothing for minutes.
 struct AddressClients {
     /// Of the clients, so many are asked at a time.
     private static let askedLimit = 3
@@ -15,7 +15,8 @@ struct AddressClients {
         clients = BrokerConnection.all(port: port).filter { $0.localHost == host }
     }
 
-    /// Begins connections to the ports that some clients send from. Nothing listens there, and the refusal is their answer.
+    /// Begins connections to the ports that some clients send from. Nothing listens there, and the refusal is their
+    /// answer.
     mutating func ask() {
         attempts += clients.shuffled().prefix(Self.askedLimit).compactMap { client in
             let descriptor = socket(

@@ -12,8 +12,8 @@ import TOMLConfiguration
 
 /// The shell of ``AddressMachine``. It follows the site's address, and tells keepalived whether this board may hold it.
 ///
-/// The lease is a file with a number: the uptime in seconds until which the board may hold the address. A second file exists
-/// while the board is senior.
+/// The lease is a file with a number: the uptime in seconds until which the board may hold the address. A second file
+/// exists while the board is senior.
 package final class AddressWatcher: Sendable {
     private struct State {
         var holders: [String] = []

@@ -5,7 +5,8 @@ import Settings
 import TLS
 package import TOMLConfiguration
 
-/// All that mosquitto and keepalived get of a configuration. Each value is checked, as it becomes a part of files of root.
+/// All that mosquitto and keepalived get of a configuration. Each value is checked, as it becomes a part of files of
+/// root.
 package struct BrokerSetup: Hashable, Sendable {
     /// A value that cannot be used.
     package struct Fault: Error, CustomStringConvertible {

@@ -8,7 +8,8 @@ import Posix
 import Synchronization
 import TOMLConfiguration
 
-/// Watches the mosquitto that Covey has set up on this board: whether it lives, whom it refuses, and how clients reach it.
+/// Watches the mosquitto that Covey has set up on this board: whether it lives, whom it refuses, and how clients reach
+/// it.
 ///
 /// It has a connection of its own, for the broker's log. So nothing that a device announces makes the broker look dead.
 final class BrokerWatcher: Sendable {

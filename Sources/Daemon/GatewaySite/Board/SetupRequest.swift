@@ -2,8 +2,8 @@ import Glibc
 import Model
 package import Posix
 
-/// What the gateway wants of the privileged unit. `covey-setup.path` starts that unit when the file appears. Request and answer
-/// are JSON files in the gateway's runtime folder, which is in memory.
+/// What the gateway wants of the privileged unit. `covey-setup.path` starts that unit when the file appears. Request
+/// and answer are JSON files in the gateway's runtime folder, which is in memory.
 package struct SetupRequest: Sendable {
     package struct Answer: Sendable {
         package var error: String?

@@ -10,7 +10,8 @@ import SiteVersions
 import Synchronization
 import TOMLConfiguration
 
-/// The shell of ``SetupMachine``. It compares the board's set-up with the configuration, and asks the privileged unit to update it.
+/// The shell of ``SetupMachine``. It compares the board's set-up with the configuration, and asks the privileged unit
+/// to update it.
 final class SetupWatcher: Sendable {
     /// The result of reading the board's files.
     private struct Look {

@@ -60,7 +60,8 @@ package final class SiteFiles: Sendable {
 
     // MARK: The gateway's configuration
 
-    /// The configuration for a changed `covey.toml`. Fails if that does not fit the version in use, which would be lost.
+    /// The configuration for a changed `covey.toml`. Fails if that does not fit the version in use, which would be
+    /// lost.
     package func resolve(_ local: GatewayConfiguration) async -> Result<SiteStore.Resolution, ConfigurationFaults> {
         let (applied, isEmpty) = state.withLock { ($0.applied, $0.machine.versions.isEmpty) }
         // A gateway without a site file must not wait for its disk.

@@ -42,7 +42,8 @@ package struct SiteStore: Sendable {
 
     package init(dataDirectory: String) { folder = dataDirectory + "/site" }
 
-    /// Runs `body` for a command, with the rights of the gateway's user. That also applies to reading the files that a site file names.
+    /// Runs `body` for a command, with the rights of the gateway's user. That also applies to reading the files that a
+    /// site file names.
     package static func open<Result>(of local: GatewayConfiguration, _ body: (SiteStore) throws -> Result) rethrows
         -> Result
     {
@@ -117,8 +118,9 @@ package struct SiteStore: Sendable {
 
     // MARK: Configurations
 
-    /// Uses the newest version that fits `local`, but none from before the one that was last in use: that would bring back old
-    /// limits and tokens. If `local` has changed and conflicts with that one, the site file prevails. Writes nothing.
+    /// Uses the newest version that fits `local`, but none from before the one that was last in use: that would bring
+    /// back old limits and tokens. If `local` has changed and conflicts with that one, the site file prevails. Writes
+    /// nothing.
     package func resolve(_ local: GatewayConfiguration) -> Resolution {
         var refused: [(key: SiteVersion.Key, faults: ConfigurationFaults)] = []
         let last = read(Self.appliedFile).map { String(decoding: $0, as: UTF8.self) }
@@ -175,8 +177,8 @@ package struct SiteStore: Sendable {
         return merged
     }
 
-    /// Checks a site file against `local`, and makes a version of it. Files that it names and lacks are those of the newest
-    /// version. Writes nothing.
+    /// Checks a site file against `local`, and makes a version of it. Files that it names and lacks are those of the
+    /// newest version. Writes nothing.
     ///
     /// - Parameter path: The name of the file in messages.
     package func makeVersion(

@@ -13,7 +13,8 @@ struct InvitationBook: Sendable {
     /// Until then a code that is too late gets its own refusal.
     private static let memory = Duration.seconds(3600)
     private static let limit = 16
-    /// Wrong attempts in a minute. Further ones get no diagnosis. A right code is accepted all the same, so a stranger cannot keep a board out.
+    /// Wrong attempts in a minute. Further ones get no diagnosis. A right code is accepted all the same, so a stranger
+    /// cannot keep a board out.
     private static let attemptLimit = 10
 
     private var invitations: [Invitation] = []

@@ -5,7 +5,8 @@ import TLS
 
 /// What `covey invite` prints: where the issuer listens, and a secret that authenticates both sides.
 ///
-/// It is base 32 of the IP address (4 or 16 bytes), the port (2), the secret (16), and the first 3 bytes of their SHA-256.
+/// It is base 32 of the IP address (4 or 16 bytes), the port (2), the secret (16), and the first 3 bytes of their
+/// SHA-256.
 package struct JoinCode: Hashable, Sendable, CustomStringConvertible {
     static let secretBytes = 16
     private static let checkBytes = 3

@@ -8,7 +8,8 @@ import TLS
 // | request | a new X25519 key | the name of the new gateway | the code's secret, and `key` |
 // | answer | a new X25519 key | a ``Welcome`` | the code's secret, the agreed secret, and both keys |
 //
-// Only who has the code can make or read either. A code that is found later, as in a shell's history, opens no recording.
+// Only who has the code can make or read either. A code that is found later, as in a shell's history, opens no
+// recording.
 
 /// What a new gateway needs to join. It gets the site file from the cluster.
 package struct Welcome: Hashable, Sendable {

@@ -14,8 +14,8 @@ import Uploads
 
 /// An upload of current values in a site, such as that to Home Assistant.
 ///
-/// The receiver sees one sender for the series of the site: the holder of the duty has that connection, and gets the batches of
-/// the others. Series of a board's own hardware go through a connection of that board, as without a site.
+/// The receiver sees one sender for the series of the site: the holder of the duty has that connection, and gets the
+/// batches of the others. Series of a board's own hardware go through a connection of that board, as without a site.
 final class SiteSink: SessionSink {
     private struct State {
         /// `nil` while another gateway holds the duty.
@@ -86,7 +86,8 @@ final class SiteSink: SessionSink {
     private var session: SessionContext? {
         let context = site.context
         guard var broker = context.configuration.sessionSettings(of: upload) else { return nil }
-        // The same on all gateways, so that the broker ends the session of a dead holder, and publishes its will, at once.
+        // The same on all gateways, so that the broker ends the session of a dead holder, and publishes its will, at
+        // once.
         broker.clientID = "covey-site-\(name)-upload-\(upload.name)"
         let events = context.events("\(broker.name)/\(upload.name)")
         var session = SessionContext(

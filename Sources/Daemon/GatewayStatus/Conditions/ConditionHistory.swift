@@ -54,8 +54,8 @@ package struct ConditionHistory: Sendable {
         return Growth(amount: value - counter.base, age: grownAt.duration(to: now))
     }
 
-    /// Gives each condition its beginning, and forgets those that have ended. Beginnings are kept by the monotonic clock,
-    /// so that they stay right when the wall clock is set.
+    /// Gives each condition its beginning, and forgets those that have ended. Beginnings are kept by the monotonic
+    /// clock, so that they stay right when the wall clock is set.
     mutating func date(_ conditions: [Condition], now: MonotonicInstant, wall: UnixTime) -> [Condition] {
         let known = exchange(&beginnings, with: [:])
         isFirstLook = false

@@ -23,7 +23,8 @@ package final class ConditionMonitor: Sendable {
 
     package init() {}
 
-    /// The conditions of ``References``. They are found anew when series or configuration have changed, and once a minute.
+    /// The conditions of ``References``. They are found anew when series or configuration have changed, and once a
+    /// minute.
     package func references(
         of configuration: RunningConfiguration, _ core: GatewayCore, heard: Set<Series>, retired: [DeviceID],
         uptime: Duration,

@@ -85,7 +85,8 @@ extension ConditionHistory {
             }
     }
 
-    /// The condition lasts until a person has dealt with the readings. Those that a peer has sent are in that peer's list.
+    /// The condition lasts until a person has dealt with the readings. Those that a peer has sent are in that peer's
+    /// list.
     private mutating func refusals(of sink: SinkState, now: MonotonicInstant) -> [Condition] {
         let isCurrent = recent("refused here \(sink.name)", sink.refusedHere, now: now) != nil
         let ofPeers = lasting(.readingsRefused, sink.name, sink.refusedToPeers, now: now) {

@@ -16,8 +16,9 @@ enum PeerConditions {
         conditions.filter { $0.peer == nil && !unpublished.contains($0.code) }
     }
 
-    /// Adds those of other gateways as warnings, since the health describes this gateway alone. A fault of another gateway
-    /// comes before the warnings of this one. Gateways with one configuration have the same warnings, which are shown once.
+    /// Adds those of other gateways as warnings, since the health describes this gateway alone. A fault of another
+    /// gateway comes before the warnings of this one. Gateways with one configuration have the same warnings, which are
+    /// shown once.
     static func merge(_ reported: [Condition], into own: [Condition]) -> [Condition] {
         var known = Set(own.map { [$0.code, $0.text] })
         let sorted = Condition.Severity.allCases.reversed().flatMap { severity in

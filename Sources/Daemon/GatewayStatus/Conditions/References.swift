@@ -25,7 +25,8 @@ package struct References {
 
     /// - Parameters:
     ///   - latest: The latest reading of each series, also of other gateways.
-    ///   - heard: Series that other gateways of a site send to the rules. Their copies may come later, or to other gateways.
+    ///   - heard: Series that other gateways of a site send to the rules. Their copies may come later, or to other
+    ///     gateways.
     package init(
         _ configuration: GatewayConfiguration, latest: [Reading], heard: Set<Series> = [], retired: [DeviceID] = [],
         elements: [DeviceID: String]

@@ -29,7 +29,8 @@ extension GatewayCore {
 }
 
 extension Member {
-    /// An awaited member is shown as suspect. Otherwise each restart would set off monitors that look for dead gateways.
+    /// An awaited member is shown as suspect. Otherwise each restart would set off monitors that look for dead
+    /// gateways.
     var shownState: MemberState { isAwaited ? .suspect : state }
 }
 

@@ -3,7 +3,8 @@ import PrometheusMetrics
 package import Uploads
 import Synchronization
 
-/// The measurements that a gateway takes while it runs. All other metrics come from the same state as `covey status`, so that both agree.
+/// The measurements that a gateway takes while it runs. All other metrics come from the same state as `covey status`,
+/// so that both agree.
 package final class Instruments: Sendable {
     /// Devices with lines of their own on the page: some 150 KB. The other devices are summed up.
     private static let deviceLimit = 256

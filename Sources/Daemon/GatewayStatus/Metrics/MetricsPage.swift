@@ -142,8 +142,8 @@ package struct MetricsPage: Sendable {
         text.gauge("\(name)_waiting", "Readings on their way to the disk.", waiting, labels)
         text.counter("\(name)_stored_total", "Readings that became durable.", counts.stored, labels)
         text.counter("\(name)_duplicate_total", "Messages that were known already.", counts.duplicate, labels)
-        // Totals are shown from 0 on: an alert cannot see the increase of a counter that appears with its first loss. For each device these would be
-        // too many lines.
+        // Totals are shown from 0 on: an alert cannot see the increase of a counter that appears with its first loss.
+        // For each device these would be too many lines.
         let isTotal = labels.isEmpty
         for entry in counts.rejected.with(isTotal ? Rejection.Reason.allCases.map(\.rawValue) : []) {
             text.counter(

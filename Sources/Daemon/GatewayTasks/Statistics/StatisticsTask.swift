@@ -15,8 +15,8 @@ import RingLog
 import Statistics
 import TOMLConfiguration
 
-/// The shell of ``Summarizer`` and ``HourSchedule``. It also expires old readings, once their summaries are on the disk. It blocks,
-/// so it needs a thread of its own.
+/// The shell of ``Summarizer`` and ``HourSchedule``. It also expires old readings, once their summaries are on the
+/// disk. It blocks, so it needs a thread of its own.
 package struct StatisticsTask {
     private static let interval = Duration.seconds(1)
     private static let failurePause = Duration.seconds(30)
@@ -63,8 +63,8 @@ package struct StatisticsTask {
         }
     }
 
-    /// Readings before it expire now; `nil` if that is not due. Each expiry walks over the index of the ring, which takes some
-    /// milliseconds for a large one.
+    /// Readings before it expire now; `nil` if that is not due. Each expiry walks over the index of the ring, which
+    /// takes some milliseconds for a large one.
     private var expiryLimit: UnixTime? {
         let stamp = parts.clock.stamp
         guard let keep = storage.keep, stamp.isTrusted,

@@ -1,6 +1,7 @@
 package import Model
 
-/// The lists of a document that have several values of the same series. The position in such a list is no part of a name.
+/// The lists of a document that have several values of the same series. The position in such a list is no part of a
+/// name.
 ///
 /// | list | series |
 /// |---|---|

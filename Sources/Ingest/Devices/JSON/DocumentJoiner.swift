@@ -12,8 +12,8 @@ package struct DocumentJoiner: Sendable {
     /// - Parameter joins: `false` passes all lines on.
     package init(joins: Bool) { self.joins = joins }
 
-    /// Returns the messages that this line completes. A line that cannot continue the document ends it, so a line that was cut
-    /// costs only itself.
+    /// Returns the messages that this line completes. A line that cannot continue the document ends it, so a line that
+    /// was cut costs only itself.
     package mutating func append(_ line: [UInt8]) -> [[UInt8]] {
         let text = PlainValue.trimmed(line)
         guard joins, let first = text.first else { return [line] }

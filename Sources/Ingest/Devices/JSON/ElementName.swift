@@ -1,7 +1,7 @@
 import Model
 
-/// The member that tells an object from the others of its list. Sensors on a bus, or stations that received a message, may change
-/// their position in a list, but not this member.
+/// The member that tells an object from the others of its list. Sensors on a bus, or stations that received a message,
+/// may change their position in a list, but not this member.
 package struct ElementName: Hashable, Sendable {
     /// The kinds of such members, the best first.
     enum Rank: Comparable {
@@ -49,7 +49,8 @@ package struct ElementName: Hashable, Sendable {
     /// Longer values are not names.
     private static let lengthLimit = 64
 
-    /// Searches the direct members of the object that begins at `start`. Accepts any bytes, as the scanner reports malformed JSON.
+    /// Searches the direct members of the object that begins at `start`. Accepts any bytes, as the scanner reports
+    /// malformed JSON.
     static func find(in bytes: [UInt8], at start: Int) -> ElementName? {
         var best: ElementName?
         var position = start + 1

@@ -21,8 +21,8 @@ package enum Credentials {
         return words.contains(word) || word.hasSuffix("key")
     }
 
-    /// `true` for a series that no input may store. It is narrower than ``isSecret(_:)``, as `key` may be a button and `token`
-    /// a count.
+    /// `true` for a series that no input may store. It is narrower than ``isSecret(_:)``, as `key` may be a button and
+    /// `token` a count.
     static func isSecret(metric: String, value: Value) -> Bool {
         let levels = metric.split(separator: ".").map { lowercasedWords(of: $0) }.filter { !$0.isEmpty }
         // The name of a list or an object counts for its members.
@@ -46,7 +46,8 @@ package enum Credentials {
         topic.prefix { $0 != "?" && $0 != "&" && $0 != "=" }.split(separator: "/").last.map(isSecret) ?? false
     }
 
-    /// Masks the values of such names in JSON, forms and lines, and the logins of URLs. The text may be cut or malformed.
+    /// Masks the values of such names in JSON, forms and lines, and the logins of URLs. The text may be cut or
+    /// malformed.
     package static func hidden(in bytes: [UInt8]) -> String {
         // A form may have a JSON document in a field.
         let bytes = bytes.firstRange(of: Array("%22".utf8)) == nil ? bytes : percentDecoded(bytes[...], keeping: "&")

@@ -1,6 +1,7 @@
 import Model
 
-/// Divides a stream of bytes into messages. A message over the limit is cut to one byte more, so that its decoder rejects it.
+/// Divides a stream of bytes into messages. A message over the limit is cut to one byte more, so that its decoder
+/// rejects it.
 package struct LineSplitter: Sendable {
     package enum Framing: Sendable {
         /// A message ends with LF, CR or both.

@@ -2,7 +2,8 @@ import Catalogue
 
 /// The grammar of numbers in texts, for all drivers and formats.
 ///
-/// A number may have a sign, leading zeros, a decimal point or comma, an exponent, and a unit of ``UnitTable`` after it.
+/// A number may have a sign, leading zeros, a decimal point or comma, an exponent, and a unit of ``UnitTable`` after
+/// it.
 package enum TextNumber: Equatable {
     /// `unit` is the unit in the text, in its usual spelling.
     case number(Double, unit: String?)

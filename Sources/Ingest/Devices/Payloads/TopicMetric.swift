@@ -8,7 +8,8 @@ package struct TopicMetric: Hashable, Sendable {
     /// `true` if only a member `value` is named, and the others keep their own names.
     fileprivate var isForValueOnly = false
 
-    /// For JSON below a filter that ends in `#`: senders such as Victron's have each `{"value":…}` on a topic of its own.
+    /// For JSON below a filter that ends in `#`: senders such as Victron's have each `{"value":…}` on a topic of its
+    /// own.
     package init?(valuesBelow filter: TopicFilter) {
         guard filter.levels.last == .rest else { return nil }
         levels = []

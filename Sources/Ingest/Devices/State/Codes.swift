@@ -1,7 +1,7 @@
 import Model
 
-/// Decides whether digits such as `05` are a padded number or an identifier. A decoder cannot, as it knows neither the configuration
-/// nor the earlier values.
+/// Decides whether digits such as `05` are a padded number or an identifier. A decoder cannot, as it knows neither the
+/// configuration nor the earlier values.
 enum Codes {
     /// A longer code is an identifier even among numbers, as some cards' ids have no leading zero.
     private static let longestAmongNumbers = 6

@@ -1,4 +1,5 @@
-/// Surrounds all code that reads a message from outside, so that a message which ends the process can be found and left out.
+/// Surrounds all code that reads a message from outside, so that a message which ends the process can be found and left
+/// out.
 package protocol CrashGuard: Sendable {
     /// `true` if the message has crashed gateways before, and must not be read.
     func isSetAside(_ message: Message) -> Bool

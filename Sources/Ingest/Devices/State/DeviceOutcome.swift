@@ -9,7 +9,8 @@ package struct RoutedMessage: Sendable {
     /// `true` if the broker had queued the message while the gateway was offline: its values are older than its
     /// arrival.
     package let isQueued: Bool
-    /// The time from ``stamp`` to its arrival here, if the broker has said when it got the message. Otherwise ``stamp`` is that arrival.
+    /// The time from ``stamp`` to its arrival here, if the broker has said when it got the message. Otherwise ``stamp``
+    /// is that arrival.
     package let delay: Duration?
     /// Those of the message's `[[device]]` element.
     package let rules: [ValueRule]

@@ -184,8 +184,8 @@ package struct DeviceState: Sendable {
         return policy.rules.rule(for: metric)?.reverted(number, unit: last.series.unit) ?? number
     }
 
-    /// Compares a value that the driver has read again with the last reading. Returns `nil` if they differ, as a limit may have
-    /// dropped the change.
+    /// Compares a value that the driver has read again with the last reading. Returns `nil` if they differ, as a limit
+    /// may have dropped the change.
     package func confirm(_ sample: Sample) -> SourceReport? {
         var value = Measurement(metric: sample.metric, unit: sample.unit, value: sample.value)
         let rule = policy.rules.rule(for: sample.metric)

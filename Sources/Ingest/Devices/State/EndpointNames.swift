@@ -1,9 +1,10 @@
 import Model
 
-/// Tells the channels of a Zigbee device apart, which Tasmota reports under one name with a member `Endpoint` beside it. Pure.
+/// Tells the channels of a Zigbee device apart, which Tasmota reports under one name with a member `Endpoint` beside
+/// it. Pure.
 ///
-/// The endpoint that sends a value first has the plain name, so a device with one endpoint has only plain names. Each other adds its
-/// number: `Power2`.
+/// The endpoint that sends a value first has the plain name, so a device with one endpoint has only plain names. Each
+/// other adds its number: `Power2`.
 struct EndpointNames: Sendable {
     static let key = "Endpoint"
     /// Members that concern the whole device.

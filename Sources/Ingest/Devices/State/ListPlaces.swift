@@ -1,8 +1,10 @@
 import Model
 
-/// Keeps each element of a list at the position that it had first, so that it never continues the series of another. Pure.
+/// Keeps each element of a list at the position that it had first, so that it never continues the series of another.
+/// Pure.
 ///
-/// For example, the soil probes of channels 1 and 2 are `soil.0` and `soil.1`. If the first leaves the list, the second stays `soil.1`.
+/// For example, the soil probes of channels 1 and 2 are `soil.0` and `soil.1`. If the first leaves the list, the second
+/// stays `soil.1`.
 struct ListPlaces: Sendable {
     /// Of the places in one list, unless the list itself is longer.
     private static let placeLimit = 256

@@ -54,7 +54,8 @@ struct MessageTimes: Sendable {
         return (input.stamp.earlier(by: Microseconds(age * 1000)), quality)
     }
 
-    /// `true` for a value of a batch whose time cannot be used, as one of the clocks is wrong. It is not the present value.
+    /// `true` for a value of a batch whose time cannot be used, as one of the clocks is wrong. It is not the present
+    /// value.
     static func isHistory(_ value: Measurement, of decoded: Decoded, _ input: RoutedMessage) -> Bool {
         guard value.timing == .history || value.timing == .atDeviceTime, let time = value.deviceTime,
             (time.rawValue &- input.stamp.wall.rawValue).magnitude > 60_000

@@ -1,8 +1,8 @@
 import Catalogue
 import Model
 
-/// Finds the numbers that a sensor cannot have measured. Libraries and codecs pass them on in any format, so they are found here and
-/// not in drivers and decoders. Pure.
+/// Finds the numbers that a sensor cannot have measured. Libraries and codecs pass them on in any format, so they are
+/// found here and not in drivers and decoders. Pure.
 ///
 /// | number | example |
 /// |---|---|
@@ -29,7 +29,8 @@ struct Plausibility: Sendable {
     private static let common: Set<Double> = [
         327.67, 327.7, -327.68, -327.7, 655.35, 3276.7, -3276.8, 6553.5, -999, -999.9, -9999,
     ]
-    /// Those of Arduino's DallasTemperature in °C and °F, of a MAX31865 without its probe, 0 K, and all ones read without a sign.
+    /// Those of Arduino's DallasTemperature in °C and °F, of a MAX31865 without its probe, 0 K, and all ones read
+    /// without a sign.
     private static let temperature: Set<Double> = common.union([
         -127, -196.6, -254, -253, -252, -242, -242.02, -273.15, 4095.9375, 4095.94,
     ])

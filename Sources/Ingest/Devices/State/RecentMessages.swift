@@ -1,8 +1,8 @@
 package import Environment
 package import Model
 
-/// The last raw messages of a device, and what became of each. It keeps little until somebody watches, as a gateway may have
-/// thousands of devices.
+/// The last raw messages of a device, and what became of each. It keeps little until somebody watches, as a gateway may
+/// have thousands of devices.
 package struct RecentMessages: Sendable {
     package struct Entry: Sendable {
         /// Counts the messages from 1.

@@ -1,7 +1,7 @@
 import Model
 
-/// The type of a series since the gateway's start. Many payloads are plain text, whose type is a guess. A series must not
-/// change its type with each guess: databases refuse that, and alarms see nothing.
+/// The type of a series since the gateway's start. Many payloads are plain text, whose type is a guess. A series must
+/// not change its type with each guess: databases refuse that, and alarms see nothing.
 ///
 /// | series | value | result |
 /// |---|---|---|

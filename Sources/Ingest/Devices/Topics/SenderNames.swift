@@ -35,8 +35,8 @@ package func shortened(_ name: String, to limit: Int) -> String {
     return String(start) + "~" + shortHash(name)
 }
 
-/// Gives senders of equal names different devices. A name stays as it is while it has one sender. Once a second one appears,
-/// each is `NAME@IDENTITY`, so the result does not depend on which of them a gateway has heard first.
+/// Gives senders of equal names different devices. A name stays as it is while it has one sender. Once a second one
+/// appears, each is `NAME@IDENTITY`, so the result does not depend on which of them a gateway has heard first.
 package final class SenderNames: Sendable {
     private struct State {
         /// The sender of each name that has only one, and when it was last heard.

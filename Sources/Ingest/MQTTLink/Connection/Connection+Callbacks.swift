@@ -54,8 +54,8 @@ extension Connection {
     }
 
     /// Subscribes to filters with QoS 1 and returns the packet's id. With MQTT 5, retained messages are sent only for
-    /// new subscriptions and not on every reconnect, which MQTT 3.1.1 cannot avoid, unless `wantsRetained` is set. `identifier`: subscription
-    /// identifier that the broker adds to matching messages.
+    /// new subscriptions and not on every reconnect, which MQTT 3.1.1 cannot avoid, unless `wantsRetained` is set.
+    /// `identifier`: subscription identifier that the broker adds to matching messages.
     func subscribe(_ filters: [String], identifier: UInt32? = nil, wantsRetained: Bool = false) -> Result<
         Int32, LinkFailure
     > {

@@ -3,7 +3,8 @@ import Environment
 import Model
 import Synchronization
 
-/// Reads one retained message on a short connection of its own. A link cannot subscribe while it holds acknowledgements back.
+/// Reads one retained message on a short connection of its own. A link cannot subscribe while it holds acknowledgements
+/// back.
 final class RetainedMessage: ConnectionOwner {
     private var payload: [UInt8]?
     private var isComplete = false

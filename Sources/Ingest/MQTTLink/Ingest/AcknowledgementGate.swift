@@ -1,7 +1,8 @@
 import Synchronization
 import Threads
 
-/// While it is closed, links go on reading but acknowledge nothing: another gateway has yet to store some of their messages.
+/// While it is closed, links go on reading but acknowledge nothing: another gateway has yet to store some of their
+/// messages.
 package final class AcknowledgementGate: Sendable {
     private struct State {
         var isOpen = true

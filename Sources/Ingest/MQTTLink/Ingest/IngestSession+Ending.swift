@@ -45,7 +45,8 @@ extension IngestSession {
         if owed.count > 0, mayAcknowledge { try acknowledge(connection, sawOthers: true) }
         // The library reports the end of a connection as an error even if it was asked for.
         if renewal.hasSeenQoS0 || owed.count > 0 {
-            // With DISCONNECT the library would send what is owed, and close the socket with all that has arrived during the commit.
+            // With DISCONNECT the library would send what is owed, and close the socket with all that has arrived
+            // during the commit.
             connection.shutDownWriting()
             try? readToEnd(of: connection, within: Self.disconnectPatience)
             batch.removeAcknowledgeable()

@@ -3,13 +3,14 @@ import LogFormat
 import MQTTSession
 import Model
 
-/// Decides which stamps are those of the broker's plugin, and dates them. It reads the plugin's notice once a message of a connection
-/// has a stamp, so that other brokers are never asked for it.
+/// Decides which stamps are those of the broker's plugin, and dates them. It reads the plugin's notice once a message
+/// of a connection has a stamp, so that other brokers are never asked for it.
 struct StampVerifier {
     private var plugin: (notice: StampNotice, clock: BrokerClock)?
     /// The earliest time for the next reading of the notice; `nil` before the first one of a connection.
     private var nextReading: MonotonicInstant?
-    /// `true` if the notice is missing, or of an earlier connection, or if the broker's clock may have changed its speed.
+    /// `true` if the notice is missing, or of an earlier connection, or if the broker's clock may have changed its
+    /// speed.
     private var isDoubtful = true
 
     private static let retryInterval = Duration.seconds(5)

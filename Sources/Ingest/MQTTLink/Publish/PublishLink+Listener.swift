@@ -21,7 +21,8 @@ extension PublishLink {
         /// - Parameters:
         ///   - filters: Their messages count as retained only if the broker sends them for the new subscription.
         ///   - orderFilters: With MQTT 5, their messages count as retained whenever they were published so.
-        ///   - notReadyReason: Gets `nil` once the broker has answered all subscriptions, and the reason for a disconnection.
+        ///   - notReadyReason: Gets `nil` once the broker has answered all subscriptions, and the reason for a
+        ///     disconnection.
         package init(
             filters: [String], orderFilters: [String], message: @escaping @Sendable (Message) -> Void,
             notReadyReason: @escaping @Sendable (String?) -> Void

@@ -12,7 +12,8 @@ package struct PublishLimits: Hashable, Sendable {
     package var queuedBytes = ByteCount.mebibytes(8)
     /// Topics with a latest value to be sent. Each has only one value.
     package var latestTopics = Limits.series
-    /// For the acknowledgement of the oldest message. Without it the connection is replaced, as a router may have forgotten it.
+    /// For the acknowledgement of the oldest message. Without it the connection is replaced, as a router may have
+    /// forgotten it.
     package var timeout = RequestTimeout.standard
 
     package init() {}
@@ -86,7 +87,8 @@ struct PublishQueue: Sendable {
     var latestCount: Int { latest.count }
     var inFlightCount: Int { inFlight.count }
 
-    /// The message that has waited longest for its acknowledgement. It has arrived whole if a later one is acknowledged.
+    /// The message that has waited longest for its acknowledgement. It has arrived whole if a later one is
+    /// acknowledged.
     var oldestInFlight: (number: UInt64, hasArrived: Bool)? {
         inFlight.values.map(\.number).min().map { ($0, $0 < lastAcknowledged) }
     }

@@ -222,7 +222,8 @@ final class PublishSession: ConnectionOwner {
                 if connection.wantsWrite { try connection.write() }
                 try turn(connection, until: deadline)
             }
-            // The kernel would go on sending old values and commands after the close, and deliver them when the cable returns.
+            // The kernel would go on sending old values and commands after the close, and deliver them when the cable
+            // returns.
             if offlineMessageID != nil { covey_discard_on_close(connection.socket) }
             connection.sendDisconnect()
             try connection.write()

@@ -23,8 +23,8 @@ package struct BrokerID: Hashable, Comparable, Sendable {
     package static func < (left: BrokerID, right: BrokerID) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// Where a gateway finds a broker. Gateways compare their locations to recognize one broker under several names, such as
-/// `127.0.0.1` on its own board and `pi-a.local` on the others.
+/// Where a gateway finds a broker. Gateways compare their locations to recognize one broker under several names, such
+/// as `127.0.0.1` on its own board and `pi-a.local` on the others.
 package struct BrokerLocation: Hashable, Sendable {
     package let id: BrokerID
     /// Host and port as configured, for people.
@@ -34,7 +34,8 @@ package struct BrokerLocation: Hashable, Sendable {
     let usesTLS: Bool
     /// The addresses of the host name; empty for a broker on the gateway's own machine.
     private(set) var addresses: [BrokerID] = []
-    /// For a broker on the gateway's own machine, the addresses of that machine. The first is the one that it advertises.
+    /// For a broker on the gateway's own machine, the addresses of that machine. The first is the one that it
+    /// advertises.
     private(set) var machineAddresses: [BrokerID] = []
 
     var stamps = StampAbility.olderVersion

@@ -20,7 +20,8 @@ package struct BrokerDoubt: Hashable, Sendable {
 }
 
 /// Compares the messages of this gateway with those of gateways that read the same routes from a broker at another
-/// location. Addresses cannot show that a proxy, a forwarded port, a second listener or a bridge leads to the same broker.
+/// location. Addresses cannot show that a proxy, a forwarded port, a second listener or a bridge leads to the same
+/// broker.
 ///
 /// The result is only reported. Two brokers with equal topics and payloads must not be shared by mistake, as that would
 /// lose messages.

@@ -15,8 +15,8 @@ package struct StampStatus: Hashable, Sendable {
 
 /// Sends each message on its way: by its stamp, or by guessing.
 ///
-/// All readers of a broker must go the same way, as one that guesses needs the reports of all others. Stamps are recorded on both
-/// ways, so that a change of the way repeats nothing.
+/// All readers of a broker must go the same way, as one that guesses needs the reports of all others. Stamps are
+/// recorded on both ways, so that a change of the way repeats nothing.
 extension SharedBroker {
     /// `true` if stamps decide about the messages that have one; `nil` until the other gateways are found.
     package var usesStamps: Bool? {
@@ -29,7 +29,8 @@ extension SharedBroker {
     /// `true` if all admitted messages may be acknowledged, as far as this gateway need not store them itself.
     package var mayAcknowledge: Bool { stamped.mayAcknowledge }
 
-    /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are durable on a peer or being stored here. That takes 6 s at most.
+    /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are durable on a peer or being
+    /// stored here. That takes 6 s at most.
     package var isFinishing: Bool { stamped.isFinishing }
 
     /// `true` if this gateway knows that the message is durable.
@@ -42,11 +43,12 @@ extension SharedBroker {
         return status
     }
 
-    /// Decides about messages that have just arrived. Send ``SharedBrokerEvent/durable(_:)`` with the returned id when those to be
-    /// taken are durable, also if there are none.
+    /// Decides about messages that have just arrived. Send ``SharedBrokerEvent/durable(_:)`` with the returned id when
+    /// those to be taken are durable, also if there are none.
     ///
     /// - Parameter usesStamps: What ``usesStamps`` was when the batch began.
-    /// - Returns: `nil` if there is no decision yet. Keep the messages unacknowledged in this case, and call again after the next step.
+    /// - Returns: `nil` if there is no decision yet. Keep the messages unacknowledged in this case, and call again
+    ///   after the next step.
     package mutating func admit(
         _ messages: [SharedMessage<Payload>], usesStamps: Bool = false, now: MonotonicInstant
     ) -> (decisions: [SharedDecision], taken: BatchID?)? {

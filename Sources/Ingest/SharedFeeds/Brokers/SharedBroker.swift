@@ -55,7 +55,8 @@ package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
 }
 
 /// A broker that other gateways of the cluster may read too. It finds those that do, under whichever name, and connects
-/// its ``SharedFeed`` and its ``StampedFeed`` with theirs. Each message between them begins with the 8 bytes of the recipient's key for the broker.
+/// its ``SharedFeed`` and its ``StampedFeed`` with theirs. Each message between them begins with the 8 bytes of the
+/// recipient's key for the broker.
 package struct SharedBroker<Payload: Sendable>: Sendable {
     package private(set) var location: BrokerLocation
     /// `false` for a gateway that processes all messages, whatever others do. It tells them nothing.
@@ -239,7 +240,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         var events: [SharedFeedEvent] = []
         for node in Set(pages.map(\.node)).union(entries.keys).sorted() {
             let key = peerIDs[node] ?? id
-            // A gateway may ask for reports before its location is known here. It has ignored the answers under the wrong key.
+            // A gateway may ask for reports before its location is known here. It has ignored the answers under the
+            // wrong key.
             if key != id, key != formerIDs[node] { events.append(.lost(node)) }
             let isAnnounced = !namesakes.contains(node) && pages.contains { $0.node == node && $0.key == key.rawValue }
             // The earlier entry stays until all pages of the new one have arrived.

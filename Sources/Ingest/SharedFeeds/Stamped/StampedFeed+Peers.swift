@@ -3,8 +3,9 @@ import Environment
 import LogFormat
 import Model
 
-/// The statements between gateways. Each has the stamps that have become durable since the last one, and all that its sender is
-/// working on. A gateway that has missed a frame asks for the whole set, and takes no answer for valid until it has that.
+/// The statements between gateways. Each has the stamps that have become durable since the last one, and all that its
+/// sender is working on. A gateway that has missed a frame asks for the whole set, and takes no answer for valid until
+/// it has that.
 extension StampedFeed {
     /// What a peer has last said that it works on.
     struct Work: Sendable {

@@ -5,8 +5,8 @@ import Model
 
 /// Stores each stamped message once. It has the set of those that are durable, here or on another gateway.
 ///
-/// **A message is acknowledged or forgotten only when it is in that set.** Until then this gateway *holds* it. Owners and timers only
-/// decide who processes it:
+/// **A message is acknowledged or forgotten only when it is in that set.** Until then this gateway *holds* it. Owners
+/// and timers only decide who processes it:
 ///
 /// | a message that is not in the set | is processed |
 /// |---|---|
@@ -15,8 +15,9 @@ import Model
 /// | its topic has no owner, or has become this gateway's | after a request |
 /// | its owner has not stored it in time | after a request |
 ///
-/// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear each other never
-/// both process a message. `StampedFeed+Peers.swift` has that exchange. A lone gateway has no peers, and owns all topics.
+/// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear
+/// each other never both process a message. `StampedFeed+Peers.swift` has that exchange. A lone gateway has no peers,
+/// and owns all topics.
 struct StampedFeed<Payload: Sendable>: Sendable {
     typealias Message = SharedMessage<Payload>
     typealias Owners = (Message) -> SharedFeed<Payload>.Owner
@@ -51,7 +52,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
 
     /// A commit and its report take this long at most, unless a gateway is in trouble.
     static var commitTime: Duration { .seconds(3) }
-    /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the detection of a death.
+    /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the
+    /// detection of a death.
     static var patience: Duration { .seconds(20) }
     /// Longest wait for answers of a gateway that stops.
     private static var lastRequestTime: Duration { .milliseconds(300) }
@@ -79,7 +81,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private(set) var open: [Batch] = []
     var request: Request?
     private var requests: UInt64 = 0
-    /// `true` once all peers have answered a request, since the last event after which they may have done this gateway's work.
+    /// `true` once all peers have answered a request, since the last event after which they may have done this
+    /// gateway's work.
     private var isUpToDate = false
     /// `false` while neither this gateway nor a peer has seen a stamp. It sends nothing then.
     var isInUse: Bool
@@ -115,7 +118,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
 
     /// Decides about a message that has just arrived, and has this mark.
     ///
-    /// - Parameter taken: The messages of its batch that this gateway processes. Pass them to ``begin(_:_:needsAcknowledgement:now:)``.
+    /// - Parameter taken: The messages of its batch that this gateway processes. Pass them to
+    ///   ``begin(_:_:needsAcknowledgement:now:)``.
     mutating func admit(
         _ message: Message, _ mark: StampMark, owners: Owners, taken: inout StampSet, now: MonotonicInstant
     ) -> SharedDecision {
@@ -269,7 +273,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         return batches
     }
 
-    /// One batch at a time, and none while a commit hangs: peers would leave more and more to a gateway that stores nothing.
+    /// One batch at a time, and none while a commit hangs: peers would leave more and more to a gateway that stores
+    /// nothing.
     private func mayTakeMore(now: MonotonicInstant) -> Bool {
         !open.contains { $0.wasHeld || $0.since.duration(to: now) > Self.commitTime }
     }
@@ -313,7 +318,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         return true
     }
 
-    /// Removes the requested messages that no peer works on. Of two gateways that ask for a message at once, the greater id gets it.
+    /// Removes the requested messages that no peer works on. Of two gateways that ask for a message at once, the
+    /// greater id gets it.
     private mutating func take(_ request: Request, now: MonotonicInstant) -> [Held] {
         let requested = request.marks
         var marks = requested.intersection(heldMarks)
@@ -333,7 +339,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         return taken
     }
 
-    /// Peers are storing these. A gateway that stops holds them until they are durable, as a peer may lose its power first.
+    /// Peers are storing these. A gateway that stops holds them until they are durable, as a peer may lose its power
+    /// first.
     private mutating func leaveToPeers(_ marks: StampSet, now: MonotonicInstant) {
         guard !marks.isEmpty else { return }
         let deadline = commitDeadline ?? now.advanced(by: Self.lastCommitTime)

@@ -10,7 +10,8 @@ struct StoredStamps: Sendable {
     /// Their number after the last trim.
     private var trimmedStreams = 0
 
-    /// So many streams are kept however old they are: a board may return after months, with the queue of its broker. They take 12 KiB.
+    /// So many streams are kept however old they are: a board may return after months, with the queue of its broker.
+    /// They take 12 KiB.
     private static let lastingStreams = 1024
     /// A gateway has at most as many series.
     private static let streamLimit = Limits.series

@@ -4,11 +4,12 @@ import Model
 
 /// The way of messages without stamps, and all places where the rest of ``SharedFeed`` calls into it.
 ///
-/// The owner acknowledges a message when it is durable, and reports a hash of its content. The others acknowledge it at once, and
-/// remember it until such a report. Equal messages differ only by their order and their times, so this is a guess, and prefers duplicates to losses.
+/// The owner acknowledges a message when it is durable, and reports a hash of its content. The others acknowledge it at
+/// once, and remember it until such a report. Equal messages differ only by their order and their times, so this is a
+/// guess, and prefers duplicates to losses.
 ///
-/// **It gets no further special cases.** Its duplicates are documented, and stamps are their remedy. Its frames also carry the hand-over, as older
-/// gateways expect it there.
+/// **It gets no further special cases.** Its duplicates are documented, and stamps are their remedy. Its frames also
+/// carry the hand-over, as older gateways expect it there.
 ///
 /// - Whether to process a message: `SharedFeed+Verdicts.swift`; remembered ones: `SharedFeed+Takeover.swift`
 /// - Reports: `SharedFeed+Reports.swift`, and `SharedFeed+Listening.swift` for gateways that only listen
@@ -153,8 +154,8 @@ extension SharedFeed {
 
     /// The others have handed over.
     mutating func dropCoveredBacklog(announcedAt since: MonotonicInstant) {
-        // A peer that seemed to read all the time may have received nothing, so messages without a report are processed.
-        // Only after a long absence are reports missing because there were too many.
+        // A peer that seemed to read all the time may have received nothing, so messages without a report are
+        // processed. Only after a long absence are reports missing because there were too many.
         guard unstamped.absenceReports.take() ?? 0 >= SharedFeedLimits.reports, hasSession,
             let connectedAt = unstamped.connectedAt
         else { return }
@@ -217,8 +218,8 @@ extension SharedFeed {
     /// `true` if this gateway has read without interruption since before the other one went away.
     func coversAbsence(of node: NodeID) -> Bool { unstamped.absentees.contains { $0.node == node } }
 
-    /// Stops claiming to have all messages of a peer's absence, as this gateway has dropped or missed some. A peer that is
-    /// present is covered again once both are up to date.
+    /// Stops claiming to have all messages of a peer's absence, as this gateway has dropped or missed some. A peer that
+    /// is present is covered again once both are up to date.
     ///
     /// - Parameter isAffected: Gets the routes of each peer; `nil` for a legacy gateway.
     mutating func endCoverage(where isAffected: (SharedFeedEntry.Routes?) -> Bool) {

@@ -25,8 +25,8 @@ extension SharedFeed {
     }
 
     /// `true` once all peers that can answer have reported what they made durable while this gateway was away. A dead
-    /// peer may not be detected yet: one answer is enough after ``SharedFeedSettings/announcementTimeout``, and none is needed
-    /// after ``SharedFeedSettings/handOverTimeout``.
+    /// peer may not be detected yet: one answer is enough after ``SharedFeedSettings/announcementTimeout``, and none is
+    /// needed after ``SharedFeedSettings/handOverTimeout``.
     var hasAllReports: Bool {
         guard case .joining(let since) = phase, let steppedAt else { return true }
         let asked = peers.filter { $0.entry.answers && readsSameRoutes($0) }
@@ -41,8 +41,8 @@ extension SharedFeed {
         !hasSession || !unstamped.coveringPeers.isEmpty || peers.contains { readsSameRoutes($0) && !$0.entry.answers }
     }
 
-    /// The time until which this gateway delays its announcement, as it has acknowledged messages of its future topics that
-    /// nobody has reported yet; `nil` if there are none.
+    /// The time until which this gateway delays its announcement, as it has acknowledged messages of its future topics
+    /// that nobody has reported yet; `nil` if there are none.
     var announcementDelayedUntil: MonotonicInstant? {
         guard case .joining = phase, let steppedAt, isCaughtUp(now: steppedAt) else { return nil }
         // Earlier versions send no reports to a listening gateway.

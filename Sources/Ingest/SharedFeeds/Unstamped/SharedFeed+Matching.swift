@@ -85,14 +85,15 @@ extension SharedFeed {
         }
     }
 
-    /// `true` if the message may be in the batch that the link still collects. Progress counts such messages as received.
+    /// `true` if the message may be in the batch that the link still collects. Progress counts such messages as
+    /// received.
     func mayBeUnadmitted(_ report: Report) -> Bool {
         guard let connectedAt = unstamped.connectedAt, report.arrival > connectedAt else { return false }
         return unstamped.lastReadAt.map { $0 <= report.arrival.advanced(by: settings.simultaneousArrivalSkew) } ?? true
     }
 
-    /// Applies a report from a time in which this gateway received the messages. It may still remember the message, if the
-    /// first report came while it was disconnected, or not have acknowledged it.
+    /// Applies a report from a time in which this gateway received the messages. It may still remember the message, if
+    /// the first report came while it was disconnected, or not have acknowledged it.
     mutating func applyEarlierReport(_ report: Report, missedSince: MonotonicInstant) {
         let latest = report.arrival.advanced(by: settings.simultaneousArrivalSkew)
         if unstamped.memory.removeFirst(report, where: { $0.earliestArrival <= latest }) != nil {

@@ -10,8 +10,8 @@ extension SharedFeed {
     func missedSince(_ node: NodeID) -> MonotonicInstant? { unstamped.readUntil.first { $0.node == node }?.until }
 
     /// The time since which a gateway needs reports if it has missed messages since `missedSince`. It is earlier if
-    /// other gateways have missed more, also absent ones: this gateway may become the only one that can pass the reports on to
-    /// them.
+    /// other gateways have missed more, also absent ones: this gateway may become the only one that can pass the
+    /// reports on to them.
     func neededSince(_ missedSince: MonotonicInstant?) -> MonotonicInstant? {
         guard var needed = missedSince else { return nil }
         let others =
@@ -39,7 +39,8 @@ extension SharedFeed {
     mutating func gatewayStopped(_ node: NodeID, now: MonotonicInstant) {
         guard let index = peers.firstIndex(where: { $0.node == node }), peers[index].isActive else { return }
         peers[index].isActive = false
-        // Legacy gateways report their progress only with their own messages. The others need no estimate, which may be late.
+        // Legacy gateways report their progress only with their own messages. The others need no estimate, which may be
+        // late.
         if peers[index].entry.routes == nil, peers[index].entry.isCurrent { noteRead(node, until: early(now)) }
     }
 

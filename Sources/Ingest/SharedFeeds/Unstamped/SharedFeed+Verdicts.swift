@@ -16,8 +16,8 @@ extension SharedFeed {
         return isBackedByPeers ? .standBy : .wait
     }
 
-    /// `true` if this gateway only listens, but is about to own the topic of a message with QoS 1. The present owner may
-    /// decide about the message after that change, and stand by. One of the two must leave it unacknowledged.
+    /// `true` if this gateway only listens, but is about to own the topic of a message with QoS 1. The present owner
+    /// may decide about the message after that change, and stand by. One of the two must leave it unacknowledged.
     func isAboutToOwn(_ message: SharedMessage<Payload>) -> Bool {
         guard case .joining = phase, message.messageID > 0, let steppedAt, isCaughtUp(now: steppedAt) else {
             return false
@@ -31,10 +31,11 @@ extension SharedFeed {
         isFromQueue(message) && !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
     }
 
-    /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of the
-    /// whole site, each gateway has all messages in its queue.
+    /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of
+    /// the whole site, each gateway has all messages in its queue.
     private func isKeptForBetterRank(_ message: SharedMessage<Payload>) -> Bool {
-        // If gateways died one after the other, that peer may have acknowledged the message for one that is dead by now.
+        // If gateways died one after the other, that peer may have acknowledged the message for one that is dead by
+        // now.
         guard !unstamped.isRememberedByPeers else { return false }
         let own = ownRank(message.route, message.topic)
         return ranks(message.route, message.topic).contains { rank in

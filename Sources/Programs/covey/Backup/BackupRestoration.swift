@@ -78,8 +78,8 @@ struct BackupRestoration {
         try start(local, peers: peers, expectsSiteFile: backup.hasSiteFile)
     }
 
-    /// Returns the configuration's text, and the contents of its files by their paths. Nothing is written outside the folder of
-    /// the configuration, whatever paths the backup has.
+    /// Returns the configuration's text, and the contents of its files by their paths. Nothing is written outside the
+    /// folder of the configuration, whatever paths the backup has.
     private func placeFiles(of backup: BackupFile) -> (String, [String: [UInt8]]) {
         var text = backup.configuration
         var files: [String: [UInt8]] = [:]
@@ -130,7 +130,8 @@ struct BackupRestoration {
         )
     }
 
-    /// New folders get the group of their parent, through which the service reads them. A failure shows with the first file.
+    /// New folders get the group of their parent, through which the service reads them. A failure shows with the first
+    /// file.
     private func makeFolder(_ path: String) {
         guard access(path, F_OK) != 0, case let parent = Paths.folder(of: path), parent != path else { return }
         makeFolder(parent)

@@ -150,7 +150,8 @@ struct QueryCommand: ParsableCommand {
     private func spreadsheet(_ windows: TimeWindows?, _ aggregates: [Aggregate], to output: Output) throws
         -> SpreadsheetWriter
     {
-        // The C library takes an unknown zone for UTC, and the file names none. Rules such as CET-1CEST have a digit before any slash.
+        // The C library takes an unknown zone for UTC, and the file names none. Rules such as CET-1CEST have a digit
+        // before any slash.
         if let zone = environment("TZ").map({ String($0.trimmingPrefix(":")) }), zone.first?.isLetter == true,
             zone != "UTC",
             !zone.prefix(while: { $0 != "/" }).contains(where: \.isNumber), ZoneFiles.named(zone) == nil

@@ -80,7 +80,8 @@ struct SiteSetup {
         try report.say("next: sudo covey invite prints the command that adds a board")
     }
 
-    /// `false` if other programs may rely on the present names, or gateways of an earlier version on the keys of the file.
+    /// `false` if other programs may rely on the present names, or gateways of an earlier version on the keys of the
+    /// file.
     private func isNewSite(_ local: GatewayConfiguration, _ board: SiteBoard) -> Bool {
         !board.isInCluster && local.uploads.isEmpty && local.brokers.isEmpty
             && SiteStore.open(of: local, \.headers).isEmpty

@@ -13,7 +13,8 @@ struct ChildProgram {
     /// As a shell gives it; `nil` while the program itself runs.
     private(set) var exitCode: Int32?
 
-    /// - Parameter hasOwnGroup: `true` keeps signals for this process's group away from it. It then cannot read from a terminal.
+    /// - Parameter hasOwnGroup: `true` keeps signals for this process's group away from it. It then cannot read from
+    ///   a terminal.
     init(_ words: [String], hasOwnGroup: Bool = false) throws {
         try Descendants.adoptOrphans()
         for number in Self.passedSignals { signal(number) { receivedSignal.store($0, ordering: .relaxed) } }

@@ -3,8 +3,8 @@ import Console
 import Model
 import Statistics
 
-/// Computes windows from readings where no gateway does that: for the ring of a stopped gateway, for an older one, and for a
-/// time zone without a name. It knows the meaning of a series only by its name and unit.
+/// Computes windows from readings where no gateway does that: for the ring of a stopped gateway, for an older one, and
+/// for a time zone without a name. It knows the meaning of a series only by its name and unit.
 struct LocalWindows {
     /// Of the time before and after the range, which tells what holds at its start, and how a counter goes on.
     static let context = Duration.seconds(2 * 86_400)

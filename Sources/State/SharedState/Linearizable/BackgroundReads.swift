@@ -2,8 +2,8 @@
 
 /// Reads the keys for which a voter has a register that this replica has not learned.
 ///
-/// After a power cut of all replicas, that is every key. Only a few are read at a time: a slow board would otherwise fall
-/// so far behind that all proposals are repeated, and heartbeats come too late.
+/// After a power cut of all replicas, that is every key. Only a few are read at a time: a slow board would otherwise
+/// fall so far behind that all proposals are repeated, and heartbeats come too late.
 struct BackgroundReads: Sendable {
     private static let limit = 16
 

@@ -2,9 +2,9 @@
 
 /// The progress of a replica that has just started.
 ///
-/// Its learner begins almost empty, as a store does not tell which votes were chosen. So the replica fetches the slots of
-/// a majority, which contain every chosen register, and reads the keys that it has not learned by then. Lists wait for
-/// that, or they would show keys as absent that have long had a value.
+/// Its learner begins almost empty, as a store does not tell which votes were chosen. So the replica fetches the slots
+/// of a majority, which contain every chosen register, and reads the keys that it has not learned by then. Lists wait
+/// for that, or they would show keys as absent that have long had a value.
 struct CatchUp: Sendable {
     var isComplete = false
     /// The lists that wait, with their prefixes.

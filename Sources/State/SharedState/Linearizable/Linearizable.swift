@@ -43,7 +43,8 @@ public struct Linearizable: ConsistencyModel {
 
     /// `linearizable`.
     public var name: String { "linearizable" }
-    /// The latest entries that this replica has learned. They may lag behind the voters, and are incomplete after a start.
+    /// The latest entries that this replica has learned. They may lag behind the voters, and are incomplete after a
+    /// start.
     public var entries: [StateEntry] { learner.registers.sortedByKey.compactMap { $0.value.entry($0.key) } }
 
     /// Restores the votes. They count once peers have confirmed that the store is not an old copy.

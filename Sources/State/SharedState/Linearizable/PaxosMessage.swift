@@ -37,8 +37,8 @@ struct PaxosMessage: Sendable {
 struct Trailer: Hashable, Sendable {
     /// How far the stores of voters have come, by their ids. See ``Receipts``.
     var receipts: [UInt64: Start] = [:]
-    /// New revisions must be above this, see ``VoterIdentity/revisionFloor(above:in:)``. Proposals and votes pass it on, as
-    /// an old register that the doubtful voter has made chosen may be written again without that voter.
+    /// New revisions must be above this, see ``VoterIdentity/revisionFloor(above:in:)``. Proposals and votes pass it
+    /// on, as an old register that the doubtful voter has made chosen may be written again without that voter.
     var revisionFloor: UInt64 = 0
 }
 

@@ -6,7 +6,8 @@ package protocol IndexFolder: Sendable {
     func names() -> [String]
     /// `false` only if the file is known not to exist.
     func contains(_ name: String) -> Bool
-    /// Opens a file for reading. It stays readable if it is removed. Returns `nil` if the process is short of descriptors or memory.
+    /// Opens a file for reading. It stays readable if it is removed. Returns `nil` if the process is short of
+    /// descriptors or memory.
     func open(_ name: String) throws(DiskError) -> (any IndexInput)?
     func create(_ name: String) throws(DiskError) -> any IndexOutput
     func remove(_ name: String)

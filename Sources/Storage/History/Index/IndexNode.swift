@@ -1,7 +1,8 @@
 import LogFormat
 import Model
 
-/// Bytes of a file, with their checksum. Whoever points to bytes vouches for them, so a file is checked as far as it is read.
+/// Bytes of a file, with their checksum. Whoever points to bytes vouches for them, so a file is checked as far as it is
+/// read.
 struct Extent: Hashable, Sendable {
     let position: Int
     let length: Int

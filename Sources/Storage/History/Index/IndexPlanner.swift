@@ -15,15 +15,16 @@ package struct IndexJob: Sendable {
 
 /// Decides which files of the index are written, merged and removed.
 ///
-/// New readings get a file when there are enough of them. Sixteen files become one until they are large, so a reading is
-/// usually written three times, and a year has few files. The rest of a log that has ended gets a file too.
+/// New readings get a file when there are enough of them. Sixteen files become one until they are large, so a reading
+/// is usually written three times, and a year has few files. The rest of a log that has ended gets a file too.
 package struct IndexPlanner: Sendable {
     /// The readings of a first file. Newer ones are read from the ring.
     private var fileReadings: Int
     private let mergedFiles: Int
     /// For all files, including one that is being written.
     package var byteLimit = 0
-    /// What was removed for lack of room, or could not be read. It waits for a restart, or until there is much more room.
+    /// What was removed for lack of room, or could not be read. It waits for a restart, or until there is much more
+    /// room.
     private var skipped: [LogID: OffsetRanges] = [:]
     /// The limit when the last file was removed for lack of room.
     private var limitAtLastRemoval: Int?

@@ -3,8 +3,8 @@ import LogFormat
 package import Model
 package import RingLog
 
-/// Fills a ``PointTable`` with the readings of this disk, in steps of bounded work. It takes them from the index, and from the ring
-/// what no file has.
+/// Fills a ``PointTable`` with the readings of this disk, in steps of bounded work. It takes them from the index, and
+/// from the ring what no file has.
 package struct PointScan {
     package enum Progress {
         case working

@@ -1,7 +1,8 @@
 package import LogFormat
 package import Model
 
-/// The wanted readings of the first part of a range of time, by series and log. When it has too many, it gives up its last times.
+/// The wanted readings of the first part of a range of time, by series and log. When it has too many, it gives up its
+/// last times.
 package struct PointTable: Sendable {
     /// Says which readings are wanted: those outside of ``known``, and all of some times.
     package struct Demand: Sendable {

@@ -88,8 +88,8 @@ extension StampSet {
 }
 
 extension StateKey {
-    /// Name: broker. A page of a ``StampSet``. Unlike other records, each adds to the earlier ones. Versions that do not know
-    /// stamps keep the last page, which is still true.
+    /// Name: broker. A page of a ``StampSet``. Unlike other records, each adds to the earlier ones. Versions that do
+    /// not know stamps keep the last page, which is still true.
     package static let stampsKind: UInt8 = 18
 }
 

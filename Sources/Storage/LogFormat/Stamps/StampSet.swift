@@ -38,7 +38,8 @@ package struct StampMark: Hashable, Sendable {
     var range: Range<Offset> { Offset(number)..<Offset(number + 1) }
 }
 
-/// A set of stamped messages, as ranges of numbers. Live messages overtake queued ones, so a highest number would not do.
+/// A set of stamped messages, as ranges of numbers. Live messages overtake queued ones, so a highest number would not
+/// do.
 ///
 /// Sets are merged by union, in any order and any number of times. To forget a part causes duplicates at worst.
 package struct StampSet: Hashable, Sendable {
@@ -97,7 +98,8 @@ package struct StampSet: Hashable, Sendable {
 
     // MARK: Forgetting
 
-    /// The streams in the order in which they may be forgotten: those that are silent for longest, and of these the shortest.
+    /// The streams in the order in which they may be forgotten: those that are silent for longest, and of these the
+    /// shortest.
     package var streamsByAge: [(stream: StampStream, hour: UInt32)] {
         parts.sorted {
             ($0.value.hour, $0.value.numbers.readings, $0.key) < ($1.value.hour, $1.value.numbers.readings, $1.key)
@@ -151,7 +153,8 @@ package struct StampUpdate: Sendable {
     /// Stored by other gateways.
     package var merged = StampSet()
     package var forgotten: [StampStream] = []
-    /// A small record, from which the next process knows that its subscriptions have not changed; `nil` if it is as before.
+    /// A small record, from which the next process knows that its subscriptions have not changed; `nil` if it is as
+    /// before.
     package var subscription: [UInt8]?
 
     package init() {}

@@ -3,7 +3,8 @@ import Model
 
 /// The stamps of the messages that are durable, here or on another gateway, by broker.
 ///
-/// Those of an entry are in the same block as its readings. Those of other gateways follow with any block, and each segment repeats all.
+/// Those of an entry are in the same block as its readings. Those of other gateways follow with any block, and each
+/// segment repeats all.
 struct StampTable: Sendable {
     private(set) var sets: [String: StampSet] = [:]
     /// The part that is in no block yet.

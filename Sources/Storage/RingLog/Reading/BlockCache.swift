@@ -1,10 +1,10 @@
 import LogFormat
 
-/// The blocks that were read last, decoded. Uploads, copies and digests take a few hundred readings at a time from a block of
-/// many thousands, and any part costs nearly as much to decode as the whole.
+/// The blocks that were read last, decoded. Uploads, copies and digests take a few hundred readings at a time from a
+/// block of many thousands, and any part costs nearly as much to decode as the whole.
 ///
-/// Each read still gets the block from the disk and checks it, so that damage to the block is found. The segment's series
-/// definitions are not read again.
+/// Each read still gets the block from the disk and checks it, so that damage to the block is found. The segment's
+/// series definitions are not read again.
 package struct BlockCache: Sendable {
     private struct Entry {
         let place: BlockPlace
@@ -23,8 +23,8 @@ package struct BlockCache: Sendable {
     /// Room for the largest cold block, and some recent commits.
     package static let standardBytes = 1 << 20
     private static let maxEntries = 64
-    /// A block that one of so many last lookups wanted stays. Readers that take turns would otherwise evict each other's blocks,
-    /// and decode a whole block for every part.
+    /// A block that one of so many last lookups wanted stays. Readers that take turns would otherwise evict each
+    /// other's blocks, and decode a whole block for every part.
     private static let lookupsInUse = 8
 
     package init(bytes: Int = Self.standardBytes) {

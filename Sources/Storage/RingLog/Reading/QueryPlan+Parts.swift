@@ -36,8 +36,8 @@ extension QueryPlan {
         }
     }
 
-    /// Removes the blocks whose readings are all at `end` or later. Then removes the first blocks, which hold about so many
-    /// readings, and returns a plan for them.
+    /// Removes the blocks whose readings are all at `end` or later. Then removes the first blocks, which hold about so
+    /// many readings, and returns a plan for them.
     package mutating func removeFirst(readings: Int, before end: UnixTime) -> QueryPlan {
         candidates.removeAll { $0.isTrusted && $0.earliest >= end }
         var room = readings

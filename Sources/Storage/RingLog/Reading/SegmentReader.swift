@@ -78,7 +78,8 @@ struct SegmentReader {
         return found
     }
 
-    /// The places of the readings of `log` from `lower` up to `upper` in a block: for each run, with their first offset.
+    /// The places of the readings of `log` from `lower` up to `upper` in a block: for each run, with their first
+    /// offset.
     private static func parts(
         of log: LogID, _ lower: UInt64, _ upper: UInt64, in runs: [Run]
     ) -> [(first: UInt64, places: Range<Int>)] {

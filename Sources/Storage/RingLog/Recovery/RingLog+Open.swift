@@ -134,7 +134,8 @@ extension RingLog {
                 let isReadable = block.isReadable
                 for record in block.frame.records {
                     switch record {
-                    // The scan has moved all others to its own list. Stamps of lost readings must not count, as with marks.
+                    // The scan has moved all others to its own list. Stamps of lost readings must not count, as with
+                    // marks.
                     case .state(let key, let page): if isReadable { records.stamps.recover(page, of: key.name) }
                     case .gap(let gap): gaps.append((gap, item.generation))
                     case .anchor(let anchor): _ = clocks.set(anchor)

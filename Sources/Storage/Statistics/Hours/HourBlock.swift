@@ -25,7 +25,8 @@ enum HourBlock {
         static let severalStorers = Marks(rawValue: 4)
         static let approximate = Marks(rawValue: 8)
         static let foreign = Marks(rawValue: 16)
-        /// Followed by the texts' count, the summary of `bad` numbers, the first and last value, and the mean of the good ones.
+        /// Followed by the texts' count, the summary of `bad` numbers, the first and last value, and the mean of the
+        /// good ones.
         static let irregular = Marks(rawValue: 32)
     }
 

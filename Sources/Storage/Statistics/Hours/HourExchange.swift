@@ -1,7 +1,8 @@
 import KeyValue
 import Model
 
-// Gateways compare digests of their hours, and fetch those that a peer has better. So a new board gets the years that no ring has.
+// Gateways compare digests of their hours, and fetch those that a peer has better. So a new board gets the years that
+// no ring has.
 //
 // | question | answer |
 // |---|---|
@@ -9,8 +10,8 @@ import Model
 // | 1, a period, a number of series to skip | the next series of the period, each with its digest |
 // | 2, a period, some series | the chunks of the first of them, as many as fit |
 //
-// A row replaces one with fewer readings, and is joined to one whose time it does not overlap. Neither counts a reading twice, so
-// an exchange may be repeated or broken off at any point.
+// A row replaces one with fewer readings, and is joined to one whose time it does not overlap. Neither counts a reading
+// twice, so an exchange may be repeated or broken off at any point.
 extension HourStore {
     private static let seriesPerAnswer = 2048
     private static let bytesPerAnswer = 256 << 10

@@ -77,8 +77,8 @@ package struct HourSchedule: Sendable {
 
     package func isComparisonDue(now: Duration) -> Bool { peers.values.contains { $0.due <= now } }
 
-    /// Returns a peer with which to compare now. What is adopted must be saved at once if `mustSave` is `true`. That holds for all but the hourly
-    /// comparisons of a gateway that never gets some copies, which would wear its card.
+    /// Returns a peer with which to compare now. What is adopted must be saved at once if `mustSave` is `true`. That
+    /// holds for all but the hourly comparisons of a gateway that never gets some copies, which would wear its card.
     ///
     /// - Parameter lacksCopies: `true` if peers have readings that this gateway does not get.
     package mutating func nextComparison(lacksCopies: Bool, now: Duration) -> (peer: String, mustSave: Bool)? {

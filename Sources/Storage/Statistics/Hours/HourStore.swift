@@ -10,8 +10,8 @@ package import Model
 /// | `recipes` | series | the series, and the ``Recipe`` for which its hours were last checked |
 /// | `state` | `progress` | the byte 1, the first period that is kept, and the summarized offsets of each log |
 ///
-/// Invariant: the rows have exactly the readings of ``summarized``, apart from foreign rows and from removed periods. One transaction
-/// writes both. So a power cut loses only what is in memory, and that is computed again from the ring.
+/// Invariant: the rows have exactly the readings of ``summarized``, apart from foreign rows and from removed periods.
+/// One transaction writes both. So a power cut loses only what is in memory, and that is computed again from the ring.
 package struct HourStore: Sendable {
     /// A chunk cannot be read. The rest of the store is intact.
     package struct DamagedChunk: Error, Hashable, Sendable {
@@ -150,7 +150,8 @@ package struct HourStore: Sendable {
 
     // MARK: The store
 
-    /// Entries that cannot be read are left out. Unreadable progress is an error, as the store would count readings twice.
+    /// Entries that cannot be read are left out. Unreadable progress is an error, as the store would count readings
+    /// twice.
     package mutating func load() async throws(KeyValueError) {
         self = HourStore(store)
         for var reader in try await values(in: Self.directorySpace) {
@@ -217,8 +218,8 @@ package struct HourStore: Sendable {
         return writes.reduce(0) { if case .put(_, _, let value) = $1 { $0 + value.count } else { $0 } }
     }
 
-    /// Removes the oldest period if it is too old, or if the store is too large. Returns `false` if there is no need. Call it after
-    /// ``save(held:)``.
+    /// Removes the oldest period if it is too old, or if the store is too large. Returns `false` if there is no need.
+    /// Call it after ``save(held:)``.
     ///
     /// - Parameter now: `nil` if the clock is not trusted.
     package mutating func removeOldest(keeping age: Duration, now: UnixTime?, byteLimit: Int)

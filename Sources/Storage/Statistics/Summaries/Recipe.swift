@@ -7,7 +7,8 @@ package struct Recipe: Hashable, Sendable {
     var keepsLevels = false
     /// For the average of an angle.
     var keepsDirection = false
-    /// In milliseconds. A longer one makes no difference within an hour. It is 0 if the parts of a summary had different ones.
+    /// In milliseconds. A longer one makes no difference within an hour. It is 0 if the parts of a summary had
+    /// different ones.
     var longestHold = Hour.length
 
     package init() {}

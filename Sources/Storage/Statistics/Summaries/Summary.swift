@@ -53,8 +53,9 @@ struct Totals: Sendable {
 
 /// Successive readings of one series within one hour.
 ///
-/// It says nothing of the time before its first reading or after its last. So it never depends on its neighbours, a late
-/// reading changes only its own hour, and two summaries that follow each other give exactly the summary of their readings.
+/// It says nothing of the time before its first reading or after its last. So it never depends on its neighbours, a
+/// late reading changes only its own hour, and two summaries that follow each other give exactly the summary of their
+/// readings.
 struct Summary: Sendable {
     /// The times of the first and the last reading, in Unix milliseconds.
     var start: Int64
@@ -189,8 +190,8 @@ struct Summary: Sendable {
         storer = other.storer
     }
 
-    /// Adds readings of its hour, which are in the order of time. Of those within its time, it adds only the ones that it
-    /// certainly lacks.
+    /// Adds readings of its hour, which are in the order of time. Of those within its time, it adds only the ones that
+    /// it certainly lacks.
     func adding(_ points: ArraySlice<Point>, _ recipe: Recipe) -> Summary {
         let within = points.filter { spans($0) && $0.isNew && !isForeign }
         let parts = [within, points.filter { $0.time < start }, points.filter { $0.time > end }]

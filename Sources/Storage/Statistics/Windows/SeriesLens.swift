@@ -14,7 +14,8 @@ package struct SeriesLens: Sendable {
     let selection: SeriesSelection
     private let catalogue: Catalogue
     package var storer: @Sendable (LogID) -> NodeID = { _ in NodeID(high: 0, low: 0) }
-    /// Returns the gateway whose hardware a series is, given the one that has stored it; `nil` if it is the same on all.
+    /// Returns the gateway whose hardware a series is, given the one that has stored it; `nil` if it is the same on
+    /// all.
     package var board: @Sendable (Series, NodeID) -> String? = { _, _ in nil }
     /// The gateways whose readings are wanted; `nil` for all.
     package var nodes: Set<NodeID>?

@@ -33,9 +33,9 @@ package struct TimeWindows: Sendable {
     /// 1969-12-29 was a Monday.
     private static let mondayBeforeEpoch: Int64 = 3
 
-    /// Parses `5min`, `1 h`, `1d`. Windows of whole days begin at local midnight and follow changes of the clock; windows of whole
-    /// weeks begin on a Monday. `1 month`, `3 months` and `1 year` follow the calendar.
-    /// All others are aligned to the Unix epoch, so that they begin at the same moment everywhere.
+    /// Parses `5min`, `1 h`, `1d`. Windows of whole days begin at local midnight and follow changes of the clock;
+    /// windows of whole weeks begin on a Monday. `1 month`, `3 months` and `1 year` follow the calendar. All others are
+    /// aligned to the Unix epoch, so that they begin at the same moment everywhere.
     package init(_ text: String, zone: any WindowZone) throws(WindowError) {
         if let months = Self.months(in: text) {
             self.init(months: months, zone: zone)

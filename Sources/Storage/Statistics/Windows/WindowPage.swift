@@ -3,7 +3,8 @@ import History
 import LogFormat
 import Model
 
-/// The hourly summaries and the readings of one page of a query. It decides for each series and hour which of them count. Pure.
+/// The hourly summaries and the readings of one page of a query. It decides for each series and hour which of them
+/// count. Pure.
 ///
 /// | the hour's summary | the ring | the answer uses |
 /// |---|---|---|
@@ -24,7 +25,8 @@ struct WindowPage: Sendable {
         var lacksSummaries = false
     }
 
-    /// The first reading of the first hour that several gateways have stored, if the query selects gateways. It needs the readings.
+    /// The first reading of the first hour that several gateways have stored, if the query selects gateways. It needs
+    /// the readings.
     private(set) var firstSharedHour: Int64?
 
     private let query: WindowQuery
@@ -147,8 +149,8 @@ struct WindowPage: Sendable {
         return merges.mapValues(\.sorted)
     }
 
-    /// Asks for the readings of further hours: those with late readings, and one that the page has only a part of. Returns
-    /// `false` if there are none.
+    /// Asks for the readings of further hours: those with late readings, and one that the page has only a part of.
+    /// Returns `false` if there are none.
     mutating func widenDemand(for points: [SeriesIdentity: [Point]], times: Range<UnixTime>) -> Bool {
         let partial = Self.partialHours(of: times)
         var hasGrown = false

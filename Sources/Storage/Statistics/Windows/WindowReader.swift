@@ -11,7 +11,8 @@ package protocol HourSource: Sendable {
     func report(_ damage: HourStore.DamagedChunk)
 }
 
-/// Answers a query for windows from the hourly statistics, the ring and the readings of peers, in steps of bounded work.
+/// Answers a query for windows from the hourly statistics, the ring and the readings of peers, in steps of bounded
+/// work.
 package struct WindowReader {
     package enum Progress {
         case working

@@ -2,7 +2,8 @@
 
 /// The equipment of a site file in `Config/`. Raw values are the names of those files.
 ///
-/// The limits here say what the equipment needs. They are not read from the file, so that a mistake there is detected too.
+/// The limits here say what the equipment needs. They are not read from the file, so that a mistake there is detected
+/// too.
 package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
     case greenhouse
     case pumpHouse = "pump-house"

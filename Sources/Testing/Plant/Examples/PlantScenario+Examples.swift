@@ -5,7 +5,8 @@ extension PlantScenario {
     /// One for each ``ExampleSite``, with its name.
     package static let examples = [greenhouse, pumpHouse, coldStore]
 
-    /// A probe dies in the cold, both valves are wanted, the cistern runs empty, and all gateways die while a valve is open.
+    /// A probe dies in the cold, both valves are wanted, the cistern runs empty, and all gateways die while a valve is
+    /// open.
     package static var greenhouse: PlantScenario {
         var scenario = PlantScenario(.greenhouse, boards: 2)
         let drought: [PlantEvent] = [.set(ExampleSite.moisture, 0), .set(ExampleSite.humidity, 0)]

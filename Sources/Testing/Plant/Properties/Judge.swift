@@ -3,7 +3,8 @@ import Model
 
 /// What the gateways promise for a plant. Raw values are the names in reports.
 package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
-    /// Level and temperature stay within their limits, widened by what the reaction time allows. No run is longer than `max_on`.
+    /// Level and temperature stay within their limits, widened by what the reaction time allows. No run is longer than
+    /// `max_on`.
     case noHarm = "no harm"
     /// No relay starts against the newest delivered reading, or much more often than without faults.
     case noNeedlessSwitching = "no needless switching"
@@ -31,7 +32,8 @@ package struct Violation: Sendable, CustomStringConvertible {
 
 /// Runs a ``Plant`` and checks its properties. It looks only at the plant and at ``Sighting``s, never into a gateway.
 package struct Judge: Sendable {
-    /// The time from a reading to its effect. It includes a takeover, a move of the address, and the reconnection of the devices.
+    /// The time from a reading to its effect. It includes a takeover, a move of the address, and the reconnection of
+    /// the devices.
     static let reactionTime = Duration.seconds(30)
 
     package private(set) var plant: Plant

@@ -2,8 +2,8 @@
 
 /// Checks ``PlantProperty/noHarm`` for one relay, and finds the troubles of ``PlantProperty/noFalseOK``.
 ///
-/// It counts the time in which the value is beyond a limit and moves further away. That is the same as a widened limit, and also
-/// holds after an outage, which may leave the value anywhere.
+/// It counts the time in which the value is beyond a limit and moves further away. That is the same as a widened limit,
+/// and also holds after an outage, which may leave the value anywhere.
 struct LoopCheck: Sendable {
     let loop: Loop
     /// Since the value has crossed the limit, and a gateway has been capable.

@@ -21,7 +21,8 @@ struct PhoneCheck: Sendable {
     /// `nil` if the gateways have had no card to remember it.
     private var lastNotified: BedState? = .normal
     private var isSaved = true
-    /// The boards with a card that were capable when a frost became due that the phone has not got. It may be over by now.
+    /// The boards with a card that were capable when a frost became due that the phone has not got. It may be over by
+    /// now.
     private var witnesses: Set<Int> = []
     /// For how long one of them has been capable, and the phone within reach.
     private var owedTime = Duration.zero

@@ -16,7 +16,8 @@ struct ProtectionCheck: Sendable {
     /// When it has last changed; `nil` if it never has.
     private var changedAt: Duration?
     private var splitAt: Duration?
-    /// For how long it has run with a capable gateway while its source was dry, its source's probe dead, or the pump broken.
+    /// For how long it has run with a capable gateway while its source was dry, its source's probe dead, or the pump
+    /// broken.
     private var dryTime = Duration.zero
     private var blindTime = Duration.zero
     private var brokenTime = Duration.zero

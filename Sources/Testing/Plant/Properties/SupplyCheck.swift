@@ -1,6 +1,7 @@
 // Pure.
 
-/// Checks ``PlantProperty/noHarm`` for an ``ExampleSite``: its protections must not keep the tank empty or the room warm.
+/// Checks ``PlantProperty/noHarm`` for an ``ExampleSite``: its protections must not keep the tank empty or the room
+/// warm.
 ///
 /// Each fault may begin a minimum time anew, so only the time since the last event counts.
 struct SupplyCheck: Sendable {

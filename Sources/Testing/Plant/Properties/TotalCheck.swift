@@ -1,8 +1,8 @@
 // Pure.
 import Model
 
-/// Checks ``PlantProperty/trueTotals``. It compares the growth of the total with that of the plant's energy, in a sliding window, so that
-/// the tolerances of a long run do not add up.
+/// Checks ``PlantProperty/trueTotals``. It compares the growth of the total with that of the plant's energy, in a
+/// sliding window, so that the tolerances of a long run do not add up.
 struct TotalCheck: Sendable {
     private struct Report: Sendable {
         let time: Duration
@@ -23,8 +23,8 @@ struct TotalCheck: Sendable {
     /// In kWh, since a capable board has had a card. The next fault may cost that energy.
     private var unsavedEnergy = 0.0
     private var reports: [Report] = []
-    /// The time since the last event. A tolerance is granted with its event and used up afterwards, so the reports of that time are no
-    /// basis for a comparison.
+    /// The time since the last event. A tolerance is granted with its event and used up afterwards, so the reports of
+    /// that time are no basis for a comparison.
     private var calmTime = Duration.zero
 
     mutating func apply(_ event: PlantEvent) {

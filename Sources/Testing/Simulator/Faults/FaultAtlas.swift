@@ -4,8 +4,8 @@ import Environment
 ///
 /// - A disk is wiped, rolled back or replaced by a clone only while every durable reading on it is also on another
 ///   sound disk or at every required sink.
-/// - Lying syncs, bit rot, misdirected writes and unreadable sectors affect one gateway per history. ``ReferenceModel`` records
-///   the disks that hold each reading; a reading on no disk is not expected any more.
+/// - Lying syncs, bit rot, misdirected writes and unreadable sectors affect one gateway per history.
+///   ``ReferenceModel`` records the disks that hold each reading; a reading on no disk is not expected any more.
 /// - All other faults, in any combination, lose nothing that was acknowledged.
 enum FaultAtlas {
     /// A seed gets about a third of all kinds. One in eight gets none, one in eight those of processes and disks only.

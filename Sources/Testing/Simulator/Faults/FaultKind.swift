@@ -23,7 +23,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case sharedBroker, routeChange, announcement, lostSharedBroker
     // What the first sink refuses: old readings, late ones, and large requests or some series.
     case sinkRetention, sinkOrder, sinkLimits
-    // That broker has Covey's plugin, which is no fault. Only then does it restart, return to a snapshot or drop messages, and do gateways stay away for long.
+    // That broker has Covey's plugin, which is no fault. Only then does it restart, return to a snapshot or drop
+    // messages, and do gateways stay away for long.
     case stamps, sharedBrokerRestart, sharedQueueLimit, longAbsence
     // The way to all sinks has little bandwidth, or its router forgets idle connections.
     case slowUplink, forgottenConnection

@@ -61,7 +61,8 @@ extension World {
         guard !scenario.hasBadReadings else { return }
         let running = gateways.filter { $0.process != nil && !$0.history.isUnreliable }.reduce(0) { $0 | $1.bit }
         for book in reference.logs {
-            // The reference model follows evictions only in clusters. A full ring counts them, which `checkEnd` verifies.
+            // The reference model follows evictions only in clusters. A full ring counts them, which `checkEnd`
+            // verifies.
             let gaps = gateways.count > 1 ? [] : gateways[0].withCore { $0.ring.gaps(of: book.log) } ?? []
             let isOptional = !sinks[sink].plan.isRequired
             let evicted = OffsetRanges(

@@ -1,6 +1,7 @@
 import Plant
 
-/// keepalived on each board, as `covey init --address` sets it up: VRRP without preemption, and with a higher priority for senior holders.
+/// keepalived on each board, as `covey init --address` sets it up: VRRP without preemption, and with a higher priority
+/// for senior holders.
 struct SimulatedAddress {
     private enum State {
         /// The board is off, or has no lease.

@@ -164,7 +164,8 @@ final class SimulatedGateway {
     /// A copy of the core, for checks that run rarely.
     var core: GatewayCore? { process?.core }
 
-    /// Calls `question` with the core in place; returns `nil` if no process runs. A computed property of `process?.core` would copy it.
+    /// Calls `question` with the core in place; returns `nil` if no process runs. A computed property of
+    /// `process?.core` would copy it.
     func withCore<Answer>(_ question: (inout GatewayCore) -> Answer) -> Answer? {
         guard let process else { return nil }
         return question(&process.core)

@@ -75,8 +75,8 @@ extension World {
         checkReplay()
     }
 
-    /// Gossip has ``handOver`` to agree, counted from the last change. A rejected reading at the end of a log stays pending,
-    /// and each retry is a change. The retries back off, so they leave such a pause within ``settling``.
+    /// Gossip has ``handOver`` to agree, counted from the last change. A rejected reading at the end of a log stays
+    /// pending, and each retry is a change. The retries back off, so they leave such a pause within ``settling``.
     private func waitForEqualContexts() {
         let end = time + Self.settling
         var refusals: [Int]

@@ -112,7 +112,8 @@ extension World {
         guard let taker = reference.logHistory(key.log)?.uploader(of: key.offset, at: shipment.sink) else { return }
         let first = gateways[Int(taker.gateway)]
         guard first.run == Int(taker.life), first.process?.hasRenamedUpload == false else { return }
-        // Like a restart, a reload forgets the accepted parts of a chunk that was being split to find a refused reading.
+        // Like a restart, a reload forgets the accepted parts of a chunk that was being split to find a refused
+        // reading.
         if first.process?.hasExchangedUploads == true, scenario.hasBadReadings { return }
         // A chunk of an earlier process may arrive late.
         guard gateways[shipment.gateway].run == shipment.run else { return }

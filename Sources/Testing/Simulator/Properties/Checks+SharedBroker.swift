@@ -51,13 +51,14 @@ extension World {
                 + "; \(stored) in all, \(allowed) allowed")
     }
 
-    /// `true` if nothing fails in this history, so that no duplicate has an excuse. Reloads and new devices are no faults.
+    /// `true` if nothing fails in this history, so that no duplicate has an excuse. Reloads and new devices are no
+    /// faults.
     private var isFaultless: Bool {
         scenario.faults.kinds.allSatisfy { [.sharedBroker, .routeChange, .announcement, .stamps].contains($0) }
     }
 
-    /// Equal messages differ only by their order. So a copy that was not reported may come back as a later message, and a
-    /// returning gateway may be wrong by one.
+    /// Equal messages differ only by their order. So a copy that was not reported may come back as a later message, and
+    /// a returning gateway may be wrong by one.
     private func ambiguousRepeats(_ numbers: [Int], _ copies: [[SharedSite.Copy]], _ site: SharedSite) -> Int {
         guard numbers.count > 1, let first = numbers.first, let last = numbers.last else { return 0 }
         let span = site.messages[first].publishedAt...site.messages[last].publishedAt + Self.recoveryTime
@@ -125,9 +126,9 @@ extension World {
         }
     }
 
-    /// After a failure of all gateways, each leaves its backlog to the best rank and only remembers it. That is wrong if
-    /// the best rank has changed since it acknowledged the message: by a new card, or as it was just starting. The message is
-    /// then rescued a minute later, unless its last holder fails again.
+    /// After a failure of all gateways, each leaves its backlog to the best rank and only remembers it. That is wrong
+    /// if the best rank has changed since it acknowledged the message: by a new card, or as it was just starting. The
+    /// message is then rescued a minute later, unless its last holder fails again.
     private func isLostInSecondFailure(_ number: Int, _ record: SiteRecord) -> Bool {
         guard let first = record.receipts[number].first, let last = record.receipts[number].last else { return false }
         let outage = first.at...last.at
@@ -140,8 +141,8 @@ extension World {
     /// The last of nine gateways processes a message that nobody has reported after 140 s.
     private static let rescueTime = 150 * SimulatedTime.second
 
-    /// `true` if the message was published just when a gateway began to receive its topic. That gateway may get a report
-    /// about it without the message, and apply it to a later one with the same content.
+    /// `true` if the message was published just when a gateway began to receive its topic. That gateway may get a
+    /// report about it without the message, and apply it to a later one with the same content.
     private func mayHideRepeat(_ number: Int, _ site: SharedSite) -> Bool {
         let message = site.messages[number]
         let span = message.publishedAt - SimulatedTime.second...message.publishedAt + 2 * SimulatedTime.second

@@ -59,8 +59,8 @@ extension World {
         exchangeUploads(of: gateway)
     }
 
-    /// Gives the core the uploads of the configuration, once their sends have ended. The checks know a sink by its index, so
-    /// those behind the first change are exchanged too.
+    /// Gives the core the uploads of the configuration, once their sends have ended. The checks know a sink by its
+    /// index, so those behind the first change are exchanged too.
     func exchangeUploads(of gateway: SimulatedGateway) {
         guard let process = gateway.process, let wanted = gateway.configuration?.current.uploads else { return }
         let running = gateway.runningUploads

@@ -3,7 +3,8 @@ import Model
 
 /// The plugin of the shared broker, the faults that only stamps survive, and what must follow for stamped messages.
 final class SitePlugin {
-    /// `true` if the broker restarts and drops messages, and gateways stay away for long. Otherwise one sensor has no stamps, as a will has none.
+    /// `true` if the broker restarts and drops messages, and gateways stay away for long. Otherwise one sensor has no
+    /// stamps, as a will has none.
     let hasHardFaults: Bool
     /// `false` beside legacy gateways, when stamps are only recorded.
     let decides: Bool

@@ -1,7 +1,7 @@
 import Devices
 
-/// The events of a history that decide which messages of the shared broker must be stored, and which may be stored twice.
-/// All times are simulated nanoseconds.
+/// The events of a history that decide which messages of the shared broker must be stored, and which may be stored
+/// twice. All times are simulated nanoseconds.
 struct SiteRecord {
     /// One connection of a gateway to the broker.
     struct Connection {

@@ -27,7 +27,8 @@ extension World {
         schedule(site.random.draw(0, 1000) * SimulatedTime.millisecond, gateway, .site(.connect))
     }
 
-    /// The broker runs on the board of the first gateway, which has two addresses. Each gateway has another name for it.
+    /// The broker runs on the board of the first gateway, which has two addresses. Each gateway has another name for
+    /// it.
     private func siteLocation(for gateway: SimulatedGateway) -> BrokerLocation {
         let addresses = ["10.0.0.1", "192.168.4.1"]
         let hasOneName = scenario.faults.contains(.mixedVersions) || scenario.seed.isMultiple(of: 2)

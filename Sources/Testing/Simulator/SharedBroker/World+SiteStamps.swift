@@ -3,7 +3,8 @@ import SharedFeeds
 
 /// The faults of a shared broker with stamps, and the acknowledgements that wait for other gateways.
 extension World {
-    /// A clean restart saves the sessions. A crash returns to the last autosave, with messages that are acknowledged already.
+    /// A clean restart saves the sessions. A crash returns to the last autosave, with messages that are acknowledged
+    /// already.
     func restartSharedBroker() {
         guard let site, let plugin = site.plugin, plugin.hasHardFaults else { return }
         guard !site.random.isOne(in: 3) else { return plugin.snapshot = site.sessions }
@@ -43,7 +44,8 @@ extension World {
         sendToLink(of: gateway, site)
     }
 
-    /// Stops the link of a gateway that stops, as the daemon does before it stops the core. Returns `true` when that is done.
+    /// Stops the link of a gateway that stops, as the daemon does before it stops the core. Returns `true` when that is
+    /// done.
     func hasStampedLinkStopped(of gateway: SimulatedGateway) -> Bool {
         guard let site, let plugin = site.plugin, let link = gateway.process?.site else { return true }
         if link.stoppedAt == nil {

@@ -4,8 +4,8 @@ import Uploads
 /// What a receiver refuses, and how it says so.
 struct ReceiverRules: Sendable {
     enum Server: CaseIterable {
-        /// Answers 422 without a reason, and stores nothing of that request. Its retention is a fixed time, as with a table
-        /// that lacks older partitions.
+        /// Answers 422 without a reason, and stores nothing of that request. Its retention is a fixed time, as with a
+        /// table that lacks older partitions.
         case plain
         /// Stores the rest of a request, and names one reason and a count.
         case influx
@@ -24,8 +24,8 @@ struct ReceiverRules: Sendable {
     var sizeLimit: Int?
     /// It has some series with another type.
     var hasConflicts = false
-    /// The only faults are these rules, bad readings, and an outage of this sink at the start; with order, also crashes. So
-    /// readings must arrive in a known time.
+    /// The only faults are these rules, bad readings, and an outage of this sink at the start; with order, also
+    /// crashes. So readings must arrive in a known time.
     var isCalm = false
 
     /// The end of the outage of a calm history.

@@ -1,6 +1,7 @@
 /// The way from the site to its sinks, while it has faults. All gateways share its bandwidth.
 struct Uplink {
-    /// A router forgets a connection that is idle for this long. Real ones wait for minutes, which is longer than a history.
+    /// A router forgets a connection that is idle for this long. Real ones wait for minutes, which is longer than a
+    /// history.
     private static let memory = 4 * SimulatedTime.second
     private static let roundTrip = 600 * SimulatedTime.millisecond
 

@@ -1,8 +1,8 @@
 import Model
 import Uploads
 
-/// Receivers that answer 200 for a failure. Their uploads require a confirmation, which `HTTPResponse` looks for. Without
-/// it the core treats the sink as unavailable.
+/// Receivers that answer 200 for a failure. Their uploads require a confirmation, which `HTTPResponse` looks for.
+/// Without it the core treats the sink as unavailable.
 extension World {
     /// The outcome of an answer with status 200 and without the confirmation.
     var unconfirmed: SendOutcome {

@@ -13,8 +13,8 @@ extension World {
 
     /// After the outage of a calm history, the longest back-off and the backlog take this long at most.
     private static let recovery = 90 * SimulatedTime.second
-    /// The time within which a reading arrives from then on. It includes the commit, the linger, and the search for a bad
-    /// reading in a request before it.
+    /// The time within which a reading arrives from then on. It includes the commit, the linger, and the search for a
+    /// bad reading in a request before it.
     private static let delivery = 30 * SimulatedTime.second
 
     var isInFirstOutage: Bool { scenario.receiver?.isCalm == true && time < ReceiverRules.outage }
@@ -127,8 +127,9 @@ extension World {
         return (old, late, conflicting)
     }
 
-    /// `true` if a receiver that gives no reasons refuses the reading with this value for its age. These are few chunks: with
-    /// no new reading, each costs a pause of up to a minute, and a history has much smaller chunks than a real gateway.
+    /// `true` if a receiver that gives no reasons refuses the reading with this value for its age. These are few
+    /// chunks: with no new reading, each costs a pause of up to a minute, and a history has much smaller chunks than a
+    /// real gateway.
     func isBeforeFirstPartition(_ value: Int) -> Bool {
         guard let rules = scenario.receiver, rules.server == .plain, rules.retention != nil else { return false }
         return value < min(8 * scenario.chunkReadings, 300)

@@ -10,8 +10,8 @@ package let hangLimit: Duration = .seconds(300)
 
 /// Returns when `condition`, called every `pause`, returns `true`. Throws ``WaitTimeout`` after `limit`.
 ///
-/// Without a `pause`, it grows from 20 to 200 ms with the time waited: most conditions ask a gateway for its status, and take the
-/// processor from the work that the test waits for.
+/// Without a `pause`, it grows from 20 to 200 ms with the time waited: most conditions ask a gateway for its status,
+/// and take the processor from the work that the test waits for.
 package func until(
     _ what: @autoclosure () -> String, within limit: Duration = hangLimit, every pause: Duration? = nil,
     _ condition: () async throws -> Bool

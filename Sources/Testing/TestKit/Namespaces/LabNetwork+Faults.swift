@@ -28,7 +28,8 @@ extension LabNetwork {
         try await isolate(group, from: Set(places).subtracting(group))
     }
 
-    /// Breaks or repairs each direction of the cable of `place`. Unlike a cut, that stops ARP too. The link keeps its carrier.
+    /// Breaks or repairs each direction of the cable of `place`. Unlike a cut, that stops ARP too. The link keeps its
+    /// carrier.
     package func setCable(of place: Place, sends: Bool, receives: Bool) async throws {
         try await change { faults in
             faults.mutePlaces = sends ? faults.mutePlaces.subtracting([place]) : faults.mutePlaces.union([place])

@@ -17,7 +17,8 @@ package struct ControlConnection: Sendable {
     /// Each read and write may take `timeout` seconds.
     package init(to path: String, timeout: Int = 20) throws(ChildFailure) {
         let socket = Descriptor(Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0))
-        // The layout of `timeval`. Its initializer belongs to the C module that includes its header first, which varies by build.
+        // The layout of `timeval`. Its initializer belongs to the C module that includes its header first, which varies
+        // by build.
         var time = (seconds: timeout, microseconds: 0)
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             _ = setsockopt(socket.number, SOL_SOCKET, option, &time, socklen_t(MemoryLayout<timeval>.size))

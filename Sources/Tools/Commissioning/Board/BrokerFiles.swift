@@ -4,7 +4,8 @@ import Model
 import TLS
 import TOMLConfiguration
 
-/// The three files with which Covey gives Debian's mosquitto a listener, users and their topics. Users that a person has added stay.
+/// The three files with which Covey gives Debian's mosquitto a listener, users and their topics. Users that a person
+/// has added stay.
 struct BrokerFiles {
     static let mosquittoFolder = "/etc/mosquitto"
     /// Those of `covey init --open-broker`.

@@ -15,8 +15,9 @@ struct ServiceFile {
     let effect: Effect
 }
 
-/// Changes the files of mosquitto and keepalived together, and restarts what must be. If a service does not start, the board
-/// returns to its last working files. They are in a journal until then, so this also holds after a power cut in between.
+/// Changes the files of mosquitto and keepalived together, and restarts what must be. If a service does not start, the
+/// board returns to its last working files. They are in a journal until then, so this also holds after a power cut in
+/// between.
 struct ServiceUpdate {
     private static let journal = BoardServices.stateFolder + "/undo.json"
     private static let database = "/var/lib/mosquitto/mosquitto.db"

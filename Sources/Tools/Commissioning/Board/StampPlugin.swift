@@ -8,7 +8,8 @@ enum StampPlugin {
 
     static let removal = ServiceFile(path: settingsFile, text: nil, effect: .restartBroker)
 
-    /// The settings name the plugin only while mosquitto starts with it. Each update tries that anew, as mosquitto may have changed.
+    /// The settings name the plugin only while mosquitto starts with it. Each update tries that anew, as mosquitto may
+    /// have changed.
     static func settings(on system: BoardSystem) -> ServiceFile {
         guard let installer = installers.first(where: system.has), system.succeeds(installer) else { return removal }
         return ServiceFile(

@@ -43,8 +43,8 @@ package enum LocalBroker {
         }
     }
 
-    /// Installs mosquitto if it is missing, and lets it accept clients with a password from all networks. Keeps passwords
-    /// and files of an earlier call. Needs root.
+    /// Installs mosquitto if it is missing, and lets it accept clients with a password from all networks. Keeps
+    /// passwords and files of an earlier call. Needs root.
     package static func open() throws {
         if state == .missing {
             // Debian's automatic updates hold the lock during the first minutes of a new board.
@@ -76,7 +76,8 @@ package enum LocalBroker {
         }
     }
 
-    /// Connects to this board's address as a sensor does, and then without a password. Throws unless only the first succeeds.
+    /// Connects to this board's address as a sensor does, and then without a password. Throws unless only the first
+    /// succeeds.
     package static func verify(at host: String) async throws {
         var plan = SetupPlan()
         plan.brokers = [SetupPlan.Broker(name: "local", url: "mqtt://\(host):\(port)")]

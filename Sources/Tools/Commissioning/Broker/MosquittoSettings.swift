@@ -1,8 +1,8 @@
 package import ConnectorKit
 import Posix
 
-/// The settings of a local mosquitto that admit clients, and that limit what it keeps for an absent gateway. A client cannot
-/// ask for them.
+/// The settings of a local mosquitto that admit clients, and that limit what it keeps for an absent gateway. A client
+/// cannot ask for them.
 package struct MosquittoSettings: Sendable {
     /// TCP ports; without a listener, mosquitto uses 1883.
     package private(set) var ports: [Int] = []

@@ -5,8 +5,8 @@ import TOMLConfiguration
 // Settings of the links that `init` and `doctor` use for a moment.
 
 extension BrokerConfiguration {
-    /// The settings of a connection that leaves nothing at the broker: it has a client id of its own, so that it does not
-    /// replace the gateway's connection, and its session ends with it.
+    /// The settings of a connection that leaves nothing at the broker: it has a client id of its own, so that it does
+    /// not replace the gateway's connection, and its session ends with it.
     package func probe(clientID: String, timeout: Duration) -> BrokerSettings {
         var settings = settings(commitWindow: .zero)
         settings.clientID = clientID

@@ -11,7 +11,8 @@ package enum ListeningPort: Sendable {
         self.init(port, table: tables.joined(separator: "\n"))
     }
 
-    /// - Parameter table: Lines of `/proc/net/tcp` and `tcp6`. `0100007F:075B` is 127.0.0.1:1883, and state `0A` listens.
+    /// - Parameter table: Lines of `/proc/net/tcp` and `tcp6`. `0100007F:075B` is 127.0.0.1:1883, and state `0A`
+    ///   listens.
     package init(_ port: Int, table: String) {
         let addresses = table.split(separator: "\n").compactMap { line -> Substring? in
             let columns = line.split(separator: " ")

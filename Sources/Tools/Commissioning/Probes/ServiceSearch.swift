@@ -19,8 +19,8 @@ package struct FoundService: Hashable, Sendable {
     /// More would not fit a screen.
     private static let most = 64
 
-    /// Sorted by kind and name. Returns an empty array if this machine has no Avahi. Blocks, at most for a little longer
-    /// than `limit`.
+    /// Sorted by kind and name. Returns an empty array if this machine has no Avahi. Blocks, at most for a little
+    /// longer than `limit`.
     package static func all(within limit: Duration) -> [FoundService] {
         let types = Kind.allCases.map(\.rawValue)
         var found = [covey_service](repeating: covey_service(), count: most)

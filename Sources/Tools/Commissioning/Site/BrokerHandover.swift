@@ -4,8 +4,8 @@ import Drivers
 import Settings
 package import TOMLConfiguration
 
-/// Gives the board's own mosquitto to a new site. The site's address provides that broker, and only the site file may name it,
-/// so its `[[broker]]` leaves `covey.toml`, and its devices move to the site file.
+/// Gives the board's own mosquitto to a new site. The site's address provides that broker, and only the site file may
+/// name it, so its `[[broker]]` leaves `covey.toml`, and its devices move to the site file.
 package struct BrokerHandover {
     /// `covey.toml` without them.
     package let localText: String

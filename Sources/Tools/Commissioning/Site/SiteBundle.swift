@@ -55,7 +55,8 @@ package struct SiteBundle {
         throw ConfigurationFaults(path: path, faults: [Fault(line: 1, column: 1, message: message)])
     }
 
-    /// The text of a site file with another address, and other `unicast_peers` if it has any. `nil` without a table `[site]`.
+    /// The text of a site file with another address, and other `unicast_peers` if it has any. `nil` without a table
+    /// `[site]`.
     package static func moving(_ text: String, to host: String, boards: [String]) -> String? {
         var file = ConfigurationText(text)
         guard let position = file.positions(of: "site").first else { return nil }

@@ -33,7 +33,8 @@ package struct StoredSite {
         }
     }
 
-    /// Stores the first version, for its trial at the next start. Returns `nil` if the gateway has one already, or must check this one.
+    /// Stores the first version, for its trial at the next start. Returns `nil` if the gateway has one already, or must
+    /// check this one.
     package func begin(with bundle: SiteBundle) -> SiteVersion.Key? {
         let site = bundle.configuration
         guard site.site?.name != local.gateway.name, !site.siteNotes.contains(where: \.failsCheck) else { return nil }

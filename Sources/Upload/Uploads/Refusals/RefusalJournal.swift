@@ -1,9 +1,10 @@
 package import Model
 
-/// The readings that one sink has refused and that a person has not dealt with, in few groups. It is enough to name them,
-/// and to find them in the ring again.
+/// The readings that one sink has refused and that a person has not dealt with, in few groups. It is enough to name
+/// them, and to find them in the ring again.
 ///
-/// A stored group has the byte 1, a flag for lateness, a flag for a series, that series, the count, two times and the reason.
+/// A stored group has the byte 1, a flag for lateness, a flag for a series, that series, the count, two times and the
+/// reason.
 package struct RefusalJournal: Hashable, Sendable {
     package struct Group: Hashable, Sendable {
         /// `nil` for readings of several series.

@@ -78,8 +78,8 @@ package struct RefusalSearch: Sendable {
         return .partial(Verdict(refused: refused, hasStored: hasSentAny))
     }
 
-    /// Readings that are out of order only because a request whose answer was lost has stored them. The receiver then accepts
-    /// the last reading of their series in that request again, as it is its newest.
+    /// Readings that are out of order only because a request whose answer was lost has stored them. The receiver then
+    /// accepts the last reading of their series in that request again, as it is its newest.
     private var repetitions: Set<Offset> {
         let unanswered = found.outOfOrder.isEmpty ? [] : items.filter { found.unanswered.contains($0.offset) }
         return Dictionary(grouping: unanswered, by: \.series).values.reduce(into: []) { repeated, items in

@@ -111,7 +111,8 @@ struct PacketStream {
             return id(at: 2 + topic)
         }
 
-        /// The last level of the topic of a PUBLISH, and its payload. Properties of MQTT 5 are skipped if they have fewer than 128 bytes.
+        /// The last level of the topic of a PUBLISH, and its payload. Properties of MQTT 5 are skipped if they have
+        /// fewer than 128 bytes.
         var message: (device: String, text: String)? {
             let bytes = Array(body)
             guard bytes.count >= 2 else { return nil }

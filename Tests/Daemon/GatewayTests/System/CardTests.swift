@@ -81,7 +81,8 @@ struct CardTests {
         try await site.receiver.waitForReadings(100)
         #expect(load.compare(with: site.receiver) == (0, 0))
         #expect(try await site.status().health == .failed)
-        // The disk has been tried again by now. Readings of the time without a disk waited for the sink, and more have followed.
+        // The disk has been tried again by now. Readings of the time without a disk waited for the sink, and more have
+        // followed.
         try await load.run(count: 50, rate: 20)
         try await site.receiver.waitForReadings(150)
         #expect(try written(site) == before)

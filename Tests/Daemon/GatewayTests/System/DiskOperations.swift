@@ -1,6 +1,7 @@
 import FoundationEssentials
 
-/// The writes of a gateway to its ring, with all bytes, and its acknowledgements to the broker, in order, from a log of `strace`.
+/// The writes of a gateway to its ring, with all bytes, and its acknowledgements to the broker, in order, from a log of
+/// `strace`.
 struct DiskOperations {
     enum Operation {
         case write(position: Int, bytes: [UInt8])

@@ -1,7 +1,8 @@
 import Glibc
 import TestKit
 
-/// Sends one GET, or a POST without a body, to a gateway. Uses a blocking connection on a thread of its own, over the socket or over TCP.
+/// Sends one GET, or a POST without a body, to a gateway. Uses a blocking connection on a thread of its own, over the
+/// socket or over TCP.
 enum HTTPGet {
     struct Answer: Sendable {
         let status: Int

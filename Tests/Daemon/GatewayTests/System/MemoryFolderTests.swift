@@ -7,7 +7,8 @@ struct MemoryFolderTests {
     enum Place: String, CaseIterable {
         /// A tmpfs of its own.
         case tmpfs
-        /// The overlay of `raspi-config` on the root file system. Its tmpfs is mounted before the root changes, and hidden afterwards.
+        /// The overlay of `raspi-config` on the root file system. Its tmpfs is mounted before the root changes, and
+        /// hidden afterwards.
         case overlay
 
         /// Makes `$D/data`, of 400 MiB.

@@ -48,8 +48,8 @@ struct OutageTests {
         return offsets.map { Int($0) / Limits.chunkReadings }.filter { seen.insert($0).inserted }
     }
 
-    /// Chunks that arrived long before the preceding ones, which were left to the lane of the backlog. Chunks that are under way at the same time may
-    /// change their order.
+    /// Chunks that arrived long before the preceding ones, which were left to the lane of the backlog. Chunks that are
+    /// under way at the same time may change their order.
     private func jumps(_ chunks: [Int]) -> [Int] {
         let places = Dictionary(uniqueKeysWithValues: chunks.enumerated().map { ($1, $0) })
         return chunks.filter { chunk in

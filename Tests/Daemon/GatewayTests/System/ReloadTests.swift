@@ -44,7 +44,8 @@ struct ReloadTests {
         }
         try await loading.value
         try await until("the sink has all readings") { load.compare(with: site.receiver).missing == 0 }
-        // The broker sends a message twice if it matches both the old and the new subscription. This is better than a loss.
+        // The broker sends a message twice if it matches both the old and the new subscription. This is better than a
+        // loss.
         #expect(load.compare(with: site.receiver).doubled < 50)
         let status = try await site.status()
         #expect(status.ledger.balances)

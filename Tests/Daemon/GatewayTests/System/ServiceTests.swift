@@ -17,7 +17,8 @@ struct ServiceTests {
         #expect(status.contains(" readings/s, cloud "), "\(status)")
         #expect(status.hasSuffix(" pending\n"), "\(status)")
         #expect(told.filter { $0.hasPrefix("READY=1\nSTATUS=") }.count == 1)
-        // Three times within each interval, for the ten seconds until the status. A busy machine may need twice as long.
+        // Three times within each interval, for the ten seconds until the status. A busy machine may need twice as
+        // long.
         #expect(told.filter { $0 == "WATCHDOG=1\n" }.count >= 25)
 
         await site.broker.stop()

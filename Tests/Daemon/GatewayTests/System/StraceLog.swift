@@ -1,9 +1,11 @@
 import FoundationEssentials
 import TestKit
 
-/// Parses a log of `strace -f -ttt -yy -xx`: all threads, with times, the files of descriptors, and data in hexadecimal digits.
+/// Parses a log of `strace -f -ttt -yy -xx`: all threads, with times, the files of descriptors, and data in hexadecimal
+/// digits.
 struct StraceLog {
-    /// One system call. The line numbers of the log give the order of the calls, as the tracer sees one event after the other.
+    /// One system call. The line numbers of the log give the order of the calls, as the tracer sees one event after the
+    /// other.
     struct Call {
         let name: String
         /// The path or `TCP:[FROM->TO]` of the descriptor in the first argument.
@@ -37,8 +39,8 @@ struct StraceLog {
     private static let reads = "read,recvfrom,recvmsg"
     private static let writes = "write,writev,sendto,sendmsg,pwrite64,fdatasync"
 
-    /// The command that starts a program under strace, with `injections` of faults. The program stays a child of this process (`-D`), so that signals
-    /// reach it and not the tracer.
+    /// The command that starts a program under strace, with `injections` of faults. The program stays a child of this
+    /// process (`-D`), so that signals reach it and not the tracer.
     static func command(output: String, injections: [String]) -> [String] {
         ["/usr/bin/strace", "-D", "-f", "--seccomp-bpf", "-ttt", "-yy", "-xx", "-s", "256", "-o", output]
             + ["-e", "trace=\(reads),\(writes)"] + injections.flatMap { ["-e", "inject=\($0)"] }

@@ -5,7 +5,8 @@ import Model
 
 // How the cluster's key is changed: ``KeyRotation`` decides.
 extension GatewayCore {
-    /// The rotation outlives the cluster's part that is replaced when the gateway joins again, as its state is on the disk.
+    /// The rotation outlives the cluster's part that is replaced when the gateway joins again, as its state is on the
+    /// disk.
     mutating func joinKeys(now: MonotonicInstant) {
         guard let node = cluster?.node, let start = cluster?.start else { return }
         perform(cluster?.keyRotation?.join(as: node, start) ?? [], now: now)
@@ -63,7 +64,8 @@ extension Cluster {
         return peers
     }
 
-    /// Names of members whose version is too old to take part in a change of the key. Members that never answered are not among them.
+    /// Names of members whose version is too old to take part in a change of the key. Members that never answered are
+    /// not among them.
     package var membersWithoutKeyRotation: [String] {
         membership.members.filter {
             $0.state.isPresent && $0.identity.features & ClusterFeature.keyRotation == 0

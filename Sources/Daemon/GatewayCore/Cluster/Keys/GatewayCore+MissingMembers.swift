@@ -4,14 +4,14 @@ import Membership
 package import Model
 import RingLog
 
-// A key rotation would lock out members that no running gateway has heard of since its start, so the ring has a record of each. Earlier
-// versions read and write only these records, so they exist beside those of ``SavedMemberRecord``.
+// A key rotation would lock out members that no running gateway has heard of since its start, so the ring has a record
+// of each. Earlier versions read and write only these records, so they exist beside those of ``SavedMemberRecord``.
 extension GatewayCore {
     /// Records of members share their room with those of streams and uploads.
     private static let maxStoredMembers = 256
 
-    /// Members of earlier processes that this one has not heard of. Until they are back or forgotten, no key rotation begins here, and
-    /// this gateway keeps the old key in a rotation that began elsewhere.
+    /// Members of earlier processes that this one has not heard of. Until they are back or forgotten, no key rotation
+    /// begins here, and this gateway keeps the old key in a rotation that began elsewhere.
     package var missingMembers: [(node: NodeID, name: String)] {
         guard let cluster else { return [] }
         return storedMembers.filter { $0.node != cluster.node && !cluster.membership.hasHeard(of: $0.node) }
@@ -65,8 +65,8 @@ extension GatewayCore {
         updateKeyMembers(now: now)
     }
 
-    /// Passes the members on to the key rotation. Missing members are among them, as the gateway that begins a rotation may have no
-    /// record of them.
+    /// Passes the members on to the key rotation. Missing members are among them, as the gateway that begins a rotation
+    /// may have no record of them.
     mutating func updateKeyMembers(now: MonotonicInstant) {
         guard cluster?.keyRotation != nil, let members = cluster?.announcedMembers else { return }
         let known = Set(members.known + missingMembers.map(\.node)).sorted()

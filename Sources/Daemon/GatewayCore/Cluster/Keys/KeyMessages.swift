@@ -55,7 +55,8 @@ package struct KeyReport: Hashable, Sendable {
     }
 }
 
-/// A message about a key. It is sent on streams only: a recorded stream cannot be decrypted later, not even with the key that was in use.
+/// A message about a key. It is sent on streams only: a recorded stream cannot be decrypted later, not even with the
+/// key that was in use.
 ///
 /// | field | form |
 /// |---|---|

@@ -79,7 +79,8 @@ extension KeyRotation {
             directives.append(.notice("change \(report.id.number) of the cluster's key has begun"))
         } else if let rotation = wanted.rotation, rotation.id == report.id {
             guard rotation.target != report.target else { return skip(report.skipped) }
-            // A gateway on a new card has used the id again, before it had heard of earlier changes. Only that one renumbers.
+            // A gateway on a new card has used the id again, before it had heard of earlier changes. Only that one
+            // renumbers.
             if rotation.id.node == node, rotation.stage != .done {
                 change(to: rotation.target, skipping: rotation.skipped)
             }

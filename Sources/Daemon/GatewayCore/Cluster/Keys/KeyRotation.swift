@@ -19,7 +19,8 @@ enum KeyEvent {
 
 /// The orders of a person.
 package enum KeyOrder: Hashable, Sendable {
-    /// Change to this key. Ignored if there is a ``KeyRotation/refusal`` or ``GatewayCore/missingMembers``, which the caller checks first.
+    /// Change to this key. Ignored if there is a ``KeyRotation/refusal`` or ``GatewayCore/missingMembers``, which the
+    /// caller checks first.
     case begin(KeySecret, skipping: [NodeID])
     /// Use the new key without waiting for these gateways.
     case skip([NodeID])
@@ -39,8 +40,8 @@ enum KeyDirective: Hashable {
     case notice(String)
 }
 
-/// Changes the key of a running cluster. There is no leader, so any gateway may fail at any step: each decides for itself by the reports of the
-/// others.
+/// Changes the key of a running cluster. There is no leader, so any gateway may fail at any step: each decides for
+/// itself by the reports of the others.
 ///
 /// | stage | next stage | condition |
 /// |---|---|---|
@@ -49,10 +50,11 @@ enum KeyDirective: Hashable {
 /// | using | done | all awaited gateways have reported using for ``settling`` |
 /// | any | lacking or installed | a greater change is published |
 ///
-/// No gateway removes a key before all awaited ones encrypt with the next, so every message can be decrypted. A greater change keeps the keys of a
-/// smaller one until it is done itself. To abort is a change back to the old key.
+/// No gateway removes a key before all awaited ones encrypt with the next, so every message can be decrypted. A greater
+/// change keeps the keys of a smaller one until it is done itself. To abort is a change back to the old key.
 package struct KeyRotation: Sendable {
-    /// The time between the last report of `using` and the removal of the old key, so that messages on their way can still be decrypted.
+    /// The time between the last report of `using` and the removal of the old key, so that messages on their way can
+    /// still be decrypted.
     static let settling = Duration.seconds(10)
     /// The time until another gateway is asked for the key, and until a failed write is repeated.
     static let pause = Duration.seconds(2)
@@ -162,7 +164,8 @@ package struct KeyRotation: Sendable {
         directives.append(.publish(report))
     }
 
-    /// The gateway has joined the cluster, perhaps again under another node id. It has no members yet, and must publish its progress again.
+    /// The gateway has joined the cluster, perhaps again under another node id. It has no members yet, and must publish
+    /// its progress again.
     mutating func join(as node: NodeID, _ start: StartID) -> [KeyDirective] {
         self.node = node
         self.start = start

@@ -32,7 +32,8 @@ package struct RotationID: Hashable, Comparable, Sendable {
     }
 }
 
-/// The progress of one gateway in a change of the key. A stage begins when its state is on the disk. Raw values are part of the protocol.
+/// The progress of one gateway in a change of the key. A stage begins when its state is on the disk. Raw values are
+/// part of the protocol.
 package enum KeyStage: UInt8, Hashable, Comparable, Sendable, CaseIterable {
     /// Has heard of the change and does not have the key yet.
     case lacking = 0
@@ -52,9 +53,11 @@ package struct Rotation: Hashable, Sendable {
     /// The id of the new key.
     package var target: UInt32
     package var stage: KeyStage
-    /// The other gateways that must get the key, ascending. Stored, as a gateway that has just started has no members yet.
+    /// The other gateways that must get the key, ascending. Stored, as a gateway that has just started has no members
+    /// yet.
     package var awaited: [NodeID] = []
-    /// Those of ``awaited`` that need not have the key before it is used, ascending. The old key stays valid until they have it.
+    /// Those of ``awaited`` that need not have the key before it is used, ascending. The old key stays valid until they
+    /// have it.
     package var skipped: [NodeID] = []
 
     package init(id: RotationID, target: UInt32, stage: KeyStage) {

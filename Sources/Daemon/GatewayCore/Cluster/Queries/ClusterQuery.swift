@@ -5,14 +5,15 @@ package import RingLog
 
 // Pure: no clock, randomness, I/O or unordered iteration of its own.
 
-/// One query over the cluster. It merges the readings of this gateway's disk with those of peers, page by page and in order of time, so that no
-/// gateway holds the complete answer.
+/// One query over the cluster. It merges the readings of this gateway's disk with those of peers, page by page and in
+/// order of time, so that no gateway holds the complete answer.
 ///
-/// Readings that are not here are requested from peers that claim to hold them. If one fails, the next continues from the place that was reached.
-/// Readings that no peer delivers are listed in ``missing``.
+/// Readings that are not here are requested from peers that claim to hold them. If one fails, the next continues from
+/// the place that was reached. Readings that no peer delivers are listed in ``missing``.
 ///
-/// The owner performs the directives, passes in the answers and then a tick, and calls ``nextReadings(_:)`` whenever it can use readings. It may
-/// wait in between, as long as its client needs: deadlines run only while the query has no readings to return.
+/// The owner performs the directives, passes in the answers and then a tick, and calls ``nextReadings(_:)`` whenever it
+/// can use readings. It may wait in between, as long as its client needs: deadlines run only while the query has no
+/// readings to return.
 package struct ClusterQuery: Sendable {
     let wish: QueryWish
     /// The readings that peers hold, as of the beginning of the query.
@@ -103,7 +104,8 @@ package struct ClusterQuery: Sendable {
         return told
     }
 
-    /// The source with the first reading (`nil` for this gateway's disk), and the place of the next reading of another source.
+    /// The source with the first reading (`nil` for this gateway's disk), and the place of the next reading of another
+    /// source.
     private func heads() -> (first: Int?, limit: QueryPlace?)? {
         var best: (index: Int?, place: QueryPlace)?
         var second: QueryPlace?
@@ -145,7 +147,8 @@ package enum ClusterQueryDirective: Sendable {
     case send([UInt8], to: NodeID)
 }
 
-/// The readings that a query reads here: all but those that it requests from peers, even if copies of these arrive meanwhile.
+/// The readings that a query reads here: all but those that it requests from peers, even if copies of these arrive
+/// meanwhile.
 package struct LocalScope: Sendable {
     let others: [LogID: [Range<Offset>]]
 

@@ -2,7 +2,8 @@ package import Model
 import Replication
 import RingLog
 
-/// Identifies one question for a page. The asking gateway draws it at random, so that it recognizes answers that are not for it.
+/// Identifies one question for a page. The asking gateway draws it at random, so that it recognizes answers that are
+/// not for it.
 package struct QuestionID: Hashable, Sendable {
     package let rawValue: UInt64
 
@@ -50,8 +51,9 @@ struct PeerQuestion: Hashable, Sendable {
 /// A message about a question, in a frame of its own. It may be repeated, delayed or lost.
 enum QueryFrame: Hashable, Sendable {
     case question(QuestionID, PeerQuestion)
-    /// `held`: the ranges of each part that the holder has and answers for. `bytes` is a ``ReadingPage`` with all matching readings of these ranges
-    /// up to `end`, or to the end of the ranges if that is `nil`. It is empty if no reading matches.
+    /// `held`: the ranges of each part that the holder has and answers for. `bytes` is a ``ReadingPage`` with all
+    /// matching readings of these ranges up to `end`, or to the end of the ranges if that is `nil`. It is empty if no
+    /// reading matches.
     case answer(QuestionID, held: [OffsetRanges], end: QueryPlace?, bytes: [UInt8])
     /// Too many questions wait already. Ask again later, or ask another holder.
     case busy(QuestionID)
