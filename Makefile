@@ -134,7 +134,7 @@ lint:
 
 lint-scripts: setup-test
 	Tests/Lab/install-python.sh "$(CACHE)/lint" Tests/Lint/requirements.txt
-	Tests/Lint/lint.py "$(CACHE)/lint/bin/ruff"
+	"$(CACHE)/lint/bin/python" -B Tests/Lint/lint.py "$(CACHE)/lint/bin/ruff"
 
 TESTED := $(CURDIR)/$(BUILD)/whole/debug
 LAB    = env COVEY_CACHE="$(CACHE)" COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_LAB_PYTHON="$(CACHE)/python/bin/python" \

@@ -585,7 +585,7 @@ components:
         device_t: { type: integer }
         site: { type: string, description: 'In /v1/query: the name of the site, if the series carries it' }
         ended_t: { type: integer, description: 'In /v1/latest and its events: when the device has ended the value. The quality is stale then' }
-        history: { type: array }
+        history: { type: array, items: { type: number } }
         interval_ms: { type: integer, description: 'With history: the longest usual time between two readings' }
     Step:
       type: object

@@ -4,7 +4,7 @@
     lint.py RUFF-PROGRAM
 
 Python gets Ruff, shell scripts ShellCheck, JavaScript ESLint. Outside of Tests, mypy checks the types of Python, and TypeScript those of
-the web page.
+the web page, against the schemas of openapi.yaml.
 """
 
 import os
@@ -14,7 +14,10 @@ import subprocess
 import sys
 import tempfile
 
+import api_types
+
 HERE = pathlib.Path(__file__).resolve().parent
+OPENAPI = HERE.parents[1] / "Documentation/Reference/openapi.yaml"
 PAGE = "Sources/API/WebPage/Page/"
 ADAPTERS = "Deploy/adapters/covey_adapter/"
 SUFFIXES = {".py": "python", ".sh": "shell", ".js": "javascript", ".mjs": "javascript"}
@@ -60,8 +63,9 @@ def check_page_types(root, files, exempt):
             copy = pathlib.Path(work, name)
             copy.parent.mkdir(parents=True, exist_ok=True)
             copy.write_text(("// @ts-nocheck\n" if name in exempt else "") + (root / name).read_text())
+        pathlib.Path(work, "api.d.ts").write_text(api_types.declarations(OPENAPI.read_text()))
         options = ["--allowJs", "--checkJs", "--strict", "--noEmit", "--target", "es2022", "--lib", "es2022,dom,dom.iterable"]
-        return run(work, ["/usr/bin/tsc", *options], files)
+        return run(work, ["/usr/bin/tsc", *options, "api.d.ts"], files)
 
 
 def check(root, exempt, ruff):

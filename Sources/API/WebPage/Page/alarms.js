@@ -37,7 +37,7 @@ function problemOf({ code, severity, subject, text, remedy, since_t, peer }) {
   return {
     key: [code, subject, peer].join(" "), tone: severity === "failed" ? "bad" : "warn",
     text: fault ? `${nameOf(subject)} ${fault}` : capitalized(/^(sink|readings)-/.test(code) ? text.replace(/\bsink /, "upload ") : text),
-    detail: `${fault ? sentence(text) : ""} ${sentence(remedy)} Since ${moment(since_t)}.`,
+    detail: `${fault ? sentence(text) : ""} ${sentence(remedy)}${since_t === null ? "" : ` Since ${moment(since_t)}.`}`,
     href: fault ? link("device", { id: subject, gateway: peer }) : undefined,
   };
 }
@@ -114,9 +114,10 @@ function alarmTitle(rule, series) {
 
 /**
  * The gateway's sentence without the names, which the title has: "is 17 %, below 20".
- * @param {{text?: string, series?: string}} alarm
+ * @param {{text?: string | null, series?: string | null}} alarm
  */
-function alarmDetail({ text = "", series = "" }) {
+function alarmDetail(alarm) {
+  const text = alarm.text ?? "", series = alarm.series ?? "";
   // The id of a named series stands in parentheses.
   const mark = [`: ${series} `, `(${series}) `].find(mark => text.includes(mark)), reading = findReading(series);
   const detail = mark && reading ? `${labelOf(reading)} ${text.slice(text.indexOf(mark) + mark.length)}` : capitalized(text);

@@ -34,7 +34,7 @@ function cardFigures(gateway, hasUploads) {
     (hasUploads || outage_days != null) && row("Bridges an upload outage of", outage_days));
 }
 
-/** @param {Omit<Peer, "address">} peer @param {Status} status */
+/** @param {Pick<Peer, "name" | "node" | "since_s"> & {state: string}} peer @param {Status} status */
 function gatewayBox({ name, node, state, since_s }, status) {
   const isSelf = node === status.node, gateway = gateways.value?.find(gateway => gateway.name === name);
   const isUp = state === "alive", conditions = status.conditions.filter(({ peer, code }) => peer === (isSelf ? null : name) && !INTENDED.includes(code));
