@@ -53,7 +53,9 @@ extension Collection {
     package func conditions(
         _ kind: ConditionKind, limit: Int = 5, others: (Int) -> String, each: (Element) -> Condition
     ) -> [Condition] {
-        prefix(limit).map(each) + (count > limit ? [Condition(kind, Condition.others, others(count - limit))] : [])
+        // A single further one takes the same room as its count would.
+        guard count > limit + 1 else { return map(each) }
+        return prefix(limit).map(each) + [Condition(kind, Condition.others, others(count - limit))]
     }
 }
 
