@@ -19,9 +19,9 @@ struct TraitGuess {
         return SeriesTraits(kind: kind(of: quantity), quantity: quantity, role: role)
     }
 
-    private func has(_ parts: String...) -> Bool { parts.contains(where: metric.contains) }
+    private func has(_ parts: String...) -> Bool { parts.contains(where: metric.containsBytes) }
     private func hasWord(_ list: String...) -> Bool { !words.isDisjoint(with: list) }
-    private func deviceHas(_ part: String) -> Bool { series.device.rawValue.lowercased().contains(part) }
+    private func deviceHas(_ part: String) -> Bool { series.device.rawValue.lowercased().containsBytes(of: part) }
 
     private var isStock: Bool { has("remaining", "capacity", "stored", "level", "tank") }
     private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm", "drain_piezo") }
@@ -93,5 +93,12 @@ struct TraitGuess {
             has("moisture", "temperature", "humidity", "level", "leak", "contact", "smoke", "occupancy")
             || last.hasSuffix("power") || last == "output"
         return isMain ? .main : .other
+    }
+}
+
+extension String {
+    /// `contains` builds a table for each search, which costs much more than the search in such short texts.
+    fileprivate func containsBytes(of part: String) -> Bool {
+        utf8.indices.contains { utf8[$0...].starts(with: part.utf8) }
     }
 }

@@ -35,6 +35,7 @@ package struct StatisticsTask {
     private var expiredAt: Duration?
     /// Of the configuration and the catalogue, when the recipes were last checked.
     private var checked: (edition: Int, revision: Int)?
+    private let recipes = RecipeCache()
 
     private var shared: SharedHours { parts.hours }
     private var now: Duration { parts.clock.uptime }
@@ -88,7 +89,7 @@ package struct StatisticsTask {
             parts.log.line(.warning, source: "statistics", text)
         }
         var document = StatisticsDocument()
-        document.series = summarizer.hours.series.count
+        document.series = summarizer.hours.seriesCount
         document.bytes = summarizer.hours.bytes
         document.oldest = summarizer.hours.oldest
         document.backlog = Int(clamping: schedule.backlogReadings)
@@ -153,13 +154,14 @@ package struct StatisticsTask {
     private var meanings: Summarizer.Meanings {
         get async {
             let context = parts.context
+            recipes.update(edition: parts.live.edition, revision: context.sharedCatalogue.revision, now: now)
             let catalogue = parts.context.catalogue
             let owners = await parts.gateway.read { [node = parts.node] in context.owners(of: $0, node: node) }
             return Summarizer.Meanings(storer: { owners[$0].node }) { series, node in
                 StoredSeries(series, node: context.board(of: series.device, storedBy: owners[node]) == nil ? nil : node)
-            } recipe: { stored in
+            } recipe: { [recipes] stored in
                 let board = stored.node.flatMap { context.board(of: stored.series.device, storedBy: owners[$0]) }
-                return Recipe(catalogue.meaning(of: stored.series, on: board).meaning)
+                return recipes.recipe(of: stored.series, on: board, in: catalogue)
             }
         }
     }

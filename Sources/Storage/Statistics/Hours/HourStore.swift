@@ -51,12 +51,17 @@ package struct HourStore: Sendable {
     package init(_ store: any KeyValueStore) { self.store = store }
 
     package var series: [StoredSeries] { Array(Set(directory.keys).union(unsaved.keys)) }
+    package var seriesCount: Int { directory.count + unsaved.keys.count { directory[$0] == nil } }
     package var bytes: Int { directory.values.reduce(0) { $0 + $1.values.reduce(0) { $0 + $1.bytes } } }
     package var hasUnsaved: Bool { unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty }
     /// The earliest reading that a power cut would take out of the rows.
     package var oldestUnsaved: UnixTime? { unsaved.values.flatMap(\.values).map { UnixTime($0.start) }.min() }
     /// The start of the oldest period with rows.
-    package var oldest: UnixTime? { periods.first.map { Hour.times(HourChunk.hours(of: $0)).lowerBound } }
+    package var oldest: UnixTime? {
+        let inMemory = unsaved.values.lazy.flatMap(\.keys).min().map(HourChunk.period)
+        let period = [directory.values.lazy.flatMap(\.keys).min(), inMemory].compactMap(\.self).min()
+        return period.map { Hour.times(HourChunk.hours(of: $0)).lowerBound }
+    }
 
     /// Ascending.
     var periods: [Int64] { Set(series.flatMap(periods)).sorted() }
