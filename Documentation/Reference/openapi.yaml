@@ -687,7 +687,7 @@ components:
       properties:
         name: { type: string }
         state: { type: string }
-        error: { type: [string, 'null'] }
+        error: { type: [string, 'null'], description: 'The last one, also if the link has recovered since' }
         received: { type: integer }
         batches: { type: integer }
         connects: { type: integer }

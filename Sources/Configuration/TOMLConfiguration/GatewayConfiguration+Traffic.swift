@@ -17,13 +17,10 @@ extension GatewayConfiguration {
                 let bytes = cost.perMonth(
                     readingsPerMinute: rate, linger: upload.linger,
                     readingsPerRequest: Limits.chunkReadings * upload.chunksPerRequest)
-                return "\(ByteCount(bytes.rawValue + Int64(pings)).decimalText) a month at \(Int(rate))"
+                return "\(ByteCount(bytes.rawValue + Int64(pings)).decimalText) a month at \(Int(rate)) readings/min"
             }
             let advice = upload.isMetered ? broker.map(Self.advice) ?? [] : ["  `metered = true` saves most of that"]
-            return [
-                "upload \(upload.name) uses about " + amounts.joined(separator: ", ")
-                    + " readings per minute"
-            ] + advice
+            return ["upload \(upload.name) sends and receives about " + amounts.joined(separator: ", ")] + advice
         }
     }
 

@@ -15,6 +15,6 @@ struct TrafficEstimateTests {
     func anyOtherReceiverHasOne(url: String) throws {
         let lines = try estimates(url, "metered = true\nformat = 'columns'")
         #expect(lines.count == 1)
-        #expect(lines.first?.contains("25 MB a month at 100,") == true, "\(lines)")
+        #expect(lines.first?.contains("25 MB a month at 100 readings/min,") == true, "\(lines)")
     }
 }

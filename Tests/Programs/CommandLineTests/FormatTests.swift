@@ -187,6 +187,12 @@ import Testing
         #expect(!words.contains("local keeps"))
     }
 
+    @Test func `the last error of a connected broker is marked as past`() async throws {
+        let status = #"{"health":"ok","brokers":[{"name":"site","state":"connected","error":"no route"}]}"#
+        let outcome = try await ask(FakeDaemon(statusText: status), ["status"])
+        #expect(outcome.output.contains("earlier: no route"), "\(outcome)")
+    }
+
     @Test func `status names the gateways for which stamps wait`() async throws {
         let status =
             #"{"health":"ok","brokers":[{"name":"site","stamps":{"state":"waiting","waiting_for":["east","south"]}}]}"#

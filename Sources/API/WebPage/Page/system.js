@@ -73,7 +73,8 @@ function systemView(status) {
     }),
     copiesSection(status), heading("Brokers"),
     table("Brokers", ["Broker", "State", "Messages"], brokers,
-      broker => [detailed(broker.name, broker.error), stateBadge(broker.state), number(broker.received)], "None.", "brokers"),
+      broker => [detailed(broker.name, broker.error && (broker.state === "connected" ? "Earlier: " : "") + broker.error), stateBadge(broker.state),
+        number(broker.received)], "None.", "brokers"),
     heading("Parts"),
     table("Parts", ["Part", "State", "Restarts"], supervisedParts.read(), part => [detailed(part.path, part.last_failure), stateBadge(part.state), part.restarts]),
   ];

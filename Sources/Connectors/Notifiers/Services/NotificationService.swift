@@ -152,7 +152,9 @@ enum NotificationService: String, CaseIterable {
                 }
             return isReceipt
                 ? .accepted
-                : .unavailable(reason: "\(answer.status), but no receipt of \(rawValue): \(text)", retryAfter: nil)
+                : .unavailable(
+                    reason: "\(answer.status), but \(rawValue) would confirm a message in other words: \(text)",
+                    retryAfter: nil)
         case .refused(let reason), .tooLarge(let reason): return .unavailable(reason: reason, retryAfter: nil)
         case .unavailable(let reason, let wait):
             guard answer.status == 429, wait == nil else { return answer.outcome }

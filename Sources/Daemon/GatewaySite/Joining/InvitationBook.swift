@@ -43,7 +43,9 @@ struct InvitationBook: Sendable {
             guard !takenNames.contains(attempt.gateway) else {
                 throw ControlError(
                     .conflict, "the name \(attempt.gateway.prefix(64)) is taken in this site",
-                    hint: "use the same code with --name NAME")
+                    hint:
+                        "use the same code with --name and a free name, or that of a dead gateway which this board replaces"
+                )
             }
             invitations[index].isUsed = true
             return attempt

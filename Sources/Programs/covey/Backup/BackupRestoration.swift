@@ -61,6 +61,12 @@ struct BackupRestoration {
         try report.say(
             "restored gateway \(printable(local.gateway.name)) from its backup of \(age), \(backup.manifest.ringBytes > 0 ? "with" : "without") readings"
         )
+        if isService, Paths.hostName != local.gateway.name {
+            let name = printable(local.gateway.name)
+            try report.say(
+                "this board has the host name \(printable(Paths.hostName)), but status and notifications now call it \(name)"
+            )
+        }
         let kept = [old, aside].compactMap(\.self)
         if !kept.isEmpty {
             try report.say("what this board had is in \(kept.joined(separator: " and "))")

@@ -64,7 +64,8 @@ struct SiteSetup {
         if let sharing {
             _ = try SetupFile(path: file).write(sharing)
             try report.say(
-                "added shared_backend = true to \(file), so that other sites can use the same brokers and databases")
+                "added shared_backend = true to \(file), which keeps this site's data apart from that of other sites at the same broker or database"
+            )
         }
         // A start without the devices that have moved would end their alarms.
         let stored = canStart && handover != nil && !board.isInCluster ? StoredSite(local).begin(with: bundle) : nil

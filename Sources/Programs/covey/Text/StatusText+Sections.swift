@@ -90,7 +90,9 @@ extension StatusText {
             var row = [Cell(broker.name), Cell(state: broker.state), Cell(count: broker.received)]
             if hasStamps { row.append(Cell(broker.stamps.map { Self.state($0.state, "for", $0.waitingFor) } ?? "")) }
             if isShared { row.append(Cell(broker.shared.map { Self.state($0.state, "with", $0.others) } ?? "")) }
-            table.rows.append(row + [Cell(broker.error ?? "")])
+            let isPast = broker.state == "connected"
+            let error = broker.error.map { isPast ? Cell("earlier: " + $0, .dim) : Cell($0) }
+            table.rows.append(row + [error ?? Cell("")])
         }
         add(table)
         for broker in status.brokers {
