@@ -168,9 +168,9 @@ for (kind, name, lines) in [
     var times: [(covey: Double, plain: Double)] = []
     for _ in 0..<runs { times.append(try await upload(count, to: kind, lines: lines)) }
     report.add(
-        name, "\(lines)", Spread(times.map { Double(count) / $0.cluster }).text,
+        name, "\(lines)", Spread(times.map { Double(count) / $0.covey }).text,
         Spread(times.map { Double(count) / $0.plain }).text,
-        Spread(times.map { $0.plain / $0.cluster }).median.text(2))
+        Spread(times.map { $0.plain / $0.covey }).median.text(2))
 }
 try report.publish()
 
