@@ -68,8 +68,10 @@ struct CrashCheck {
         }
     }
 
-    private mutating func opened(_ disk: SimulatedDisk) throws(CrashFailure) -> (RingLog, RecoveryReport) {
-        do { return try open(disk, options, &random) } catch {
+    private mutating func opened(
+        _ disk: SimulatedDisk, with other: RingOptions? = nil
+    ) throws(CrashFailure) -> (RingLog, RecoveryReport) {
+        do { return try open(disk, other ?? options, &random) } catch {
             throw CrashFailure(rule: "P1", text: "the start is refused: \(error)")
         }
     }
@@ -166,6 +168,12 @@ struct CrashCheck {
         _ opened: RingLog, _ disk: SimulatedDisk, _ promised: DurableState
     ) throws(CrashFailure) {
         var ring = opened
+        // A full ring that must not evict is right to refuse. It has to go on once its owner allows that.
+        if options.retention == .rejectNew, Self.isFull(ring) {
+            var evicting = options
+            evicting.retention = .dropOldest
+            ring = try self.opened(disk, with: evicting).0
+        }
         var now = MonotonicInstant(nanoseconds: 0)
         do { _ = try ring.append(Entry([Self.extra])) } catch {
             throw CrashFailure(rule: "P8", text: "nothing can be appended: \(error)")
@@ -188,6 +196,16 @@ struct CrashCheck {
                 rule: "P8",
                 text: "log \(known.log) has \(again.ranges(of: known.log)) after one more start, not "
                     + "\(ring.ranges(of: known.log))")
+        }
+    }
+
+    private static func isFull(_ ring: RingLog) -> Bool {
+        var ring = ring
+        do {
+            _ = try ring.append(Entry([extra]))
+            return false
+        } catch {
+            return error == .ringFull
         }
     }
 

@@ -81,7 +81,12 @@ extension World {
 
     func recordAnswer(_ gateway: SimulatedGateway, to broker: String, _ messages: [ModelBroker.Delivery]) {
         guard gateway.recording != nil, let core = gateway.core else { return }
-        let marks = messages.map { core.mark(broker: broker, message: $0.packetID, hash: $0.message.hash) }
+        // A full ring that refuses a message stores nothing of it, so a redelivery cannot become a duplicate.
+        let stored = messages.filter { delivery in
+            ringOptions.retention != .rejectNew
+                || delivery.message.values.allSatisfy { reference.keyOfValue[$0.1] != nil }
+        }
+        let marks = stored.map { core.mark(broker: broker, message: $0.packetID, hash: $0.message.hash) }
         gateway.recording?.answer(marks, core.ring)
     }
 }
