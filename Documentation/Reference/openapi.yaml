@@ -687,7 +687,7 @@ components:
       properties:
         name: { type: string }
         state: { type: string }
-        error: { type: [string, 'null'], description: 'The last one, also if the link has recovered since' }
+        error: { type: [string, 'null'], description: 'The latest error, even if the connection has recovered since' }
         received: { type: integer }
         batches: { type: integer }
         connects: { type: integer }
@@ -748,7 +748,7 @@ components:
         linked: { type: boolean }
         departure: { enum: ['staying', 'emptying', 'leaving', 'left'] }
         link_error: { type: [string, 'null'] }
-        mdns: { anyOf: [{ $ref: '#/components/schemas/ClusterMDNS' }, { type: 'null' }], description: 'Null if it is switched off' }
+        mdns: { anyOf: [{ $ref: '#/components/schemas/ClusterMDNS' }, { type: 'null' }], description: 'Null if mDNS is switched off' }
         key: { anyOf: [{ $ref: '#/components/schemas/Key' }, { type: 'null' }], description: 'Null if the cluster has no key of its own' }
         members: { $ref: '#/components/schemas/ClusterMemberCounts', description: 'The other gateways by their states' }
         copies_wanted: { type: integer }

@@ -136,7 +136,7 @@ package struct ClusterDocument: Document {
         member("linked", &isLinked)
         member("departure", &departure)
         member("link_error", &linkError)
-        member("mdns", &mdns, "Null if it is switched off")
+        member("mdns", &mdns, "Null if mDNS is switched off")
         member("key", &key, "Null if the cluster has no key of its own")
         member("members", &members, "The other gateways by their states")
         member("copies_wanted", &copiesWanted)

@@ -84,7 +84,7 @@ package struct Members {
         case .listing:
             declarations.append(Declaration(name: name, schema: Value.schema, isAlwaysWritten: true, note: note))
         case .reading(let object):
-            guard let json = object[name], json != .null else { return }
+            guard let json = Self.value(of: name, in: object) else { return }
             do { value = try Value(reading: json) } catch { self.error = self.error ?? error.inside(name) }
         }
     }
@@ -101,9 +101,15 @@ package struct Members {
 
     /// A member that all versions write, and without which the document cannot be read.
     package mutating func required<Value: DocumentValue>(_ name: String, _ value: inout Value, _ note: String = "") {
-        if case .reading(let object) = purpose, object[name] ?? .null == .null {
+        if case .reading(let object) = purpose, Self.value(of: name, in: object) == nil {
             error = error ?? DocumentError(expected: "a value").inside(name)
         }
         self(name, &value, note)
+    }
+
+    /// A member that is `null` counts as missing.
+    private static func value(of name: String, in object: JSONValue) -> JSONValue? {
+        guard let json = object[name], json != .null else { return nil }
+        return json
     }
 }

@@ -76,7 +76,7 @@ package struct BrokerDocument: Document {
     package mutating func declare(_ member: inout Members) {
         member("name", &name)
         member("state", &state)
-        member("error", &error, "The last one, also if the link has recovered since")
+        member("error", &error, "The latest error, even if the connection has recovered since")
         member("received", &received)
         member("batches", &batches)
         member("connects", &connects)

@@ -32,7 +32,7 @@ struct SMSNotifier: NotifierConnector {
         table.suggest(["service": "an SMS needs `sms` in its place"])
         let way = table.required(
             "sms", ValueType<Way>.choice, example: #""modemmanager""#, inSite: true,
-            "A board's modem, or the maker of the router.")
+            "What sends the SMS: the board's modem, or a router of this maker.")
         let number = ValueType.text.checked("phone number", Self.checkNumber)
         numbers =
             table.required(
