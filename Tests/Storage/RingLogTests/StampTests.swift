@@ -72,4 +72,15 @@ import Testing
             #expect(rig.ring.withFrozenTimes(entry).readings[0].stamp.wall == stamp.wall)
         }
     }
+
+    @Test func `a window of an upload keeps its start while the wall offset trembles`() throws {
+        let rig = try Rig()
+        let series = try #require(Series(device: DeviceID("d"), metric: "v").uploadWindow(ending: "@1h.max", unit: nil))
+        for offset in [wallBase, wallBase + 1, wallBase - 1] {
+            let stamp = Stamp(
+                boot: boot, uptime: Microseconds(wallBase - offset), wallOffset: Microseconds(offset), isTrusted: true)
+            let entry = Entry([Reading(series: series, stamp: stamp, value: .number(1))])
+            #expect(rig.ring.withFrozenTimes(entry).readings[0].stamp.wall == stamp.wall)
+        }
+    }
 }

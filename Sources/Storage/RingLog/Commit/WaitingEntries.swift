@@ -100,8 +100,11 @@ struct WallOffsetFilter: Sendable {
             var stamp = withFrozenOffset(readings[index].stamp)
             guard stamp != readings[index].stamp else { continue }
             let reading = readings[index]
-            // A time that the device or the broker gave is exact, so the uptime makes up for the offset.
-            if areExact || reading.deviceTime == reading.stamp.wall, stamp.wall != reading.stamp.wall {
+            // The start of a window is exact, as is a time that the device or the broker gave. So the uptime makes up for
+            // the offset.
+            if stamp.wall != reading.stamp.wall,
+                areExact || reading.deviceTime == reading.stamp.wall || reading.series.isUploadWindow
+            {
                 let shift = stamp.wallOffset.rawValue - reading.stamp.wallOffset.rawValue
                 stamp = stamp.earlier(by: Microseconds(shift))
             }
