@@ -71,7 +71,7 @@ struct DocumentLists: JSONVisitor {
                     place.removeFirst()
                 } else if let position = Int(part), let name = elements[position].flatMap(Self.name) {
                     func replaced(by text: String) -> String {
-                        path[..<part.startIndex] + text + path[part.endIndex...]
+                        String(path[..<part.startIndex]) + text + String(path[part.endIndex...])
                     }
                     let rival = elements.values.compactMap(Self.name).first { $0.isInSeriesNames && $0.value == part }
                     numbered.append(
