@@ -40,6 +40,8 @@ package enum ReplicatorLimits {
     static let holds = 16
     /// Seconds from the request after which grants are ignored: the state of the peers may have changed.
     static let grantSeconds = 60
+    /// Interval between the requests for holds of a gateway that leaves: about the time that a peer needs to store one.
+    static let confirmationInterval = Duration.seconds(1)
 }
 
 /// Settings of a replicator that an operator can change.

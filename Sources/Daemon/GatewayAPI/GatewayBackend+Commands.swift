@@ -66,7 +66,7 @@ extension GatewayBackend {
         }
         let core = await parts.gateway.read { $0 }
         let state = departure.state
-        let readings = core.heldHereAlone
+        let readings = core.readingsToHandOver
         return LeaveDocument {
             $0.state = state
             $0.readings = Int(clamping: readings)

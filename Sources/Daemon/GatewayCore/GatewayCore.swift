@@ -155,6 +155,7 @@ package struct GatewayCore: Sendable {
             stepMembership(.seeds(addresses), now: now)
         case .search(let address): stepMembership(.search(address), now: now)
         case .moved(let address): move(to: address, now: now)
+        case .prepareToLeave: prepareToLeave(now: now)
         case .leave: stepMembership(.leave, now: now)
         case .forget(let node): stepMembership(.forget(node), now: now)
         case .keysLoaded(let keys): load(keys, now: now)

@@ -83,6 +83,8 @@ package enum GatewayEvent: Sendable {
     case search(PeerAddress)
     /// The address at which peers reach this gateway has changed.
     case moved(PeerAddress)
+    /// The gateway wants to leave. Repeat it until ``GatewayCore/isDispensable``.
+    case prepareToLeave
     /// Leave the cluster for good, so that peers do not wait for this gateway. ``GatewayDirective/left`` follows.
     case leave
     /// A dead member will not come back, so nothing must wait for it.

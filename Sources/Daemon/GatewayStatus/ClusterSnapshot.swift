@@ -67,7 +67,7 @@ package final class ClusterSnapshot: Sendable {
         switch departure {
         case .staying: break
         case .emptying, .leaving:
-            add(.leavingCluster, "it leaves its cluster: \(core.heldHereAlone) readings are still here alone")
+            add(.leavingCluster, "it leaves its cluster: \(core.readingsToHandOver) readings are still here alone")
         case .left:
             add(
                 .leavingCluster, "it has left its cluster and is idle: stop and disable it, or restart it to join again"

@@ -29,7 +29,10 @@ package struct LeaveTask: Sendable {
         let clock = parts.clock
         var plan = LeavePlan()
         while true {
-            if plan.stage == .emptying { await parts.gateway.handle(.flush) }
+            if plan.stage == .emptying {
+                await parts.gateway.handle(.flush)
+                await parts.gateway.handle(.prepareToLeave)
+            }
             // Only the first stage needs them.
             let (isEmpty, optional, copies) =
                 plan.stage == .emptying

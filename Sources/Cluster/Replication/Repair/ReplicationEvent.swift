@@ -38,6 +38,11 @@ package enum ReplicationEvent: Hashable, Sendable {
     case paused(Bool)
     /// Answers ``ReplicationDirective/keepHold(_:_:_:)``: the hold is durable.
     case holdKept(HoldID)
+    /// This gateway is about to leave: asks the holders of these logs for holds. Repeat it until none is
+    /// ``Replicator/unconfirmed(besides:claimed:)``.
+    case confirmCopies([LogName])
+    /// This gateway cannot leave yet, and the holds that it has got will be out of date by then.
+    case forgetConfirmations
     case tick
 }
 

@@ -28,7 +28,7 @@ package enum ReplicationFrame: Hashable, Sendable {
     case answer(FetchID, covered: Range<Offset>, missing: OffsetRanges, bytes: [UInt8])
     /// Too many requests are waiting: ask another peer.
     case busy(FetchID)
-    /// Requests permission to evict these ranges, of which the sender has surplus copies.
+    /// Requests permission to evict these ranges, as the sender has surplus copies of them, or leaves.
     case holdRequest(HoldID, LogName, OffsetRanges)
     /// The sender should hold these ranges, holds them, and has stored that it keeps them.
     case holdGranted(HoldID, LogName, OffsetRanges)

@@ -24,7 +24,9 @@ extension Replicator {
             drop(fetch)
             pause(peer, until: now.advanced(by: .milliseconds(ReplicatorLimits.busyMilliseconds)))
         case .holdRequest(let id, let log, let ranges): requestHold(id, log, ranges, for: peer, &directives)
-        case .holdGranted(let id, let log, let ranges): receiveGrant(id, log, ranges, from: peer, now, &directives)
+        case .holdGranted(let id, let log, let ranges):
+            receiveConfirmation(id, log, ranges, from: peer)
+            receiveGrant(id, log, ranges, from: peer, now, &directives)
         }
     }
 

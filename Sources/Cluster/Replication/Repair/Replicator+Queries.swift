@@ -109,15 +109,25 @@ extension Replicator {
         var readings: UInt64 = 0
         for log in sortedLogs {
             guard let state = logs[log] else { continue }
-            var here = state.held.subtracting(completed(log)).subtracting(state.uploaded)
+            let here = needingCopies(of: log, besides: completed, claimed: claimed)
             if here.isEmpty { continue }
-            for peer in state.claims where isAlive(peer.node) {
-                here.subtract(peer.ranges.intersection(claimed(log, peer.node)))
-            }
             let others = state.claims.filter { isAlive($0.node) }.map(\.ranges)
             for piece in coverage(of: here, by: others) where piece.holders < needed { readings += piece.range.length }
         }
         return readings
+    }
+
+    /// The readings of the log that are here, and that others must hold before this gateway may leave.
+    func needingCopies(
+        of log: LogName, besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges
+    ) -> OffsetRanges {
+        guard let state = logs[log] else { return OffsetRanges() }
+        var here = state.held.subtracting(completed(log)).subtracting(state.uploaded)
+        guard !here.isEmpty else { return here }
+        for peer in state.claims where isAlive(peer.node) {
+            here.subtract(peer.ranges.intersection(claimed(log, peer.node)))
+        }
+        return here
     }
 
     /// Readings that this gateway lacks and known peers claim to hold: each log with its holders and their ranges,

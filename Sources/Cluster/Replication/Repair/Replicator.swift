@@ -55,6 +55,7 @@ package struct Replicator: Sendable {
     var surplusCursor: LogName?
     var pendingHolds: [PendingHold] = []
 
+    var confirmations = Confirmations()
     var wakeAt: MonotonicInstant?
 
     package init(node: NodeID, settings: ReplicatorSettings = ReplicatorSettings()) {
@@ -91,6 +92,8 @@ package struct Replicator: Sendable {
         case .refused(let id, let refusal): refuse(id, refusal, now, &directives, &generator)
         case .paused(let isPaused): self.isPaused = isPaused
         case .holdKept(let id): grant(id, &directives)
+        case .confirmCopies(let logs): requestConfirmations(of: logs, now, &directives, &generator)
+        case .forgetConfirmations: confirmations = Confirmations()
         case .tick: break
         }
         expire(now, &generator)

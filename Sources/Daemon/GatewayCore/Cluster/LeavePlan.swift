@@ -12,7 +12,8 @@ import Replication
 /// | announcing | closing | peers have the announcement, or ``announcementTimeout`` has passed, as the link may be down |
 /// | closing | left | ``closingDelay`` has passed, so that the last messages are sent |
 ///
-/// The caller stops all sources before the first step. A crash ends the plan: the next start is an ordinary one.
+/// The caller stops all sources before the first step, and sends ``GatewayEvent/prepareToLeave`` before each step of
+/// the first stage. A crash ends the plan: the next start is an ordinary one.
 package struct LeavePlan: Hashable, Sendable {
     package enum Stage: Hashable, Sendable {
         case emptying
@@ -100,5 +101,25 @@ extension GatewayCore {
     }
 
     /// `true` if the cluster loses no readings with this gateway's disk, except for ``optionalCopies``.
-    package var isDispensable: Bool { isQuiet && heldHereAlone == optionalCopies }
+    package var isDispensable: Bool { isQuiet && heldHereAlone == optionalCopies && unconfirmedCopies.isEmpty }
+
+    /// The readings that keep this gateway from leaving: those with too few copies, or else those whose copies no peer
+    /// has confirmed yet.
+    package var readingsToHandOver: UInt64 {
+        let alone = heldHereAlone
+        return alone > 0 ? alone : unconfirmedCopies.reduce(0) { $0 + $1.ranges.readings }
+    }
+
+    /// Has peers confirm their copies, once their claims show enough of them.
+    mutating func prepareToLeave(now: MonotonicInstant) {
+        guard heldHereAlone == optionalCopies else { return stepReplication(.forgetConfirmations, now: now) }
+        stepReplication(.confirmCopies(unconfirmedCopies.map(\.log)), now: now)
+    }
+
+    private var unconfirmedCopies: [(log: LogName, ranges: OffsetRanges)] {
+        guard let cluster, cluster.replicator.areSinksRequired else { return [] }
+        return cluster.replicator.unconfirmed(
+            besides: { cluster.coordinator.completedRanges($0) ?? OffsetRanges() },
+            claimed: { cluster.coordinator.completedRanges($0, claimedBy: $1) })
+    }
 }
