@@ -145,9 +145,10 @@ package actor UploadWindows {
             now: parts.clock.stamp.wall)
         let globs = work.uploads.contains(where: \.filter.only.isEmpty) ? [] : work.uploads.flatMap(\.filter.only)
         let rows = try WindowRows(query, of: WindowRows.Subject(globs: globs), parts: parts)
+        let board = work.isCommon ? nil : parts.name
         var count = 0
         while let page = try await rows.next() {
-            let own = page.rows.filter { $0.identity.board == (work.isCommon ? nil : parts.name) && isWanted($0) }
+            let own = page.rows.filter { $0.identity.board == board }.filter(isWanted)
             let entries = own.map { Entry(readings(of: $0, for: work)) }.filter { !$0.readings.isEmpty }
             guard !entries.isEmpty else { continue }
             await parts.gateway.commit(Submission(entries: entries, window: .zero))
