@@ -40,7 +40,7 @@ package enum ReplicatorLimits {
     static let holds = 16
     /// Seconds from the request after which grants are ignored: the state of the peers may have changed.
     static let grantSeconds = 60
-    /// Interval between the requests for holds of a gateway that leaves: about the time that a peer needs to store one.
+    /// Interval between the requests for holds of a gateway that leaves. A request or its answer may be lost.
     static let confirmationInterval = Duration.seconds(1)
 }
 

@@ -14,18 +14,22 @@ struct LeavingTests {
         return cluster
     }
 
+    /// Asks as a leaving gateway does, for longer than the 5 s in which a peer stores a hold.
     private func mayLeave(_ cluster: ClusterBench) -> Bool {
-        cluster.step(.prepareToLeave, 0)
-        cluster.run(seconds: 2)
-        return cluster.core(0).isDispensable
+        for _ in 0..<32 {
+            cluster.step(.prepareToLeave, 0)
+            if cluster.core(0).isDispensable { return true }
+            cluster.run(seconds: 0.25)
+        }
+        return false
     }
 
     @Test func `the claims of peers that do not answer are not enough`() throws {
         let cluster = try site()
         cluster.kill(1)
         cluster.kill(2)
-        #expect(!mayLeave(cluster))
         #expect(cluster.core(0).heldHereAlone == 0, "the peers must still count as alive")
+        #expect(!mayLeave(cluster))
     }
 
     @Test func `one peer that answers is enough`() throws {

@@ -100,8 +100,8 @@ struct WallOffsetFilter: Sendable {
             var stamp = withFrozenOffset(readings[index].stamp)
             guard stamp != readings[index].stamp else { continue }
             let reading = readings[index]
-            // The start of a window is exact, as is a time that the device or the broker gave. So the uptime makes up for
-            // the offset.
+            // The start of a window is exact, as is a time that the device or the broker gave. So the uptime makes up
+            // for the offset.
             if stamp.wall != reading.stamp.wall,
                 areExact || reading.deviceTime == reading.stamp.wall || reading.series.isUploadWindow
             {
