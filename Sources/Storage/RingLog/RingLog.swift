@@ -48,8 +48,6 @@ package struct RingLog: Sendable {
     var health = Health()
     var unreadableRanges = UnreadableRanges()
     var counters = Counters()
-    /// Number of evicted segments that were used again before their eviction was recorded, for lack of space.
-    package internal(set) var unrecordedEvictions = 0
     /// Readings were released after the last cut. The next one may find space where there was none.
     var releasedSinceLastPlan = false
     /// Places of the readings that were evicted last, until ``drainEvicted()``.

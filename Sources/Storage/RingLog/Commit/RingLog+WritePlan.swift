@@ -1,5 +1,5 @@
 package import Environment
-package import LogFormat
+import LogFormat
 import Model
 
 extension RingLog {
@@ -14,12 +14,6 @@ extension RingLog {
 
     /// `true` if a small record has changed and is in no plan yet.
     package var hasUnplannedRecords: Bool { records.hasDirty }
-
-    /// The changed small records in the plan under way, with the values that it writes.
-    package var plannedStates: [(key: StateKey, value: [UInt8])] {
-        guard let planned = inFlight?.records else { return [] }
-        return zip(planned.states, planned.values).map { ($0.key, $1) }
-    }
 
     /// Time of the next attempt while commits are suspended, else `nil`.
     package var retryAt: MonotonicInstant? { health.retryAt }

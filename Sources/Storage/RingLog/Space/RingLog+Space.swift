@@ -175,7 +175,6 @@ extension RingLog {
         let leaving = segments.indices.filter { segments[$0].state == .leaving }
         guard let oldest = leaving.min(by: { segments[$0].generation < segments[$1].generation }) else { return false }
         segments[oldest].state = .free
-        unrecordedEvictions += 1
         return true
     }
 

@@ -18,8 +18,6 @@ import RingLog
 // | P7   | acknowledged messages are recognized                                                                       |
 // | P8   | (every 16th image) one more reading can be committed, and another start finds it and the old ones          |
 // | P9   | (every 64th image) the core starts on the image, and its counters balance                                  |
-//
-// P3 and P4 allow evicted readings to count as damaged if the ring had no space to record their eviction first.
 
 /// A rule that was broken by a start after a power cut.
 package struct CrashFailure: Error, Hashable, CustomStringConvertible {
@@ -59,7 +57,7 @@ struct CrashCheck {
         do {
             var (ring, report) = try opened(disk)
             try checkHeld(ring, promised, givenUp: ring.drainEvents())
-            try checkContents(ring, disk, image, promised)
+            try checkContents(ring, disk, image)
             try checkLogs(ring, promised, report)
             if promised.isAboutRecords { try checkRecords(ring, promised) }
             if goesOn { try goOn(ring, disk, promised) }
@@ -94,7 +92,7 @@ struct CrashCheck {
     }
 
     private mutating func checkContents(
-        _ ring: RingLog, _ disk: SimulatedDisk, _ image: DiskReplay.Image, _ promised: DurableState
+        _ ring: RingLog, _ disk: SimulatedDisk, _ image: DiskReplay.Image
     ) throws(CrashFailure) {
         if known.count > Self.maxKnown { known = [] }
         for check in ring.scrubPlans {
@@ -110,23 +108,22 @@ struct CrashCheck {
                     rule: right == nil ? "P5" : "P3",
                     text: "log \(wrong.log) offset \(wrong.offset): \(wrong.reading), not \(String(describing: right))")
             }
-            let damage = result.damage.filter { !promised.mayBeOverwritten($0.range, of: $0.log) }
-            guard damage.isEmpty, result.failure == nil else {
-                let first = damage.first
+            guard result.damage.isEmpty, result.failure == nil else {
+                let first = result.damage.first
                 throw CrashFailure(
                     rule: "P3",
                     text: "what is held in segment \(check.segment) cannot be read: "
-                        + "\(damage.count) ranges, the first \(first?.range as Any) of log \(first?.log as Any) "
+                        + "\(result.damage.count) ranges, the first \(first?.range as Any) of log \(first?.log as Any) "
                         + "(\(first.map { ring.isCopy($0.log) } ?? false ? "a copy" : "own")), \(first?.reason as Any)")
             }
-            if result.damage.isEmpty { known.insert(item) }
+            known.insert(item)
         }
     }
 
     private func checkLogs(
         _ ring: RingLog, _ promised: DurableState, _ report: RecoveryReport
     ) throws(CrashFailure) {
-        guard report.damagedReadings == 0 || promised.overwritesUnrecorded else {
+        guard report.damagedReadings == 0 else {
             throw CrashFailure(rule: "P4", text: "damage without a fault: \(report.sentences)")
         }
         for log in ring.logs {

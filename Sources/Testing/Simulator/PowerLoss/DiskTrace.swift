@@ -59,15 +59,8 @@ package struct DurableState: Sendable {
     package var isAboutRecords = true
     /// Recently acknowledged messages, which must be recognized when they are redelivered.
     package var marks: [DeliveryMark] = []
-    /// The commit under way overwrites evicted readings, and is also the first to record their eviction.
-    package var overwritesUnrecorded = false
 
     package init() {}
-
-    /// `true` if these readings are not promised, and a start may find them damaged.
-    func mayBeOverwritten(_ range: Range<Offset>, of log: LogID) -> Bool {
-        overwritesUnrecorded && !logs.contains { $0.log == log && $0.held.contains { $0.overlaps(range) } }
-    }
 
     /// The logs of `ring`, own ones and copies; without small records and marks.
     package init(of ring: RingLog) {

@@ -1,6 +1,5 @@
 import GatewayCore
 import LogFormat
-import MQTTSession
 import Model
 import RingLog
 
@@ -12,8 +11,6 @@ struct Recording {
     private var cut: [StateKey: [UInt8]]?
     /// Marks of acknowledged messages, the newest last.
     private var marks: [DeliveryMark] = []
-    /// ``RingLog/unrecordedEvictions`` at the latest write plan, and at the latest one that is durable.
-    private var unrecordedEvictions = (planned: 0, durable: 0)
 
     /// The ring keeps many more marks, but a broker can only send the newest messages again.
     private static let marksKept = 16
@@ -26,7 +23,6 @@ struct Recording {
     /// Call this when a process has opened the ring: everything that it found is durable.
     mutating func start(_ ring: RingLog) {
         cut = nil
-        unrecordedEvictions = (0, 0)
         promise.states = Self.values(of: ring).mapValues { [$0] }
         note(ring)
     }
@@ -41,20 +37,14 @@ struct Recording {
             guard possible[key, default: [[]]].contains(value) == false else { continue }
             possible[key, default: [[]]].append(value)
         }
-        // The step that made the plan may have changed these again.
-        for (key, value) in ring.plannedStates where !possible[key, default: [[]]].contains(value) {
-            possible[key, default: [[]]].append(value)
-        }
         promise.states = possible
         cut = ring.hasUnplannedRecords ? nil : values
-        unrecordedEvictions.planned = ring.unrecordedEvictions
         note(ring)
     }
 
     /// Call this when the write plan is durable.
     mutating func commit(_ ring: RingLog) {
         if let cut { promise.states = cut.mapValues { [$0] } }
-        unrecordedEvictions.durable = unrecordedEvictions.planned
         cut = nil
         note(ring)
     }
@@ -69,7 +59,6 @@ struct Recording {
         var now = DurableState(of: ring)
         now.states = promise.states
         now.marks = marks
-        now.overwritesUnrecorded = unrecordedEvictions.planned != unrecordedEvictions.durable
         promise = now
         recorder.note(.durable(now))
     }
@@ -90,15 +79,13 @@ extension World {
         gateway.recording?.commit(ring)
     }
 
-    func recordAnswer(_ gateway: SimulatedGateway, to broker: String, _ batch: [BrokerSession.Inbound]) {
+    func recordAnswer(_ gateway: SimulatedGateway, to broker: String, _ messages: [ModelBroker.Delivery]) {
         guard gateway.recording != nil, let core = gateway.core else { return }
-        // A full ring that refuses a message stores nothing of it, so a redelivery cannot become a duplicate. Nor can a
-        // further copy, which is never stored.
-        let stored = batch.filter { inbound in
+        // A full ring that refuses a message stores nothing of it, so a redelivery cannot become a duplicate.
+        let stored = messages.filter { delivery in
             ringOptions.retention != .rejectNew
-                || !inbound.kind.isFurtherCopy
-                    && inbound.delivery.message.values.allSatisfy { reference.keyOfValue[$0.1] != nil }
-        }.map(\.delivery)
+                || delivery.message.values.allSatisfy { reference.keyOfValue[$0.1] != nil }
+        }
         let marks = stored.map { core.mark(broker: broker, message: $0.packetID, hash: $0.message.hash) }
         gateway.recording?.answer(marks, core.ring)
     }

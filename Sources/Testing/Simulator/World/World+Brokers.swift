@@ -186,7 +186,7 @@ extension World {
         gateway.sources[index].session.batch = []
         guard gateway.sources[index].session.isConnected else { return planTurn(gateway, index, within: 5000) }
         checkAcknowledged(batch, of: gateway)
-        recordAnswer(gateway, to: gateway.sources[index].name, batch)
+        recordAnswer(gateway, to: gateway.sources[index].name, batch.map(\.delivery))
         let left = gateway.sources[index].session.acknowledgementsLeft
         let count = left ?? (has(.missingAcknowledgement) && isTurn(10) ? batch.count - 1 : batch.count)
         gateway.sources[index].broker?.acknowledge(batch.prefix(count).map(\.delivery.packetID))
