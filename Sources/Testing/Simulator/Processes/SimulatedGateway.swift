@@ -84,8 +84,6 @@ final class SimulatedGateway {
     var leaving: LeavePlan?
     /// Readings for optional uploads that it reported when it stopped its uploads to leave.
     var notUploaded: [OptionalBacklog] = []
-    /// What each gateway held when this one began to have its copies confirmed; `nil` while there are too few.
-    var holdingsToConfirm: [[LogID: OffsetRanges]]?
     /// `true` after the core has told its peers that it leaves.
     var isAnnounced = false
     /// `true` after the gateway has left for good, with its disk.

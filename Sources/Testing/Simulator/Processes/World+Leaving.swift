@@ -23,7 +23,6 @@ extension World {
         countFault(.leave)
         stopSiteLink(of: gateway)
         gateway.leaving = LeavePlan()
-        gateway.holdingsToConfirm = nil
         goOnLeaving(gateway, life: gateway.run)
     }
 
@@ -34,7 +33,7 @@ extension World {
         guard gateway.run == life, gateway.leaving != nil else { return }
         schedule(LeavePlan.interval.nanoseconds, .leaving(gateway: gateway.index, life: life))
         guard gateway.parked == nil, endSiteLink(of: gateway) else { return }
-        if gateway.leaving?.stage == .emptying { prepareToLeave(gateway) }
+        if gateway.leaving?.stage == .emptying { step(gateway, .prepareToLeave) }
         // Its sources are stopped, and everything that they submitted before is acknowledged.
         let isEmpty = has(.hastyLeave) || gateway.withCore { $0.isDispensable } ?? false || isGivenUp(gateway)
         let optional = has(.hastyLeave) ? [] : gateway.withCore { $0.optionalBacklogs } ?? []
@@ -49,16 +48,6 @@ extension World {
             case .stopLink: leave(gateway)
             }
         }
-    }
-
-    private func prepareToLeave(_ gateway: SimulatedGateway) {
-        if gateway.withCore({ $0.heldHereAlone }) != 0 {
-            gateway.holdingsToConfirm = nil
-        } else if gateway.holdingsToConfirm == nil {
-            for gateway in gateways { noteHoldings(gateway) }
-            gateway.holdingsToConfirm = gateways.map(\.holdings)
-        }
-        step(gateway, .prepareToLeave)
     }
 
     /// A refusal counts only after the sink has accepted another reading, and a leaving gateway may have none left. If
@@ -77,29 +66,13 @@ extension World {
         // If no sink is required, no reading is pending.
         guard requiredSinks != 0 else { return nil }
         for book in reference.logs {
-            let evicted = evictedSinceConfirmation(for: gateway, from: book.log)
-            let place = book.readings.indices.first { place in
-                guard let fate = book.readings[place], fate.disks == gateway.bit, !fate.flags.contains(.poison) else {
-                    return false
-                }
-                return fate.sinks & requiredSinks != requiredSinks && !evicted.contains(Offset(UInt64(place)))
+            let place = book.readings.firstIndex { fate in
+                guard let fate, fate.disks == gateway.bit, !fate.flags.contains(.poison) else { return false }
+                return fate.sinks & requiredSinks != requiredSinks
             }
             if let place { return Key(book.log, UInt64(place)) }
         }
         return nil
-    }
-
-    /// Readings that a peer held when the leaving gateway asked for confirmations, and has evicted since. A full ring
-    /// does that in spite of a hold, just before or after the gateway leaves, and counts them as lost.
-    private func evictedSinceConfirmation(for gateway: SimulatedGateway, from log: LogID) -> OffsetRanges {
-        var evicted = OffsetRanges()
-        for (peer, holdings) in zip(gateways, gateway.holdingsToConfirm ?? []) where peer !== gateway {
-            guard let held = holdings[log], let ring = peer.process?.core.ring else { continue }
-            for gap in ring.copiedLog(log)?.lost ?? ring.gaps(of: log) where gap.reason == .evicted {
-                evicted.formUnion(held.intersection(gap.range))
-            }
-        }
-        return evicted
     }
 
     private func leave(_ gateway: SimulatedGateway) {
