@@ -67,7 +67,9 @@ package final class ClusterSnapshot: Sendable {
         switch departure {
         case .staying: break
         case .emptying, .leaving:
-            add(.leavingCluster, "it leaves its cluster: \(core.readingsToHandOver) readings are still here alone")
+            add(
+                .leavingCluster,
+                "it leaves its cluster: \(core.readingsToHandOver) readings still need an upload or confirmed copies")
         case .left:
             add(
                 .leavingCluster, "it has left its cluster and is idle: stop and disable it, or restart it to join again"

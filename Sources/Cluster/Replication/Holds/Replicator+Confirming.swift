@@ -3,12 +3,12 @@ package import Model
 
 /// The holds that a leaving gateway has requested.
 struct Confirmations: Sendable {
-    struct OfLog: Sendable {
+    struct Request: Sendable {
         let id: HoldID
         var granted: [NodeID: OffsetRanges] = [:]
     }
 
-    var logs: [LogName: OfLog] = [:]
+    var logs: [LogName: Request] = [:]
     var nextRequests: MonotonicInstant?
 }
 
@@ -17,11 +17,13 @@ struct Confirmations: Sendable {
 extension Replicator {
     /// The readings here that are not uploaded, and for which no live peer has granted a hold; ascending by log. The
     /// parameters are those of ``heldOnlyHere(besides:claimed:)``.
-    package func unconfirmed(besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges)
+    package func unconfirmedRanges(
+        besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges
+    )
         -> [(log: LogName, ranges: OffsetRanges)]
     {
         sortedLogs.compactMap { log in
-            var ranges = needingCopies(of: log, besides: completed, claimed: claimed)
+            var ranges = rangesNeedingCopies(of: log, besides: completed, claimed: claimed)
             for peer in logs[log]?.claims ?? [] where isAlive(peer.node) {
                 guard let granted = confirmations.logs[log]?.granted[peer.node] else { continue }
                 ranges.subtract(granted.intersection(peer.ranges))
@@ -40,7 +42,7 @@ extension Replicator {
         for log in wanted.prefix(ReplicatorLimits.holds) {
             guard let state = logs[log] else { continue }
             let id = confirmations.logs[log]?.id ?? HoldID(generator.next())
-            if confirmations.logs[log] == nil { confirmations.logs[log] = Confirmations.OfLog(id: id) }
+            if confirmations.logs[log] == nil { confirmations.logs[log] = Confirmations.Request(id: id) }
             for peer in state.claims where isAlive(peer.node) {
                 let ranges = state.held.subtracting(state.uploaded).intersection(peer.ranges)
                 guard !ranges.isEmpty else { continue }

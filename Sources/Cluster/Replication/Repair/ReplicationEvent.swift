@@ -38,8 +38,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case paused(Bool)
     /// Answers ``ReplicationDirective/keepHold(_:_:_:)``: the hold is durable.
     case holdKept(HoldID)
-    /// This gateway is about to leave: asks the holders of these logs for holds. Repeat it until none is
-    /// ``Replicator/unconfirmed(besides:claimed:)``.
+    /// This gateway is about to leave: asks the holders of these logs for holds. Repeat it until
+    /// ``Replicator/unconfirmedRanges(besides:claimed:)`` is empty.
     case confirmCopies([LogName])
     /// This gateway cannot leave yet, and the holds that it has got will be out of date by then.
     case forgetConfirmations

@@ -109,7 +109,7 @@ extension Replicator {
         var readings: UInt64 = 0
         for log in sortedLogs {
             guard let state = logs[log] else { continue }
-            let here = needingCopies(of: log, besides: completed, claimed: claimed)
+            let here = rangesNeedingCopies(of: log, besides: completed, claimed: claimed)
             if here.isEmpty { continue }
             let others = state.claims.filter { isAlive($0.node) }.map(\.ranges)
             for piece in coverage(of: here, by: others) where piece.holders < needed { readings += piece.range.length }
@@ -118,7 +118,7 @@ extension Replicator {
     }
 
     /// The readings of the log that are here, and that others must hold before this gateway may leave.
-    func needingCopies(
+    func rangesNeedingCopies(
         of log: LogName, besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges
     ) -> OffsetRanges {
         guard let state = logs[log] else { return OffsetRanges() }

@@ -55,7 +55,9 @@ package struct Replicator: Sendable {
     var surplusCursor: LogName?
     var pendingHolds: [PendingHold] = []
 
+    // Leaving.
     var confirmations = Confirmations()
+
     var wakeAt: MonotonicInstant?
 
     package init(node: NodeID, settings: ReplicatorSettings = ReplicatorSettings()) {

@@ -118,7 +118,7 @@ extension GatewayCore {
 
     private var unconfirmedCopies: [(log: LogName, ranges: OffsetRanges)] {
         guard let cluster, cluster.replicator.areSinksRequired else { return [] }
-        return cluster.replicator.unconfirmed(
+        return cluster.replicator.unconfirmedRanges(
             besides: { cluster.coordinator.completedRanges($0) ?? OffsetRanges() },
             claimed: { cluster.coordinator.completedRanges($0, claimedBy: $1) })
     }

@@ -49,7 +49,8 @@ struct LeaveCommand: ParsableCommand {
             case .emptying:
                 Progress.update {
                     left == 0 && !backlogs.isEmpty
-                        ? backlogs.joined(separator: ", ") : "\(grouped(left)) readings are stored only here"
+                        ? backlogs.joined(separator: ", ")
+                        : "\(grouped(left)) readings still need an upload or confirmed copies"
                 }
                 // A reason why the leave cannot proceed is printed once, on a terminal or not.
                 if let reason = answer.reason, reason != reported {

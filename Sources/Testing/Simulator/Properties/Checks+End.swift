@@ -45,7 +45,9 @@ extension World {
                 continue
             }
             if gateway.leaving != nil {
-                fail(.nothingLeaves, gateway, "it waits to leave: \(core.readingsToHandOver) readings are here alone")
+                fail(
+                    .nothingLeaves, gateway,
+                    "it waits to leave: \(core.readingsToHandOver) readings lack confirmed copies")
                 continue
             }
             let open = gateway.sources.filter { !$0.isDone }.map(\.name)
