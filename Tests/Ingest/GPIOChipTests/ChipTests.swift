@@ -236,15 +236,15 @@ extension ChipTests {
         // The driver is blocked while it emits its first reading, so that more edges arrive than the kernel buffers.
         try await gate.waitUntilHeld()
         try await chip.pulse(3, count: 12)
+        let raised = RunningDriver.clock.stamp.uptime
         try chip.pull(3, up: true)
         gate.open()
-        _ = try await driver.next { $0.quality == .edgesMissed }
+        // The simulated chip reports an edge with a delay, so the last one may follow the report of the overflow.
+        let burst = try await driver.next { $0.stamp.uptime >= raised && $0.value == .flag(true) }
+        #expect(burst.contains { $0.quality == .edgesMissed })
         #expect(driver.driver.edgesMissed > 0)
-        // Older readings may still be pending, but from here on the reported level is correct.
-        let before = RunningDriver.clock.stamp.uptime
         try chip.pull(3, up: false)
-        let down = try await driver.next { $0.stamp.uptime >= before }
-        #expect(down.last?.value == .flag(false))
+        #expect(try await driver.next().value == .flag(false))
         try chip.pull(3, up: true)
         let up = try await driver.next()
         #expect(up.value == .flag(true))
