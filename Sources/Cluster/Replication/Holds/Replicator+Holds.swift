@@ -72,7 +72,7 @@ extension Replicator {
         _ id: HoldID, _ log: LogName, _ ranges: OffsetRanges, for peer: NodeID,
         _ directives: inout [ReplicationDirective]
     ) {
-        guard let state = logs[log], state.isTarget else { return }
+        guard !isOverflowing, let state = logs[log], state.isTarget else { return }
         let held = ranges.intersection(state.held).subtracting(state.holds.releasable)
         guard !held.isEmpty else { return }
         if state.holds.heldForPeers.contains(held) {
@@ -91,7 +91,7 @@ extension Replicator {
     mutating func grant(_ id: HoldID, _ directives: inout [ReplicationDirective]) {
         guard let index = pendingHolds.firstIndex(where: { $0.id == id }) else { return }
         let hold = pendingHolds.remove(at: index)
-        guard let state = logs[hold.log], state.isTarget else { return }
+        guard !isOverflowing, let state = logs[hold.log], state.isTarget else { return }
         let held = hold.ranges.intersection(state.held).bounded(to: ReplicatorLimits.ranges)
         guard !held.isEmpty else { return }
         logs[hold.log]?.holds.heldForPeers.formUnion(held)

@@ -36,6 +36,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case refused(FetchID, StoreRefusal)
     /// `true` while the ring has no space for more copies.
     case paused(Bool)
+    /// `true` while the ring must evict pending readings to store new ones. It could not keep a hold then.
+    case overflowing(Bool)
     /// Answers ``ReplicationDirective/keepHold(_:_:_:)``: the hold is durable.
     case holdKept(HoldID)
     /// This gateway is about to leave: asks the holders of these logs for holds. Repeat it until

@@ -54,6 +54,8 @@ package struct Replicator: Sendable {
     var nextSurplus: MonotonicInstant?
     var surplusCursor: LogName?
     var pendingHolds: [PendingHold] = []
+    /// See ``ReplicationEvent/overflowing(_:)``.
+    package internal(set) var isOverflowing = false
 
     // Leaving.
     var confirmations = Confirmations()
@@ -93,6 +95,7 @@ package struct Replicator: Sendable {
         case .chunkRead(let id, let outcome): serve(id, outcome, &directives)
         case .refused(let id, let refusal): refuse(id, refusal, now, &directives, &generator)
         case .paused(let isPaused): self.isPaused = isPaused
+        case .overflowing(let isOverflowing): self.isOverflowing = isOverflowing
         case .holdKept(let id): grant(id, &directives)
         case .confirmCopies(let logs): requestConfirmations(of: logs, now, &directives, &generator)
         case .forgetConfirmations: confirmations = Confirmations()

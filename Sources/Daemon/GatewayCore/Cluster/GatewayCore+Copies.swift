@@ -9,6 +9,11 @@ import Uploads
 // Copies: logs of other gateways in this ring, and what peers copy from it.
 extension GatewayCore {
     mutating func stepReplication(_ event: ReplicationEvent, now: MonotonicInstant) {
+        switch event {
+        // Only these can lead to the grant of a hold.
+        case .frame, .holdKept: updateOverflow(now: now)
+        default: break
+        }
         let steps = cluster?.replicator.step(event, now: now, using: &random) ?? []
         // First, as the directives below may step this machine again, and its later answer counts.
         for case .wake(let moment) in steps { cluster?.wakes.replication = moment }
@@ -160,6 +165,11 @@ extension GatewayCore {
     }
 
     // MARK: Holds
+
+    private mutating func updateOverflow(now: MonotonicInstant) {
+        let isOverflowing = ring.isOverflowing()
+        if isOverflowing != cluster?.replicator.isOverflowing { stepReplication(.overflowing(isOverflowing), now: now) }
+    }
 
     /// Records which ranges of a copy this gateway must keep, as others rely on them.
     private mutating func storeHold(_ id: HoldID, _ log: LogName, _ ranges: OffsetRanges, now: MonotonicInstant) {

@@ -66,12 +66,22 @@ extension RingLog {
     package mutating func hasRoomForCopies() -> Bool {
         switch options.retention {
         case .rejectNew: if isFull { return false }
-        case .dropOldest, .downsample:
-            if usable + leavingCount > 2 { return true }
-            let census = updatedPendingCounts()
-            if evictable.contains(where: { !census.isPending($0) }) { return true }
+        case .dropOldest, .downsample: if hasSpace(beyondReserve: 2) { return true }
         }
         return updatedPendingCounts().copiesFraction < options.copiesShare
+    }
+
+    /// `true` if the next eviction will cost pending readings.
+    package mutating func isOverflowing() -> Bool {
+        let reserve = options.retention == .downsample ? 2 + Self.segmentsAhead : 2
+        return options.retention.mayDrop && !hasSpace(beyondReserve: reserve) && pendingFraction() > 0
+    }
+
+    /// `true` if more than `reserve` segments are unused, or one can be evicted without a loss.
+    private mutating func hasSpace(beyondReserve reserve: Int) -> Bool {
+        if usable + leavingCount > reserve { return true }
+        let census = updatedPendingCounts()
+        return evictable.contains { !census.isPending($0) }
     }
 
     /// The part, 0 to 1, of the ring that pending readings occupy, own ones and copies.

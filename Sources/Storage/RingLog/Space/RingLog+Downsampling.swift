@@ -14,7 +14,7 @@ package struct EvictionCandidate: Sendable {
 // work, they are evicted as with ``RingOptions/Retention/dropOldest``.
 extension RingLog {
     /// Number of unused segments beyond the usual reserve. While these fill, the announced readings can be read.
-    private static let segmentsAhead = 2
+    static let segmentsAhead = 2
 
     /// The readings that are evicted next. `nil` if no eviction is due soon, if the next one is no loss, or if merging
     /// frees space first. Merging loses nothing, and merged readings would be in another segment by the time of their
