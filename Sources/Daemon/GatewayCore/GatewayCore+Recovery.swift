@@ -115,6 +115,11 @@ extension GatewayCore {
                 restoreProgress(index, log.log)
                 reopen(index, log.log, now: now)
                 stepUpload(index, .opened(log.log, end: log.end, ready: .zero, isCurrent: false), now: now)
+                // The progress that allowed these evictions had no space either.
+                for gap in ring.interruptedEvictions
+                where gap.log == log.log && gap.reason == .uploaded && sinks[index].isRequired {
+                    stepUpload(index, .delivered(gap.log, gap.range), now: now)
+                }
                 for gap in ring.gaps(of: log.log) {
                     stepUpload(index, .lost(gap.log, gap.range, gap.loss), now: now)
                 }

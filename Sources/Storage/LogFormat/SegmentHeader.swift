@@ -22,11 +22,14 @@ package struct SegmentHeader: Hashable, Sendable {
     package let mayHoldGroups: Bool
     /// `true` if the segment may contain packed blocks (``PackedPayload``) and marks with 32 bits of their hashes.
     package let mayHoldPacked: Bool
+    /// Evictions for whose records no other segment had space, at most ``maxEvictions``. Programs that do not know this
+    /// field ignore it, and count the readings as damaged if no record follows.
+    package let evictions: [Gap]
 
     package init(
         store: StoreID, kind: SegmentKind, generation: UInt64, index: Int, segments: Int, geometry: Geometry,
         log: LogID, next: Offset, mayHoldCopies: Bool = false, mayHoldGroups: Bool = false,
-        mayHoldPacked: Bool = false
+        mayHoldPacked: Bool = false, evictions: [Gap] = []
     ) {
         self.store = store
         self.kind = kind
@@ -39,6 +42,7 @@ package struct SegmentHeader: Hashable, Sendable {
         self.mayHoldCopies = mayHoldCopies
         self.mayHoldGroups = mayHoldGroups
         self.mayHoldPacked = mayHoldPacked
+        self.evictions = Array(evictions.prefix(Self.maxEvictions))
     }
 
     /// The newest format version that this code reads. It writes the oldest version that supports everything the
@@ -53,6 +57,8 @@ package struct SegmentHeader: Hashable, Sendable {
     static let packedVersion: UInt16 = 4
     static let groupsFlag: UInt8 = 2
     static let packedFlag: UInt8 = 4
+    /// Each takes 25 bytes, and all must fit into one unit.
+    package static let maxEvictions = 160
     /// `COVEYRNG`.
     static let magic: UInt64 = 0x474E_5259_4556_4F43
 
@@ -74,6 +80,13 @@ package struct SegmentHeader: Hashable, Sendable {
         bytes.append(fixed: UInt32(geometry.blockBytes))
         bytes.append(fixed: log.rawValue)
         bytes.append(fixed: next.rawValue)
+        bytes.append(UInt8(evictions.count))
+        for gap in evictions {
+            bytes.append(fixed: gap.log.rawValue)
+            bytes.append(fixed: gap.range.lowerBound.rawValue)
+            bytes.append(fixed: gap.range.upperBound.rawValue)
+            bytes.append(gap.reason.rawValue)
+        }
         bytes.append(contentsOf: repeatElement(0, count: Geometry.unit - bytes.count))
         bytes.put(fixed: CRC32C.checksum(bytes, 12..<Geometry.unit), at: 8)
         return bytes + bytes
@@ -159,10 +172,22 @@ package enum SegmentHeaderState: Hashable, Sendable {
                 log: LogID(try reader.fixed(UInt64.self)), next: Offset(try reader.fixed(UInt64.self)),
                 mayHoldCopies: version >= SegmentHeader.groupsVersion
                     ? flags & SegmentHeader.copiesFlag != 0 : version >= SegmentHeader.copiesVersion,
-                mayHoldGroups: mayHoldGroups, mayHoldPacked: isFlagged && flags & SegmentHeader.packedFlag != 0)
+                mayHoldGroups: mayHoldGroups, mayHoldPacked: isFlagged && flags & SegmentHeader.packedFlag != 0,
+                evictions: try evictions(from: &reader))
             return .found(header, spoiled: 0)
         } catch {
             return .unreadable
         }
+    }
+
+    private static func evictions(from reader: inout ByteReader) throws(FormatError) -> [Gap] {
+        var gaps: [Gap] = []
+        for _ in 0..<(try reader.byte()) {
+            let log = LogID(try reader.fixed(UInt64.self))
+            let (first, end) = (Offset(try reader.fixed(UInt64.self)), Offset(try reader.fixed(UInt64.self)))
+            guard let reason = GapReason(rawValue: try reader.byte()), first < end else { continue }
+            gaps.append(Gap(log: log, range: first..<end, reason: reason))
+        }
+        return gaps
     }
 }

@@ -27,6 +27,8 @@ package struct RingLog: Sendable {
     var indexes: [LogID: LogIndex] = [:]
     /// For logs created here: ranges that a record states as damaged, but that were valid when the ring was opened.
     var readableAgain: [LogID: OffsetRanges] = [:]
+    /// Evictions that the start found in a segment's header only. The records that were to follow them are lost.
+    package internal(set) var interruptedEvictions: [Gap] = []
     /// Oldest first.
     var logOrder: [LogID] = []
     /// The log of this process; `nil` before its first readings are cut.

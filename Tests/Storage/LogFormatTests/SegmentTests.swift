@@ -20,6 +20,18 @@ struct SegmentTests {
     }
 
     @Test
+    func `a header lists as many evictions as fit`() {
+        let gaps = (0..<UInt64(200)).map {
+            Gap(log: LogID($0), range: Offset($0)..<Offset(2 * $0 + 1), reason: $0 < 9 ? .evicted : .uploaded)
+        }
+        let header = SegmentHeader(
+            store: store, kind: .hot, generation: 42, index: 3, segments: 12, geometry: geometry, log: log,
+            next: Offset(1000), mayHoldPacked: true, evictions: gaps)
+        #expect(header.evictions == Array(gaps.prefix(SegmentHeader.maxEvictions)))
+        #expect(SegmentHeaderState.read(header.encoded()) == .found(header, spoiled: 0))
+    }
+
+    @Test
     func `a header of a newer version is distinguished from a damaged one`() {
         var bytes = header.encoded()
         bytes[12] = 5

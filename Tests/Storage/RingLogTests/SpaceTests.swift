@@ -61,6 +61,65 @@ struct SpaceTests {
     }
 
     @Test
+    func `a power cut is no damage when a ring has no space to record an eviction`() throws {
+        var options = smallOptions()
+        options.retention = .rejectNew
+        let full = try Rig(options: options)
+        #expect(throws: RingError.ringFull) { try fill(full, rounds: 2000) }
+        let log = try #require(full.ring.currentLog)
+        // Starts and their records use up the reserve.
+        for index in 0..<200 where !full.ring.hasUnplannedRecords {
+            full.disk.refuse(.failed)
+            full.assignMarks()
+            try full.restart(on: full.disk)
+            full.disk.refuse(nil)
+            try full.put(StateKey(1, "cursor"), [UInt8(index)])
+            full.commitAll()
+        }
+        try #require(full.ring.hasUnplannedRecords)
+        full.release(log, upTo: full.acknowledged[log] ?? 0)
+        for commits in 0..<3 {
+            for seed in 0..<UInt64(16) {
+                let rig = Rig(forking: full)
+                rig.commitAll(limit: commits)
+                for write in rig.makeWritePlan()?.writes ?? [] { try rig.disk.write(write.bytes, at: write.position) }
+                var random = SeededRandom(seed: seed)
+                try rig.cutPower { _ in Bool.random(using: &random) }
+                #expect(rig.report.damagedReadings == 0)
+                rig.check()
+            }
+        }
+    }
+
+    @Test
+    func `a power cut while a free segment is overwritten costs no marks`() throws {
+        let rig = try Rig()
+        let mark = DeliveryMark(session: "broker/1", message: 1, hash: 2)
+        try fill(rig, rounds: 3)
+        // A start that cannot sync leaves the open segment without a footer.
+        rig.disk.refuse(.failed)
+        try rig.restart(on: rig.disk)
+        rig.disk.refuse(nil)
+        try rig.append([reading("d0", .number(1), at: rig.uptime)], mark: mark)
+        rig.commitAll()
+        for index in 0..<200 {
+            try rig.put(StateKey(1, "cursor"), [UInt8(index)])
+            if let work = rig.ring.maintenance() { rig.note(rig.ring.finished(work.perform(on: rig.disk))) }
+            let plan = try #require(rig.makeWritePlan())
+            guard plan.writes.contains(where: { $0.position == 0 }) else {
+                rig.finish(plan, plan.perform(on: rig.disk))
+                continue
+            }
+            for write in plan.writes where write.position != 0 { try rig.disk.write(write.bytes, at: write.position) }
+            try rig.cutPower { _ in true }
+            #expect(rig.report.findings.contains(.footerLost(segment: 0)))
+            #expect(rig.ring.isDurable(mark))
+            return
+        }
+        Issue.record("the first segment was not used again")
+    }
+
+    @Test
     func `a ring that must not evict refuses new readings, keeps small records, and continues after a release`() throws
     {
         var options = smallOptions()

@@ -105,6 +105,8 @@ struct RecordTable: Sendable {
     struct BlockRecords: Sendable {
         var records: [Record] = []
         var states: [(key: StateKey, version: UInt64)] = []
+        /// The values of `states`.
+        var values: [[UInt8]] = []
         var stamps: [Record] = []
         var snapshot: [SnapshotItem] = []
     }
@@ -119,8 +121,10 @@ struct RecordTable: Sendable {
         }
         var count = 0
         for (key, version) in dirtyStates {
-            guard builder.add(.state(key, values[key] ?? []), share: share) else { break }
+            let value = values[key] ?? []
+            guard builder.add(.state(key, value), share: share) else { break }
             taken.states.append((key, version))
+            taken.values.append(value)
             dirtyKeys.remove(key)
             count += 1
         }

@@ -1,5 +1,5 @@
 package import Environment
-import LogFormat
+package import LogFormat
 import Model
 
 extension RingLog {
@@ -14,6 +14,12 @@ extension RingLog {
 
     /// `true` if a small record has changed and is in no plan yet.
     package var hasUnplannedRecords: Bool { records.hasDirty }
+
+    /// The changed small records in the plan under way, with the values that it writes.
+    package var plannedStates: [(key: StateKey, value: [UInt8])] {
+        guard let planned = inFlight?.records else { return [] }
+        return zip(planned.states, planned.values).map { ($0.key, $1) }
+    }
 
     /// Time of the next attempt while commits are suspended, else `nil`.
     package var retryAt: MonotonicInstant? { health.retryAt }
@@ -125,7 +131,7 @@ extension RingLog {
     ) -> Content? {
         var content = Content()
         if hot == nil {
-            if !canRoll { freeUnrecorded() }
+            if !canRoll, rollIntoEvicted(&writes, now: now) { return Content(hasRolled: true) }
             guard roll(&writes, now: now) else { return nil }
             content.hasRolled = true
         }
@@ -143,10 +149,7 @@ extension RingLog {
         // No segment becomes free before the records of its eviction are durable. The spare unit is reserved for these
         // records.
         if !records.dirty.isEmpty, fillBlock(&content, &writes, spare: 0, recordsOnly: true) { return content }
-        if !content.hasRolled, freeUnrecorded(), roll(&writes, now: now) {
-            content.hasRolled = true
-            return fillBlock(&content, &writes, spare: 1) ? content : nil
-        }
+        if !content.hasRolled, rollIntoEvicted(&writes, now: now) { return Content(hasRolled: true) }
         if options.retention.mayDrop, !segments.contains(where: { $0.state == .leaving }) {
             enterMemoryOnly("no usable segment is left", now: now)
         }
@@ -228,11 +231,29 @@ extension RingLog {
         return true
     }
 
-    func header(for head: Head, kind: SegmentKind) -> SegmentHeader {
+    /// Opens an evicted segment although no block had space for the records of its eviction. Crashes use up the
+    /// segments that are reserved for small records, and a ring could then stay full forever. The plan writes only the
+    /// header, which lists the evictions: after a power cut a start finds either them or all the readings.
+    private mutating func rollIntoEvicted(
+        _ writes: inout [(position: Int, bytes: [UInt8])], now: MonotonicInstant
+    ) -> Bool {
+        let leaving = segments.indices.filter { segments[$0].state == .leaving }
+        guard let oldest = leaving.min(by: { segments[$0].generation < segments[$1].generation }) else { return false }
+        // Copies may be missing without a record.
+        var evictions: [Gap] = []
+        for case .gap(let gap) in records.dirty where gap.reason != .damaged && isOwn(gap.log) { evictions.append(gap) }
+        segments[oldest].state = .free
+        guard roll(&writes, now: now), let head = hot else { return false }
+        writes.append((segmentStart(head.segment), header(for: head, kind: .hot, evictions: evictions).encoded()))
+        hot?.hasHeader = true
+        return true
+    }
+
+    func header(for head: Head, kind: SegmentKind, evictions: [Gap] = []) -> SegmentHeader {
         SegmentHeader(
             store: store, kind: kind, generation: head.generation, index: head.segment, segments: segments.count,
             geometry: options.geometry, log: currentLog ?? LogID(0), next: nextOffset,
-            mayHoldCopies: hasCopies, mayHoldGroups: kind == .cold, mayHoldPacked: kind == .hot)
+            mayHoldCopies: hasCopies, mayHoldGroups: kind == .cold, mayHoldPacked: kind == .hot, evictions: evictions)
     }
 
     func segmentStart(_ segment: Int) -> Int { segment * options.geometry.segmentBytes }

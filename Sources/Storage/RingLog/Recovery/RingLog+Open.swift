@@ -87,6 +87,7 @@ extension RingLog {
                     .readingsLost(log: log, range: Offset(hole.lowerBound)..<Offset(hole.upperBound)))
             }
         }
+        replayMarks(found)
         for log in logOrder { report.readings += Int(indexes[log]?.ranges.readings ?? 0) }
     }
 
@@ -115,9 +116,6 @@ extension RingLog {
     private mutating func replayRecords(_ found: [Recovery.Found]) -> [(gap: Gap, generation: UInt64)] {
         var gaps: [(gap: Gap, generation: UInt64)] = []
         var older: [LogID] = []
-        let isAnyDamaged = found.contains { $0.kind == .hot && $0.scan?.isDamaged == true }
-        var readable: Set<DeliveryMark> = []
-        var isDamaged = false
         for item in found where item.kind == .hot {
             guard let scan = item.scan else { continue }
             // A snapshot names all logs in the order of their age. A segment without one names only some.
@@ -125,11 +123,11 @@ extension RingLog {
                 older.append(contentsOf: logOrder)
                 logOrder = []
             }
-            var marks: [DeliveryMark] = []
-            var repeated: [DeliveryMark] = []
             segments[item.segment].hasSnapshot = scan.hasSnapshot
             if scan.hasSnapshot { records.forgetValues() }
             for (key, value) in scan.states { records.recover(key, value) }
+            for gap in item.header?.evictions ?? [] { gaps.append((gap, item.generation)) }
+            if scan.blocks.isEmpty { interruptedEvictions += item.header?.evictions ?? [] }
             for block in scan.blocks {
                 let isReadable = block.isReadable
                 for record in block.frame.records {
@@ -139,25 +137,49 @@ extension RingLog {
                     case .state(let key, let page): if isReadable { records.stamps.recover(page, of: key.name) }
                     case .gap(let gap): gaps.append((gap, item.generation))
                     case .anchor(let anchor): _ = clocks.set(anchor)
-                    // If the readings of a message are lost, its source may still have a copy. So its mark must not
-                    // count.
-                    case .mark(let mark): if isReadable { marks.append(mark) }
-                    case .repeatedMark(let mark):
-                        // The same: its readings may have been in a damaged block of an earlier segment.
-                        if !isDamaged || readable.contains(mark) { repeated.append(mark) }
+                    case .mark, .repeatedMark: break
                     case .log(let known): recover(known)
                     }
                 }
             }
-            // Repeated marks are older than those of the segment's own readings, wherever they are in the segment.
-            for mark in repeated + marks { records.remember(mark) }
-            if isAnyDamaged { readable.formUnion(marks) }
-            isDamaged = isDamaged || scan.isDamaged
         }
         var forgotten: [LogID] = []
         for log in older where !logOrder.contains(log) && !forgotten.contains(log) { forgotten.append(log) }
         logOrder = forgotten + logOrder
         return gaps
+    }
+
+    /// Replays the marks of messages. If the readings of a message are lost, its source may still have a copy, so its
+    /// mark must not count. Call it when the gaps are known: a damaged segment alone loses nothing, as after a power cut
+    /// while a free one was overwritten.
+    private mutating func replayMarks(_ found: [Recovery.Found]) {
+        let hasLostReadings = logOrder.contains { log in
+            indexes[log]?.origin == .own && indexes[log]?.gaps.contains { $0.reason == .damaged } == true
+        }
+        let isAnyDamaged = hasLostReadings && found.contains { $0.kind == .hot && $0.scan?.isDamaged == true }
+        var readable: Set<DeliveryMark> = []
+        var followsDamage = false
+        for item in found where item.kind == .hot {
+            guard let scan = item.scan else { continue }
+            var marks: [DeliveryMark] = []
+            var repeated: [DeliveryMark] = []
+            for block in scan.blocks {
+                let isReadable = block.isReadable
+                for record in block.frame.records {
+                    switch record {
+                    case .mark(let mark) where isReadable: marks.append(mark)
+                    // Its readings may have been in a damaged block of an earlier segment.
+                    case .repeatedMark(let mark) where !followsDamage || readable.contains(mark): repeated.append(mark)
+                    default: break
+                    }
+                }
+            }
+            // Repeated marks are older than those of the segment's own readings, wherever they are in the segment.
+            for mark in repeated + marks { records.remember(mark) }
+            guard isAnyDamaged else { continue }
+            readable.formUnion(marks)
+            followsDamage = followsDamage || scan.isDamaged
+        }
     }
 
     private mutating func recover(_ known: LogRecord) {

@@ -167,17 +167,6 @@ extension RingLog {
         pendingCounts = nil
     }
 
-    /// Frees one evicted segment before its eviction is recorded, because there is no space for that record. After a
-    /// power cut in the very next commit, its readings may appear as damaged. Crashes use up the segments that are
-    /// reserved for small records. Without this method a ring could then stay full forever.
-    @discardableResult
-    mutating func freeUnrecorded() -> Bool {
-        let leaving = segments.indices.filter { segments[$0].state == .leaving }
-        guard let oldest = leaving.min(by: { segments[$0].generation < segments[$1].generation }) else { return false }
-        segments[oldest].state = .free
-        return true
-    }
-
     mutating func recordEviction(_ log: LogID, _ lower: UInt64, _ upper: UInt64, _ reason: GapReason) {
         guard lower < upper else { return }
         addGap(log, lower, upper, reason)

@@ -37,6 +37,10 @@ struct Recording {
             guard possible[key, default: [[]]].contains(value) == false else { continue }
             possible[key, default: [[]]].append(value)
         }
+        // The step that made the plan may have changed these again.
+        for (key, value) in ring.plannedStates where !possible[key, default: [[]]].contains(value) {
+            possible[key, default: [[]]].append(value)
+        }
         promise.states = possible
         cut = ring.hasUnplannedRecords ? nil : values
         note(ring)
@@ -52,6 +56,12 @@ struct Recording {
     /// Call this when messages are acknowledged.
     mutating func answer(_ marks: [DeliveryMark], _ ring: RingLog) {
         self.marks = (self.marks + marks).suffix(Self.marksKept)
+        note(ring)
+    }
+
+    /// Call this when a broker has lost a session: it cannot deliver those messages again.
+    mutating func forget(session: String, _ ring: RingLog) {
+        marks.removeAll { $0.session == session }
         note(ring)
     }
 
@@ -77,6 +87,11 @@ extension World {
     func recordCommit(_ gateway: SimulatedGateway) {
         guard gateway.recording != nil, let ring = gateway.process?.core.ring else { return }
         gateway.recording?.commit(ring)
+    }
+
+    func recordSessionLoss(_ gateway: SimulatedGateway, at broker: String) {
+        guard gateway.recording != nil, let core = gateway.core else { return }
+        gateway.recording?.forget(session: core.mark(broker: broker, message: 0, hash: 0).session, core.ring)
     }
 
     func recordAnswer(_ gateway: SimulatedGateway, to broker: String, _ messages: [ModelBroker.Delivery]) {

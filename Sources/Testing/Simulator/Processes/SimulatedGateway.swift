@@ -41,10 +41,7 @@ struct DiskHistory {
     /// A reload has brought back a sink of an earlier run, whose completed readings then have no stream.
     var hasAccountBegunAnew = false
 
-    var isUnreliable: Bool { isRotten || wasRolledBack || wasCutInLastSegment }
-    /// The power failed while a ring without any free segment overwrote an evicted one. It had no space to record that
-    /// eviction first, so these readings may count as damaged; see `freeUnrecorded` of the ring.
-    var wasCutInLastSegment = false
+    var isUnreliable: Bool { isRotten || wasRolledBack }
 }
 
 /// The memory of a running process. A class, as even the test of an optional core for `nil` would copy it.
@@ -142,8 +139,6 @@ final class SimulatedGateway {
     var lastNode: NodeID?
     /// Readings found at the start on a disk that refused to sync. They are durable after the next sync.
     var unsynced: [Key] = []
-    /// The ring has begun a segment and has no free one left, and that write is not synced yet.
-    var isInLastSegment = false
     var watermarks: [[LogID: Offset]]
     /// Number of damaged readings that were restored from peers before the last full check.
     var restored = 0

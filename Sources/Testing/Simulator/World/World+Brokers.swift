@@ -87,6 +87,7 @@ extension World {
         gateway.sources[index].broker = broker
         gateway.sources[index].session = session
         traceLine("gateway \(gateway.index) connects to \(source.name), session \(isPresent)")
+        if !isPresent { recordSessionLoss(gateway, at: source.name) }
         if !isPresent, !has(.staleMarks) { step(gateway, .sessionLost(source.name)) }
     }
 

@@ -95,7 +95,6 @@ extension World {
     }
 
     private func afterPowerCut(_ gateway: SimulatedGateway) -> SimulatedDisk {
-        if gateway.isInLastSegment { gateway.history.wasCutInLastSegment = true }
         let style = streams.disk.draw(0, scenario.faults.contains(.tornSectors) ? 4 : 3)
         let kept = streams.disk.draw(0, 40)
         if style == 4 { countFault(.tornSectors) }
@@ -249,11 +248,6 @@ extension World {
         let delay = isSlow ? streams.disk.draw(1, 6000) : streams.disk.draw(1, 40)
         schedule(delay * SimulatedTime.millisecond, gateway, .written(plan))
         gateway.pendingResult = .success(())
-        if plan.writes.contains(where: { $0.position.isMultiple(of: ringOptions.geometry.segmentBytes) }),
-            gateway.process?.core.ring.statistics.freeSegments == 0
-        {
-            gateway.isInLastSegment = true
-        }
         for write in plan.writes {
             do throws(DiskError) { try gateway.disk.write(write.bytes, at: write.position) } catch {
                 gateway.pendingResult = .failure(error)
@@ -269,7 +263,6 @@ extension World {
                 if !has(.unsyncedCommit) { try gateway.disk.sync() }
             } catch { result = .failure(error) }
         }
-        if case .success = result { gateway.isInLastSegment = false }
         if case .success = result, !gateway.unsynced.isEmpty, gateway.disk.pendingSectors == 0 {
             for key in gateway.unsynced {
                 guard let book = reference.logHistory(key.log),
