@@ -150,8 +150,8 @@ extension RingLog {
     }
 
     /// Replays the marks of messages. If the readings of a message are lost, its source may still have a copy, so its
-    /// mark must not count. Call it when the gaps are known: a damaged segment alone loses nothing, as after a power cut
-    /// while a free one was overwritten.
+    /// mark must not count. Call it when the gaps are known: a damaged segment alone loses nothing, as after a power
+    /// cut while a free one was overwritten.
     private mutating func replayMarks(_ found: [Recovery.Found]) {
         let hasLostReadings = logOrder.contains { log in
             indexes[log]?.origin == .own && indexes[log]?.gaps.contains { $0.reason == .damaged } == true
