@@ -120,6 +120,21 @@ struct HoldTests {
             rest.contains(.frame(ReplicationFrame.holdGranted(HoldID(7), name, set(10..<50)).encoded, to: gateway(2))))
     }
 
+    @Test("No hold is granted while the ring overflows, even one that is stored")
+    func overflowing() {
+        var rig = Rig(peers: 2)
+        let name = log(of: 1)
+        rig.send(.held(name, offsets(0..<50)))
+        let ask = ReplicationFrame.holdRequest(HoldID(7), name, set(0..<50)).encoded
+        let keep = ReplicationDirective.keepHold(HoldID(7), name, set(0..<50))
+        #expect(rig.send(.frame(ask, from: gateway(2))) == [keep])
+        rig.send(.overflowing(true))
+        #expect(rig.send(.holdKept(HoldID(7))).isEmpty)
+        #expect(rig.send(.frame(ask, from: gateway(2))).isEmpty)
+        rig.send(.overflowing(false))
+        #expect(rig.send(.frame(ask, from: gateway(2))) == [keep])
+    }
+
     @Test("Only the newest request of a peer is granted, even if the disk is slow")
     func askedAnew() {
         var rig = Rig(peers: 2)

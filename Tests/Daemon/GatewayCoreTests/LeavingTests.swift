@@ -1,5 +1,4 @@
 import GatewayCore
-import RingLog
 import Testing
 
 @Suite("A gateway that leaves has its peers confirm their copies")
@@ -37,21 +36,6 @@ struct LeavingTests {
         let cluster = try site()
         cluster.kill(2)
         #expect(mayLeave(cluster))
-    }
-
-    @Test func `a peer that is about to evict the copies does not confirm them`() throws {
-        let cluster = try site()
-        cluster.kill(2)
-        // Merged copies are the oldest pending readings of the peer, and would be evicted first.
-        for _ in 0..<2000 where cluster.core(1).ring.statistics.freeSegments > 2 {
-            cluster.unheard[0] = 1
-            cluster.feed(1, 10, bytes: 1000)
-            cluster.run(seconds: 0.02)
-        }
-        cluster.unheard = [:]
-        cluster.run(seconds: 1)
-        #expect(cluster.core(1).ring.statistics.evictedCopies == 0)
-        #expect(!mayLeave(cluster))
     }
 
     @Test func `confirmations end when the gateway has to wait again`() throws {

@@ -28,6 +28,21 @@ struct SpaceTests {
         #expect(rig.ring.gaps(of: log) == gaps)
     }
 
+    @Test(arguments: [RingOptions.Retention.dropOldest, .downsample])
+    func `a ring overflows while it is full of pending readings`(retention: RingOptions.Retention) throws {
+        var options = smallOptions()
+        options.retention = retention
+        let rig = try Rig(options: options)
+        try fill(rig, rounds: 1)
+        var states = [rig.ring.isOverflowing()]
+        try fill(rig, rounds: 300, maintain: false)
+        states.append(rig.ring.isOverflowing())
+        let log = try #require(rig.ring.currentLog)
+        rig.release(log, upTo: rig.acknowledged[log] ?? 0)
+        states.append(rig.ring.isOverflowing())
+        #expect(states == [false, true, false])
+    }
+
     @Test
     func `uploaded readings are evicted first, and are no loss`() throws {
         let rig = try Rig()
