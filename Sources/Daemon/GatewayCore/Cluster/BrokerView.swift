@@ -71,11 +71,22 @@ extension Cluster {
     }
 
     private var twins: [[NodeID]] {
-        let members = membership.members
-        return members.compactMap { member in
-            let group = members.filter { $0.address == member.address && $0.identity.name == member.identity.name }
-            return group.count > 1 && group[0].node == member.node ? group.map(\.node) : nil
+        struct Board: Hashable {
+            let name: String
+            let address: PeerAddress
         }
+        var groups: [[NodeID]] = []
+        var places: [Board: Int] = [:]
+        for member in membership.members {
+            let board = Board(name: member.identity.name, address: member.address)
+            if let place = places[board] {
+                groups[place].append(member.node)
+            } else {
+                places[board] = groups.count
+                groups.append([member.node])
+            }
+        }
+        return groups.filter { $0.count > 1 }
     }
 }
 
