@@ -130,7 +130,14 @@ has_nearly_all() {
     sleep 3
     on "$1" 'covey query site-meter --format csv' | sed 1d | cut -d , -f 5 | sort >/dev/shm/stored
     missing=$(comm -23 /dev/shm/acknowledged /dev/shm/stored | wc -l)
-    [ "$missing" -le "$2" ]
+    [ "$missing" -le "$2" ] && return
+    say "$1 lacks the messages of these seconds: $(missing_times)"
+    return 1
+}
+
+missing_times() {
+    comm -23 /dev/shm/acknowledged /dev/shm/stored |
+        awk -v start=$((EPOCHSECONDS - SECONDS)) 'NR == FNR { lacks[$1]; next } $1 in lacks { printf "%.1f ", $2 - start }' - /dev/shm/meter.times
 }
 
 missing=0
