@@ -46,20 +46,21 @@ func decoding() throws {
             )
         ]
     var report = Report("decoding", columns: ["decoder", "bytes", "values", "µs per message", "times `json`"])
-    var reference: Double?
-    for (kind, message) in samples {
-        let decoder = kind.makeDecoder(DecoderSettings())
-        var values = 0
-        let times = (0..<5).map { _ in
+    let decoders = samples.map { $0.0.makeDecoder(DecoderSettings()) }
+    var values = samples.map { _ in 0 }
+    // The decoders take turns, so that a slow moment of the machine does not fall on one of them.
+    let rounds = (0..<21).map { _ in
+        samples.indices.map { index in
             let began = monotonicSeconds()
-            for _ in 0..<10_000 { values = decoder.decode(message).measurements.count }
+            for _ in 0..<10_000 { values[index] = decoders[index].decode(samples[index].1).measurements.count }
             return (monotonicSeconds() - began) * 100
         }
-        let time = Spread(times).median
-        reference = reference ?? time
+    }
+    let times = samples.indices.map { index in Spread(rounds.map { $0[index] }).median }
+    for (index, (kind, message)) in samples.enumerated() {
         report.add(
-            "`\(kind.name)`", "\(message.payload.count)", "\(values)", time.text(1),
-            (time / (reference ?? time)).text(1))
+            "`\(kind.name)`", "\(message.payload.count)", "\(values[index])", times[index].text(1),
+            (times[index] / times[0]).text(1))
     }
     try report.publish()
 }
