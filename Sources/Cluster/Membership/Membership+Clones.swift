@@ -35,6 +35,9 @@ struct Verdict: Hashable, Sendable {
 }
 
 extension Membership {
+    /// `true` once a member has checked this process. Until such a check ends, that member writes to the old address.
+    package var wasChallenged: Bool { !provenNonces.isEmpty }
+
     func isResolved(_ start: StartID, _ now: MonotonicInstant) -> Bool {
         verdicts.contains { $0.start == start && $0.until > now }
     }

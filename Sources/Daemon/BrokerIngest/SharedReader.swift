@@ -246,7 +246,8 @@ package actor SharedReader {
             taking = nil
             return nil
         }
-        return toTake.removeFirst()
+        let (id, messages) = toTake.removeFirst()
+        return (id, broker.unstored(of: messages))
     }
 
     private func scheduleWake() {

@@ -75,7 +75,7 @@ extension SharedFeed {
     // MARK: Consequences
 
     mutating func proceed(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
-        if !isDiscoveryComplete, settledAt.map({ $0 <= now }) ?? false {
+        if !isDiscoveryComplete, discoveryEnd.map({ $0 <= now }) ?? false {
             isDiscoveryComplete = true
             needsReview = true
         }
@@ -98,9 +98,10 @@ extension SharedFeed {
         queuedAt.map { $0.advanced(by: settings.handOverOverlap) <= now } ?? true
     }
 
-    private var settledAt: MonotonicInstant? {
-        (startedAt?.advanced(by: settings.discoveryTimeout)).orEarlier(
-            firstPeerAt?.advanced(by: settings.announcementTimeout))
+    /// When the search for other gateways ends.
+    var discoveryEnd: MonotonicInstant? {
+        let latest = startedAt?.advanced(by: settings.discoveryTimeout)
+        return wasChallenged ? latest : latest.orEarlier(firstPeerAt?.advanced(by: settings.announcementTimeout))
     }
 
     private mutating func announce(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {

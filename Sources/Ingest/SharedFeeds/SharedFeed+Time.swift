@@ -10,10 +10,7 @@ extension SharedFeed {
             guard let moment, steppedAt.map({ $0 < moment }) ?? true else { return }
             next = next.orEarlier(moment)
         }
-        if !isDiscoveryComplete {
-            want(startedAt?.advanced(by: settings.discoveryTimeout))
-            want(firstPeerAt?.advanced(by: settings.announcementTimeout))
-        }
+        if !isDiscoveryComplete { want(discoveryEnd) }
         want(lostAt?.advanced(by: settings.linger))
         switch phase {
         case .disconnected: break

@@ -114,6 +114,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var startedAt: MonotonicInstant?
     var steppedAt: MonotonicInstant?
     var firstPeerAt: MonotonicInstant?
+    /// See ``SharedFeedEvent/challenged``.
+    var wasChallenged = false
     var isDiscoveryComplete = false
     var phase = Phase.disconnected
     var lostAt: MonotonicInstant?
@@ -156,6 +158,7 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         switch event {
         case .members(let own, let present): setMembers(own, present, now: now, &out)
         case .twins(let groups): twins = groups
+        case .challenged: wasChallenged = true
         case .entry(let entry, let node): receiveEntry(entry, of: node, now: now)
         case .routes(let routes): setRoutes(routes, now: now, &out)
         case .linkUp(let epoch, let hasSession): linkUp(epoch, hasSession, now: now)

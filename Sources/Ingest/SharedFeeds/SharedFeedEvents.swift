@@ -25,6 +25,9 @@ package enum SharedFeedEvent: Sendable {
     /// Groups of node ids of which each belongs to one board. With a new card it has a new id, but the same session at
     /// the broker.
     case twins([[NodeID]])
+    /// The others knew this gateway at another address. They send their announcements only after they have checked
+    /// that it is no clone, so its search takes the full time.
+    case challenged
     /// The announcement of another gateway; `nil` if withdrawn.
     case entry(SharedFeedEntry?, of: NodeID)
     /// The routes that this gateway reads from now on.

@@ -12,6 +12,8 @@ struct BrokerCluster {
     private(set) var brokers: [SharedBroker<Int>]
     /// The messages that each gateway has processed.
     private(set) var processed: [[Int]]
+    /// The messages that each gateway was told to take over.
+    private(set) var takenOver: [[SharedMessage<Int>]]
     private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
     private var pages: [[UInt64: [[UInt8]]]]
     private var heardPages: [[UInt64: [[UInt8]]]]
@@ -49,6 +51,7 @@ struct BrokerCluster {
             SharedBroker(location: $1, node: Self.node($0), reporter: UInt64($0) + 1)
         }
         processed = locations.map { _ in [] }
+        takenOver = locations.map { _ in [] }
         pages = locations.map { _ in [:] }
         heardPages = pages
         for index in brokers.indices {
@@ -144,6 +147,7 @@ struct BrokerCluster {
             case .save: break
             case .process(let batch, let messages):
                 processed[index] += messages.map(\.payload)
+                takenOver[index] += messages
                 if !hungDisks.contains(index) { events.append((index, .durable(batch))) }
             }
         }

@@ -126,6 +126,33 @@ import Testing
         #expect(!cluster.brokers[0].isFinishing && cluster.processed[0].count { $0 % 1000 == 2 } == 12)
     }
 
+    @Test func `messages that wait behind a hung commit are left out once a peer has stored them`() {
+        var cluster = running(2)
+        cluster.hungDisks = [0]
+        cluster.receiveStamped([2], at: 0, qos: 0)
+        cluster.step(0, .linkDown)
+        cluster.step(0, .stopping)
+        let waiting = cluster.takenOver[0].filter { $0.payload % 1000 == 2 }
+        #expect(!waiting.isEmpty && cluster.brokers[0].unstored(of: waiting).count == waiting.count)
+        cluster.receiveStamped([2], at: 1, qos: 0)
+        cluster.run(30_000)
+        #expect(cluster.brokers[0].unstored(of: waiting).isEmpty)
+    }
+
+    @Test(arguments: [false, true]) func `a gateway that was challenged searches for the full time`(wasChallenged: Bool)
+    {
+        var broker = SharedBroker<Int>(
+            location: BrokerCluster.location("broker"), node: BrokerCluster.node(0), reporter: 1)
+        let start = MonotonicInstant(nanoseconds: 0)
+        let view = SharedBrokerEvent.cluster(
+            own: BrokerCluster.node(0), present: [BrokerCluster.node(1)], pages: [], wasChallenged: wasChallenged)
+        _ = broker.step(view, now: start)
+        _ = broker.step(.tick, now: start.advanced(by: .seconds(4)))
+        #expect((broker.usesStamps == nil) == wasChallenged)
+        _ = broker.step(.tick, now: start.advanced(by: .seconds(10)))
+        #expect(broker.usesStamps == true)
+    }
+
     @Test func `all gateways guess while one cannot read stamps`() {
         var cluster = running(2)
         cluster.step(1, .canReadStamps(false))

@@ -13,6 +13,8 @@ package struct BrokerView: Hashable, Sendable {
     package let names: [String]
     /// Groups of other members with the same name and address: one board that has returned with another card.
     package let twins: [[NodeID]]
+    /// A member has seen this gateway's node id at two addresses, so the pages of others may come seconds late.
+    package let wasChallenged: Bool
     /// Pages of others, ascending by broker, node and page.
     package let entries: [Entry]
 
@@ -67,7 +69,8 @@ extension Cluster {
         }
         return BrokerView(
             own: node, present: announcedMembers.alive.filter { $0 != node },
-            names: membership.members.map(\.identity.name).sorted(), twins: twins, entries: entries)
+            names: membership.members.map(\.identity.name).sorted(), twins: twins,
+            wasChallenged: membership.wasChallenged, entries: entries)
     }
 
     private var twins: [[NodeID]] {

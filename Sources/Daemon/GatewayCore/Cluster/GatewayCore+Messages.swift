@@ -45,6 +45,7 @@ extension GatewayCore {
     mutating func stepMembership(_ event: MembershipEvent, now: MonotonicInstant) {
         guard let root = cluster?.gossip.piggyback else { return }
         cluster?.membership.piggyback = root
+        let wasChallenged = cluster?.membership.wasChallenged
         var hasChanged = false
         for directive in cluster?.membership.step(event, now: now, using: &random) ?? [] {
             switch directive {
@@ -66,6 +67,7 @@ extension GatewayCore {
             case .alarm(let text): report(.warning, text)
             }
         }
+        if cluster?.membership.wasChallenged != wasChallenged { sendBrokerView() }
         guard hasChanged else { return }
         announceMembers(now: now)
         updateKeyMembers(now: now)

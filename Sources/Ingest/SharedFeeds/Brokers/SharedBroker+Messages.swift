@@ -36,6 +36,12 @@ extension SharedBroker {
     /// `true` if this gateway knows that the message is durable.
     package func isStored(_ mark: StampMark) -> Bool { stamped.stored.set.contains(mark) }
 
+    /// The messages of a ``SharedBrokerDirective/process(_:_:)`` that are still to be stored. Call it when their turn
+    /// has come: while they waited behind a commit that hung, peers may have stored them.
+    package func unstored(of messages: [SharedMessage<Payload>]) -> [SharedMessage<Payload>] {
+        messages.filter { !($0.mark.map(isStored) ?? false) }
+    }
+
     package var stampStatus: StampStatus {
         var status = StampStatus()
         status.blockingPeers = withoutStamps
@@ -118,7 +124,7 @@ extension SharedBroker {
         case .commitWindow(let window): stamped.commitWindow = window
         case .stopping: stamped.stop(now: now)
         // A lost frame shows by the number of the next one.
-        case .twins, .entry, .frame, .lost, .tick: break
+        case .twins, .challenged, .entry, .frame, .lost, .tick: break
         }
     }
 

@@ -18,8 +18,9 @@ package struct BrokerPage: Hashable, Sendable {
 
 package enum SharedBrokerEvent: Sendable {
     /// The id of this gateway, the other members that are present, and their pages of all brokers in a stable order.
-    /// For `twins` see ``SharedFeedEvent/twins(_:)``.
-    case cluster(own: NodeID, present: [NodeID], pages: [BrokerPage], twins: [[NodeID]] = [])
+    /// For `twins` see ``SharedFeedEvent/twins(_:)``, and for `wasChallenged` ``SharedFeedEvent/challenged``.
+    case cluster(
+        own: NodeID, present: [NodeID], pages: [BrokerPage], twins: [[NodeID]] = [], wasChallenged: Bool = false)
     /// A message of another gateway. It is ignored if it concerns another broker.
     case message([UInt8], from: NodeID)
     /// Messages to that node may have been lost.
@@ -161,11 +162,14 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
     ) -> [SharedFeedEvent] {
         switch event {
-        case .cluster(let own, let present, let pages, let twins):
+        case .cluster(let own, let present, let pages, let twins, let wasChallenged):
             self.present = present
             self.pages = pages
             self.twins = twins
-            return findPeers(now: now) + [.members(own: own, present: present)] + (twins.isEmpty ? [] : [.twins(twins)])
+            var events = findPeers(now: now) + [.members(own: own, present: present)]
+            if !twins.isEmpty { events.append(.twins(twins)) }
+            if wasChallenged { events.append(.challenged) }
+            return events
         case .message(let bytes, let node): return open(bytes, from: node, now: now)
         case .lost(let node): return [.lost(node)]
         case .routes(let routes):

@@ -63,7 +63,7 @@ final class SiteLink {
     /// The batch is closed, so the socket is not read.
     var isBusy = false
     var commit: Commit?
-    var toTake: [(batch: BatchID, claims: [Claim])] = []
+    var toTake: [(batch: BatchID, messages: [SharedMessage<Claim>])] = []
     var takeover: Commit?
     var wakesAt: MonotonicInstant?
     var wakeNumber = 0

@@ -42,7 +42,7 @@ extension World {
                         arrival: inbound.arrival,
                         messageID: packetID, isRedelivery: inbound.kind.isRedelivery,
                         wasInFlight: inbound.kind.wasInFlight,
-                        isQueued: isQueued(at: place, link, site), stamp: stamp,
+                        isQueued: isQueued(at: place, of: gateway, link, site), stamp: stamp,
                         payload: SiteLink.Claim(
                             message: number, device: target.device, place: place,
                             mark: stamp?.mark(onRoute: route.id.rawValue))))
@@ -54,11 +54,12 @@ extension World {
         planWake(link, of: gateway)
     }
 
-    /// As in the daemon, a message without a stamp is late if the next one with a stamp is.
-    private func isQueued(at place: Int, _ link: SiteLink, _ site: SharedSite) -> Bool {
+    /// As in the daemon, a message without a stamp is late if the next one with a stamp was late at its arrival.
+    private func isQueued(at place: Int, of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) -> Bool {
         let next = link.batch[place...].firstIndex { site.messages[$0.delivery.message].stamp != nil }
         guard link.usesStamps, let next else { return link.batch[place].kind.isQueued }
-        let delay = time - site.messages[link.batch[next].delivery.message].publishedAt
+        let arrival = gateway.clock.moment(of: link.batch[next].arrival)
+        let delay = arrival - site.messages[link.batch[next].delivery.message].publishedAt
         let isLate = delay > (link.batch[next].kind.isQueued ? 1 : 10) * SimulatedTime.second
         return isLate || next != place && link.batch[place].kind.isQueued
     }
@@ -113,7 +114,8 @@ extension World {
     func takeOver(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
         guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
         else { return }
-        let (batch, claims) = link.toTake.removeFirst()
+        let (batch, messages) = link.toTake.removeFirst()
+        let claims = link.broker.unstored(of: messages).map(\.payload)
         traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
         submit(claims, marks: claims.map { _ in nil }, batch: batch, of: gateway, site) { link.takeover = $0 }
     }

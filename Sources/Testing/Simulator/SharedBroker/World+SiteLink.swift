@@ -90,7 +90,7 @@ extension World {
         guard let site, gateway.process?.site === link else { return }
         for directive in link.broker.step(event, now: now(gateway)) {
             if case .process(let batch, let messages) = directive, !has(.forgottenStandby) {
-                link.toTake.append((batch, messages.map(\.payload)))
+                link.toTake.append((batch, messages))
             }
             if let event = asSent(directive, by: gateway)?.coreEvent(broker: SharedSite.name) { step(gateway, event) }
         }
