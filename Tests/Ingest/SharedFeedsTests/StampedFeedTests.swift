@@ -153,6 +153,20 @@ import Testing
         #expect(broker.usesStamps == true)
     }
 
+    @Test func `a will that waited at the broker while the link was paused is not stored again`() {
+        var cluster = running(2)
+        cluster.receive(100..<112, at: 1, qos: 1)
+        let stored = cluster.processed[1].filter { (100..<112).contains($0) }
+        cluster.hungDisks = [1]
+        for index in 0..<2 { cluster.receiveStamped([2], at: index) }
+        cluster.run(19_000)
+        #expect(!stored.isEmpty && !cluster.brokers[0].mayAcknowledge)
+        while !cluster.brokers[0].mayAcknowledge { cluster.run(50) }
+        cluster.receive(100..<112, at: 0, qos: 1)
+        cluster.run(90_000)
+        #expect(stored.allSatisfy { cluster.copies[$0] == 1 })
+    }
+
     @Test func `all gateways guess while one cannot read stamps`() {
         var cluster = running(2)
         cluster.step(1, .canReadStamps(false))

@@ -81,6 +81,7 @@ extension SharedBroker {
             if decision == .process, message.stamp != nil, message.messageID > 0 { needsAcknowledgement = true }
             return decision
         }
+        feed.notePause(!stamped.mayAcknowledge, now: now)
         if messages.contains(where: { $0.stamp != nil && $0.isQueued }), usesStamps { feed.noteBacklog(now: now) }
         if !usesStamps, messages.contains(where: { $0.stamp != nil }) { stamped.missing.reset(now: now) }
         guard !taken.isEmpty else { return (decisions, guesses.taken) }
@@ -137,6 +138,7 @@ extension SharedBroker {
             defer { nextBatch += 1 }
             return BatchID(rawValue: nextBatch)
         }
+        feed.notePause(!stamped.mayAcknowledge, now: now)
         // The feed's hand-over waits for them too.
         for _ in batches { _ = feed.begin([]) }
         var out: [SharedBrokerDirective<Payload>] = batches.map { .process($0.id, $0.messages) }

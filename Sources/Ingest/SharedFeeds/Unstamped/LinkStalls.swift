@@ -1,14 +1,16 @@
 // Pure.
 import Environment
 
-/// The last long time in which the link did not read, as its batch waited for a decision or for the disk. Messages that
-/// are read right after it may have reached other gateways at any moment of it.
+/// The last long time in which the link did not read, as its batch waited for a decision, for the disk or for peers.
+/// Messages that are read right after it may have reached other gateways at any moment of it.
 struct LinkStalls: Sendable {
     private var last: Range<MonotonicInstant>?
     /// When the link offered its present batch first.
     private var offeredAt: MonotonicInstant?
     /// The batch whose commit the link waits for.
     private var committing: (id: BatchID, since: MonotonicInstant)?
+    /// Since when the link may not acknowledge.
+    private var pausedAt: MonotonicInstant?
 
     mutating func begin(now: MonotonicInstant) { offeredAt = offeredAt ?? now }
 
@@ -22,6 +24,14 @@ struct LinkStalls: Sendable {
     mutating func finished(_ batch: BatchID, now: MonotonicInstant, _ settings: SharedFeedSettings) {
         guard let committing, committing.id == batch else { return }
         record(committing.since..<now, settings)
+    }
+
+    mutating func setPaused(_ isPaused: Bool, now: MonotonicInstant, _ settings: SharedFeedSettings) {
+        if isPaused {
+            pausedAt = pausedAt ?? now
+        } else if let since = pausedAt.take() {
+            record(since..<now, settings)
+        }
     }
 
     func earliestArrival(_ arrival: MonotonicInstant, _ settings: SharedFeedSettings) -> MonotonicInstant {

@@ -75,6 +75,11 @@ extension SharedFeed {
 
     mutating func noteWait(now: MonotonicInstant) { unstamped.stalls.begin(now: now) }
 
+    /// The link does not read while peers have yet to store stamped messages of its last batch.
+    mutating func notePause(_ isPaused: Bool, now: MonotonicInstant) {
+        unstamped.stalls.setPaused(isPaused, now: now, settings)
+    }
+
     private mutating func remember(_ message: SharedMessage<Payload>, now: MonotonicInstant) {
         counts.stoodBy += 1
         unstamped.seen.note(message)
