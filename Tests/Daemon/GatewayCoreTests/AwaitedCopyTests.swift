@@ -3,6 +3,7 @@ import LogFormat
 import Model
 import Replication
 import RingLog
+import Simulator
 import Testing
 
 @testable import GatewayCore
@@ -86,5 +87,36 @@ struct AwaitedCopyTests {
         #expect(cluster.boxes[0].settled.last != ticket)
         cluster.run(seconds: 0.04)
         #expect(cluster.boxes[0].settled.last == ticket)
+    }
+
+    @Test("Copies count that a peer stores with the first commit after its disk refused to sync")
+    func recoveredDisk() throws {
+        let cluster = try ClusterBench(gateways: 2, acks: 2)
+        cluster.reachesSink = []
+        cluster.run(seconds: 10)
+        cluster.feed(0, 10)
+        cluster.run(seconds: 5)
+        cluster.kill(1)
+        cluster.boxes[1].disk.refuse(.readOnly)
+        try cluster.start(1)
+        cluster.run(seconds: 20)
+        let ticket = cluster.feed(0, 10)
+        cluster.run(seconds: 3)
+        #expect(cluster.boxes[0].settled.last != ticket)
+        cluster.boxes[1].disk.refuse(nil)
+        cluster.run(seconds: 120)
+        #expect(cluster.boxes[0].settled.last == ticket)
+    }
+
+    @Test("A gateway that stops writes nothing while its sources wait for peers")
+    func stopping() throws {
+        let (cluster, _) = try site(acks: 2, acksOfPeers: 1)
+        cluster.unheard = [1: 0, 2: 0]
+        cluster.feed(0, 1)
+        cluster.step(.stopping, 0)
+        cluster.run(seconds: 0.5)
+        let commits = cluster.core(0).ring.statistics.commits
+        cluster.run(seconds: 1)
+        #expect(!cluster.core(0).isQuiet && cluster.core(0).ring.statistics.commits == commits)
     }
 }

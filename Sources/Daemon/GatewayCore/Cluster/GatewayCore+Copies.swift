@@ -58,6 +58,8 @@ extension GatewayCore {
             cluster?.withheldClaims[log] = holdings
             return
         }
+        // The commit that ends the wait may bring a newer claim, which the withheld one must not replace.
+        cluster?.withheldClaims[log] = nil
         let name = StateName(ClusterSpace.holdings, log.key)
         publish(holdings.encoded, as: name, forHoldersOf: log, now: now)
     }

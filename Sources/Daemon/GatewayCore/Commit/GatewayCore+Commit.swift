@@ -32,9 +32,10 @@ extension GatewayCore {
     }
 
     /// `true` while a stop has something to write. Records that each block adds of itself do not count, or each would
-    /// bring the next.
+    /// bring the next. Neither do tickets that wait only for peers.
     private var isUnwritten: Bool {
-        !intake.pending.isEmpty || !intake.tickets.isEmpty || !commits.changedProgress.isEmpty || ledger.hasChanged
+        !intake.pending.isEmpty || intake.tickets.awaitsRecords(after: commits.durableVersion)
+            || !commits.changedProgress.isEmpty || ledger.hasChanged
     }
 
     mutating func written(_ id: WritePlan.ID, _ result: Result<Void, DiskError>, now: MonotonicInstant) {
@@ -67,13 +68,13 @@ extension GatewayCore {
     /// Stores what has changed since the last block: counters of streams with their position, wear, upload progress,
     /// accounts.
     private mutating func putChangedState(now: MonotonicInstant) {
+        let isCounting = isStopping && isUnwritten || commits.areCountsDue(now: now)
         var version: UInt64 = 0
         var update = CommitSchedule.DeferredUpdate(version: 0)
         func newest(_ put: UInt64?) -> UInt64 { max(version, put ?? 0) }
         if let record = ledger.drainPositionRecord() {
             version = newest(putState(StateKey(StateKind.ledgerPosition, ""), record))
         }
-        let isCounting = isStopping || commits.areCountsDue(now: now)
         let streams = ledger.drainStreamRecords(all: isCounting)
         for (device, record) in streams {
             version = newest(putState(StateKey(StateKind.stream, device.rawValue), record))
