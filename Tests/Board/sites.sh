@@ -135,6 +135,7 @@ has_nearly_all() {
     return 1
 }
 
+# missing_times: prints when the missing messages were sent, in the seconds of `say`, so that a failure shows the event that lost them.
 missing_times() {
     comm -23 /dev/shm/acknowledged /dev/shm/stored |
         awk -v start=$((EPOCHSECONDS - SECONDS)) 'NR == FNR { lacks[$1]; next } $1 in lacks { printf "%.1f ", $2 - start }' - /dev/shm/meter.times

@@ -89,7 +89,7 @@ struct AwaitedCopyTests {
         #expect(cluster.boxes[0].settled.last == ticket)
     }
 
-    @Test("Copies count that a peer stores with the first commit after its disk refused to sync")
+    @Test("A source is answered when the read-only disk of its peer becomes writable")
     func recoveredDisk() throws {
         let cluster = try ClusterBench(gateways: 2, acks: 2)
         cluster.reachesSink = []

@@ -161,7 +161,8 @@ import Testing
         for index in 0..<2 { cluster.receiveStamped([2], at: index) }
         cluster.run(19_000)
         #expect(!stored.isEmpty && !cluster.brokers[0].mayAcknowledge)
-        while !cluster.brokers[0].mayAcknowledge { cluster.run(50) }
+        for _ in 0..<100 where !cluster.brokers[0].mayAcknowledge { cluster.run(50) }
+        #expect(cluster.brokers[0].mayAcknowledge)
         cluster.receive(100..<112, at: 0, qos: 1)
         cluster.run(90_000)
         #expect(stored.allSatisfy { cluster.copies[$0] == 1 })

@@ -68,7 +68,7 @@ extension GatewayCore {
     /// Stores what has changed since the last block: counters of streams with their position, wear, upload progress,
     /// accounts.
     private mutating func putChangedState(now: MonotonicInstant) {
-        let isCounting = isStopping && isUnwritten || commits.areCountsDue(now: now)
+        let isCounting = (isStopping && isUnwritten) || commits.areCountsDue(now: now)
         var version: UInt64 = 0
         var update = CommitSchedule.DeferredUpdate(version: 0)
         func newest(_ put: UInt64?) -> UInt64 { max(version, put ?? 0) }

@@ -33,7 +33,7 @@ struct OpenTickets: Sendable {
     }
 
     /// `true` if some ticket's counts are not in the records up to this version.
-    func awaitsRecords(after version: UInt64) -> Bool { entries.contains { $0.version ?? .max > version } }
+    func awaitsRecords(after version: UInt64) -> Bool { entries.contains { ($0.version ?? .max) > version } }
 
     mutating func open(_ ticket: Ticket, upTo: Offset) {
         entries.append(Entry(ticket: ticket, upTo: upTo))

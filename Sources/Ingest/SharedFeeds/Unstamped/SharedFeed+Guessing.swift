@@ -75,7 +75,7 @@ extension SharedFeed {
 
     mutating func noteWait(now: MonotonicInstant) { unstamped.stalls.begin(now: now) }
 
-    /// The link does not read while peers have yet to store stamped messages of its last batch.
+    /// The link does not read until the stamped messages of its last batch are durable, here or on a peer.
     mutating func notePause(_ isPaused: Bool, now: MonotonicInstant) {
         unstamped.stalls.setPaused(isPaused, now: now, settings)
     }
