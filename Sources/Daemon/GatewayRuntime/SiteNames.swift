@@ -6,7 +6,8 @@ package import TOMLConfiguration
 /// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload
 /// it.
 ///
-/// Its encoding is the byte 1 and four lists of texts: `shared`, `local`, `board`, `formerBoard`.
+/// Its encoding is the byte 1 and five lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`.
+/// Earlier versions neither write nor read the last.
 package struct DeviceOwnership: Hashable, Sendable {
     /// The ids of the site file's elements whose devices are the site's, perhaps with `{device}`.
     package var shared: Set<String> = []
@@ -16,6 +17,8 @@ package struct DeviceOwnership: Hashable, Sendable {
     package var board: Set<String> = []
     /// Those that it had earlier, whose readings may still wait for an upload.
     package var formerBoard: Set<String> = []
+    /// The ids of the site's elements that were renamed or removed. Their readings stay the site's.
+    package var formerSite: Set<String> = []
 
     package init() {}
 
@@ -24,12 +27,15 @@ package struct DeviceOwnership: Hashable, Sendable {
         var rest = DeviceOwnership()
         rest.shared = shared.union(local)
         rest.formerBoard = formerBoard.union(board)
+        rest.formerSite = formerSite
         return rest
     }
 
     package var encoded: [UInt8] {
         var bytes: [UInt8] = [1]
-        for names in [shared, local, board, formerBoard] { bytes.append(list: names.sorted()) { $0.append(text: $1) } }
+        for names in [shared, local, board, formerBoard, formerSite] {
+            bytes.append(list: names.sorted()) { $0.append(text: $1) }
+        }
         return bytes
     }
 
@@ -43,6 +49,7 @@ package struct DeviceOwnership: Hashable, Sendable {
         local = try names()
         board = try names()
         formerBoard = try names()
+        if !reader.isAtEnd { formerSite = try names() }
     }
 }
 
@@ -68,11 +75,13 @@ package final class SiteNames: Sendable {
         let ownership: DeviceOwnership
         let shared: Elements
         let local: Elements
+        let former: Elements
 
         init(_ ownership: DeviceOwnership) {
             self.ownership = ownership
             shared = Elements(ownership.shared)
             local = Elements(ownership.local)
+            former = Elements(ownership.formerSite)
         }
 
         func isOfSite(_ device: String) -> Bool {
@@ -80,7 +89,7 @@ package final class SiteNames: Sendable {
                 !ownership.formerBoard.contains(device)
             else { return false }
             return device == DeviceID.alarms.rawValue || device == DeviceID.derived.rawValue || shared.include(device)
-                || local.include(device)
+                || local.include(device) || former.include(device)
         }
     }
 
@@ -132,7 +141,11 @@ package final class SiteNames: Sendable {
                 ownership.local.insert(device.id)
             }
         }
-        let ids = ownership.shared.union(ownership.local)
+        let removed = (earlier.map { $0.shared.union($0.local).union($0.formerSite) } ?? [])
+            .subtracting(configuration.devices.map(\.id))
+        ownership.formerSite = Set(removed.sorted().prefix(Limits.devices))
+        // During a reload, the directory still has the devices of a removed element.
+        let ids = ownership.shared.union(ownership.local).union(ownership.formerSite)
         let devices = directory.all
         ownership.board = Set(devices.filter { !ids.contains($0.entry.pattern) }.map(\.id.rawValue))
         let former = (earlier?.board ?? []).union(earlier?.formerBoard ?? []).subtracting(devices.map(\.id.rawValue))
@@ -148,6 +161,7 @@ package final class SiteNames: Sendable {
             guard let known = state.gateways[owner?.isEmpty == false ? owner ?? gateway : gateway] else { return false }
             guard let element else { return known.isOfSite(device.rawValue) }
             return known.shared.ids.contains(element) || known.local.ids.contains(element)
+                || known.former.ids.contains(element)
         }
     }
 
