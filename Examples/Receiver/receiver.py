@@ -35,6 +35,8 @@ def readings(batch: Document) -> Iterator[Document]:
             reading["quality"] = series["quality"][index] if "quality" in series else "good"
             if "device_t" in series and series["device_t"][index] is not None:
                 reading["device_t"] = times[index] + series["device_t"][index]
+            if "revision" in series and series["revision"][index]:
+                reading["revision"] = series["revision"][index]
             yield reading
 
 

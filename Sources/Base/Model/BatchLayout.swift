@@ -59,6 +59,7 @@ package enum BatchLayout: String, Hashable, Sendable, CaseIterable {
         column("t") { $1.integer($0.time.rawValue &- exchange(&time, with: $0.time.rawValue)) }
         column("value") { $1.value($0.value) }
         if items.contains(where: { $0.quality != .good }) { column("quality") { $1.string($0.quality.jsonName) } }
+        if items.contains(where: { $0.revision > 0 }) { column("revision") { $1.integer($0.revision) } }
         guard items.contains(where: { $0.deviceTime != nil }) else { return }
         column("device_t") { item, writer in
             if let time = item.deviceTime { writer.integer(time.rawValue &- item.time.rawValue) } else { writer.null() }

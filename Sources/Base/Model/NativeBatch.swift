@@ -7,9 +7,11 @@ package struct NativeBatch: Sendable {
         package let offset: Offset
         package var series: Series
         package let time: UnixTime
-        package let value: Value
+        package var value: Value
         package let quality: Quality
-        package let deviceTime: UnixTime?
+        package internal(set) var deviceTime: UnixTime?
+        /// Set for a window on its way to a sink.
+        package var window: WindowVersion?
 
         package init(
             offset: Offset, series: Series, time: UnixTime, value: Value, quality: Quality,
@@ -52,6 +54,9 @@ package struct NativeBatch: Sendable {
         guard let site, site.devices.contains(series.device) else { return nil }
         return site.name
     }
+
+    /// The name by which a database tells the item's series from those of other gateways and sites.
+    package func sourceName(of item: Item) -> String { siteName(of: item.series) ?? item.window?.gateway ?? gateway }
 
     /// The batch with only the readings for which `isIncluded` returns `true`.
     package func filter(_ isIncluded: (Item) -> Bool) -> NativeBatch {
@@ -120,6 +125,10 @@ extension NativeBatch.Item {
         if let deviceTime {
             writer.key("device_t")
             writer.integer(deviceTime.rawValue)
+        }
+        if revision > 0 {
+            writer.key("revision")
+            writer.integer(revision)
         }
         writer.key("value")
         writer.value(value)

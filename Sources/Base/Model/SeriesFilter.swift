@@ -16,9 +16,14 @@ package struct SeriesFilter: Hashable, Sendable {
 
     package func includes(_ series: Series) -> Bool {
         guard series.isUploadWindow else { return (windows.isEmpty || series.device.isReport) && selects(series) }
-        guard let ending = windows.first(where: series.metric.hasSuffix) else { return false }
-        let metric = series.asUploaded.metric.dropLast(ending.count)
-        return selects(Series(device: series.device, metric: String(metric)))
+        return source(ofWindow: series) != nil
+    }
+
+    /// The series, without its unit, of which `window` has the windows; `nil` if the upload does not send them.
+    package func source(ofWindow window: Series) -> Series? {
+        guard let ending = windows.first(where: window.metric.hasSuffix) else { return nil }
+        let series = Series(device: window.device, metric: String(window.asUploaded.metric.dropLast(ending.count)))
+        return selects(series) ? series : nil
     }
 
     /// `true` if the patterns select the series, for its readings or for its windows.

@@ -17,6 +17,8 @@ package protocol SinkConnector: Connector {
     var takesTags: Bool { get }
     /// `true` if a reload makes the sink anew although its settings are the same, as their files may have changed.
     var isRemadeByReload: Bool { get }
+    /// `true` if the receiver keeps the version of a window that arrives last.
+    var replacesWindows: Bool { get }
 
     /// Gateways with the same text upload for each other. Peers compare its hash, so it must never change for the same
     /// settings.
@@ -34,6 +36,7 @@ extension SinkConnector {
     package static var defaults: UploadDefaults { UploadDefaults() }
     package var brokerUse: BrokerUse? { nil }
     package var cost: TrafficCost? { nil }
+    package var replacesWindows: Bool { false }
     package var takesTags: Bool { sessionBroker == nil }
     package var isRemadeByReload: Bool { sessionBroker == nil }
 

@@ -4,6 +4,7 @@ import ControlAPI
 package import Devices
 import Drivers
 import Environment
+import GatewayAPI
 import GatewayControl
 import GatewayCore
 package import GatewayLog
@@ -77,9 +78,13 @@ extension Gateway {
                 crashes: crashes, threads: try StorageThreads(), log: log)
             let transport = HTTPTransport()
             let parts = try await assembly.make(transport: transport, seed: random.next())
-            return Gateway(
+            let gateway = Gateway(
                 configuration: configuration, parts: parts, logger: logger, drivers: drivers,
                 patience: patience, threshold: threshold, lock: lock, transport: transport)
+            parts.sinks.windows.connect { [weak gateway] in
+                try await gateway?.parts.resolveWindows(in: $0, replaces: $1)
+            }
+            return gateway
         } catch {
             // A start that fails with a message is no crash, but the site file may be its cause.
             crashes.stop()
@@ -182,6 +187,7 @@ private struct Assembly {
             do { try sink.prepare() } catch { log.logger.error("\(error); this upload waits, everything else runs") }
             sinks.add(upload, sink: sink, surroundings)
         }
+        await sinks.history.load(from: storage.store, writer: deferred, log: log)
         await gateway.begin(directives)
         var configurations: ConfigurationCopies?
         if peerLink != nil {

@@ -1,3 +1,4 @@
+import ConnectorKit
 package import Environment
 package import GatewayCore
 package import GatewayStatus
@@ -6,7 +7,7 @@ package import Model
 import RingLog
 package import Supervision
 package import TOMLConfiguration
-import Uploads
+package import Uploads
 
 /// The supervised child of one sink. It reads the readings of each send, encodes and sends them, and reports the
 /// outcome to the core.
@@ -40,11 +41,19 @@ package struct SinkRunner: Sendable {
     package let sink: ReplaceableSink
     package let orders = Mailbox<GatewayActor.SendOrder>(capacity: 2 * Limits.chunksInFlight, overflow: .refuse)
     let surroundings: Surroundings
+    let history: StoredUploadHistory
+    let windows: WindowResolver
+
+    /// ``sink``, for batches as the ring has them.
+    package var destination: any Sink {
+        WindowSink(sink: sink, resolver: windows, replaces: upload.target.replacesWindows)
+    }
 
     private var gateway: GatewayActor { surroundings.context.gateway }
     private var clock: any Environment.Clock { surroundings.context.clock }
 
     package func run(_ context: ChildContext) async throws {
+        await history.update(surroundings.context)
         await gateway.sinkRestarted(key, waiting: orders)
         await withTaskGroup(of: Void.self) { group in
             var running = 0
@@ -83,7 +92,8 @@ package struct SinkRunner: Sendable {
         }
         let batch = await batch(of: readings, owner: order.source.owner)
         let began = self.clock.now
-        let outcome = await FilteredSink(sink, upload.filter, since: upload.since).send(batch)
+        let former = history.former(of: upload.name)
+        let outcome = await FilteredSink(destination, upload.filter, former: former, since: upload.since).send(batch)
         surroundings.instruments.answered(outcome, by: upload.name, in: began.duration(to: self.clock.now))
         surroundings.tracer?.record(
             "upload", began.duration(to: self.clock.now),

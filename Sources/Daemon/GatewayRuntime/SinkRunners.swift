@@ -5,6 +5,8 @@ package import TOMLConfiguration
 /// The runners of the present uploads. A reload may add and remove some.
 package final class SinkRunners: Sendable {
     private let state = Mutex<(runners: [SinkRunner], nextKey: Int)>(([], 0))
+    package let history = StoredUploadHistory()
+    package let windows = WindowResolver()
 
     package init() {}
 
@@ -19,7 +21,9 @@ package final class SinkRunners: Sendable {
         -> SinkRunner
     {
         state.withLock { state in
-            let runner = SinkRunner(key: state.nextKey, upload: upload, sink: sink, surroundings: surroundings)
+            let runner = SinkRunner(
+                key: state.nextKey, upload: upload, sink: sink, surroundings: surroundings, history: history,
+                windows: windows)
             state.nextKey += 1
             state.runners.append(runner)
             return runner

@@ -117,7 +117,12 @@ package struct ResendTask: Sendable {
         while !pager.isDone {
             save(rest: pager.from, until: until)
             let page = pager.accept(try await read(from: pager.from, to: until, limit: pager.limit)).filter { reading in
-                groups.isEmpty || groups.contains { $0.includes(reading.stored.reading.series, at: reading.time) }
+                let series = reading.stored.reading.series
+                // A sink names a refused window without its mark.
+                return groups.isEmpty
+                    || groups.contains {
+                        $0.includes(series, at: reading.time) || $0.includes(series.asUploaded, at: reading.time)
+                    }
             }
             var logs: [LogID] = []
             for reading in page where !logs.contains(reading.stored.log) { logs.append(reading.stored.log) }
@@ -137,8 +142,9 @@ package struct ResendTask: Sendable {
             }
             let result = await parts.onReader { disk in
                 plan.perform(on: disk) { series in
-                    filter.includes(series) && (globs.isEmpty || globs.contains { $0.matches(series) })
-                        && (groups.isEmpty || groups.contains { $0.series ?? series == series })
+                    filter.includes(series)
+                        && (globs.isEmpty || globs.contains { $0.matches(series) || $0.matches(series.asUploaded) })
+                        && (groups.isEmpty || groups.contains { ($0.series ?? series).asUploaded == series.asUploaded })
                 }
             }
             if let failure = result.failure { throw Failure(reason: failure.message) }
@@ -199,7 +205,7 @@ package struct ResendTask: Sendable {
                 throw Failure(reason: "a reload has changed the upload")
             }
             let mark = window.mark(load: batch.count, now: parts.clock.now)
-            let outcome = await runner.sink.send(batch)
+            let outcome = await runner.destination.send(batch)
             window.record(outcome, of: mark, now: parts.clock.now)
             guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
             guard attempt < (isResumed ? Self.resumedAttempts : Self.attempts),

@@ -4,13 +4,17 @@ package import Model
 package struct FilteredSink: Sink {
     private let sink: any Sink
     private let filter: SeriesFilter
+    private let former: [UploadHistory.Former]
     private let since: UnixTime?
 
-    /// - Parameter since: Older readings are left out too, unless their time is not trusted.
-    package init(_ sink: any Sink, _ filter: SeriesFilter, since: UnixTime? = nil) {
-        self.since = since
+    /// - Parameters:
+    ///   - former: What the upload selected before it was edited. Those readings and windows pass too.
+    ///   - since: Older readings are left out in any case, unless their time is not trusted.
+    package init(_ sink: any Sink, _ filter: SeriesFilter, former: [UploadHistory.Former], since: UnixTime?) {
         self.sink = sink
         self.filter = filter
+        self.former = former
+        self.since = since
     }
 
     package func send(_ whole: NativeBatch) async -> SendOutcome {
@@ -19,11 +23,10 @@ package struct FilteredSink: Sink {
         let hasWindows = batch.items.contains(where: \.series.isUploadWindow)
         guard !filter.includesAll || hasWindows else { return await sink.send(batch) }
         let included = Set(batch.items.map(\.series)).filter(filter.includes)
-        guard !included.isEmpty else { return .omitted }
-        var selected = batch.filter { included.contains($0.series) }
-        for index in selected.items.indices where hasWindows {
-            selected.items[index].series = selected.items[index].series.asUploaded
+        let selected = batch.filter { item in
+            included.contains(item.series)
+                || former.contains { item.time < $0.until && $0.selection.filter.includes(item.series) }
         }
-        return await sink.send(selected)
+        return selected.count == 0 ? .omitted : await sink.send(selected)
     }
 }

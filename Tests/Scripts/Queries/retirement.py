@@ -91,7 +91,7 @@ until("north has the new meter", lambda: days(north, "new-meter", "increase") ==
 entry = north.get("/v1/catalogue?glob=old-meter")[0]
 assert [entry[key] for key in ("kind", "quantity", "unit", "name")] == ["counter", "water", "L", "Water"], entry
 
-# Late readings reach their windows only after the next quarter of an hour, so the upload begins when both boards have all.
+# Late readings reach their windows only after a minute, so the upload begins when both boards have all.
 for board in boards:
     until("it has copies of all", lambda board=board: has_last_readings(board))
     until("it knows the counter", lambda board=board: [each["kind"] for each in board.get("/v1/catalogue?glob=old-meter")] == ["counter"])

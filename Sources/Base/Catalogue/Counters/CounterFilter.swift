@@ -41,6 +41,8 @@ package struct CounterFilter: Sendable {
         var credits: [Int64: Double] = [:]
         /// The window of the break, if that was a leap which has not counted.
         var leapWindow: Int64?
+
+        func isNear(_ other: Double) -> Bool { value > 0 && (value...value * 1.1).contains(other) }
     }
 
     private static let formerLimit = 8
@@ -62,6 +64,10 @@ package struct CounterFilter: Sendable {
     private var leaps: [Int64: Double] = [:]
     /// The size of the values, which limits the digits of their differences.
     private var size = 0.0
+    /// The hour of the value that was not yet judged when the first window got a reading.
+    private var entryHour: Int64?
+    /// The first hour whose count the values from the first window on may have changed; `nil` if they rise evenly.
+    package private(set) var revisedHour: Int64?
 
     package init(_ kind: SeriesKind, of meaning: SeriesMeaning) {
         self.kind = kind
@@ -72,14 +78,28 @@ package struct CounterFilter: Sendable {
 
     package mutating func add(_ level: Levels.Level, hour: Int64, window: Int64?) {
         guard level.value >= 0 || kind == .netCounter else { return }
+        if window != nil, entryHour == nil { entryHour = max(candidate?.firstHour ?? hour, hour - Self.horizon) }
         if level.value == candidate?.value {
             candidate?.lastHour = hour
             confirm()
             return
         }
         let next = Mark(level: level, window: window, firstHour: hour, lastHour: hour)
-        if let mark = candidate { judge(mark, next: hour - mark.firstHour <= Self.horizon ? next : nil) }
+        if let mark = candidate {
+            noteRevision(judging: mark, by: next)
+            judge(mark, next: hour - mark.firstHour <= Self.horizon ? next : nil)
+        }
         candidate = next
+    }
+
+    /// Only a break changes what was counted: for the value beside it, or for an excursion that it ends.
+    private mutating func noteRevision(judging mark: Mark, by next: Mark) {
+        guard let entryHour, kind != .netCounter || mark.value == 0 else { return }
+        for (from, to) in [(accepted ?? mark, mark), (mark, next)]
+        where !to.level.isGradual && Levels.isBreak(from: from.value, to: to.value) {
+            let excursion = formers.first { $0.isNear(to.value) && to.firstHour - $0.hour <= Self.horizon }
+            revisedHour = min(revisedHour ?? entryHour, excursion?.hour ?? entryHour)
+        }
     }
 
     /// The last value still holds.
@@ -180,7 +200,7 @@ package struct CounterFilter: Sendable {
     private mutating func returns(to mark: Mark, from last: Mark, usual: Double?) -> Bool {
         formers.removeAll { mark.firstHour - $0.hour > Self.horizon }
         let place = formers.lastIndex { former in
-            (former.value...former.value * 1.1).contains(mark.value) && former.value > 0
+            former.isNear(mark.value)
                 && (mark.value - last.value).magnitude > 20 * max(usual ?? 0, former.step ?? 0)
         }
         guard kind == .counter, let place else { return false }

@@ -38,6 +38,14 @@ package struct UploadConfiguration: Hashable, Sendable {
         /// Those of which one fits each series.
         package static let automatic: [Aggregate] = [.average, .increase, .timeOn, .last]
 
+        /// - Parameter aggregateNames: Empty for the one that fits each series.
+        package init(length: Duration, aggregateNames: [String]) {
+            self.length = length
+            aggregates = aggregateNames.isEmpty ? nil : aggregateNames.compactMap(Aggregate.init)
+        }
+
+        package var aggregateNames: [String] { aggregates?.map(\.rawValue) ?? [] }
+
         /// Follows the name of the metric: `@15min.average`.
         package func ending(_ aggregate: Aggregate) -> String { "@\(length.shortened).\(aggregate.rawValue)" }
     }
@@ -184,6 +192,6 @@ extension UploadConfiguration.Windows {
         table.require("every", with: "aggregates")
         guard let length else { return nil }
         if length.nanoseconds % 1_000_000_000 != 0 { table.fault("every", "must be whole seconds") }
-        self.init(length: length, aggregates: aggregates?.compactMap(Aggregate.init))
+        self.init(length: length, aggregateNames: aggregates ?? [])
     }
 }

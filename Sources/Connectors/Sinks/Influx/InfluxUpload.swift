@@ -48,6 +48,7 @@ struct InfluxUpload: SinkConnector {
     }
 
     var place: String { settings.url }
+    var replacesWindows: Bool { true }
     var cost: TrafficCost? { settings.cost(plain: 80, compressed: 12) }
 
     func makeSink(_ context: SinkContext) throws -> any Sink {

@@ -15,17 +15,17 @@ package enum LineProtocol {
     private static let forbiddenInTables = Set(#"?,'"\/:)(+*%~"#.utf8)
     private static let forbiddenInColumns = forbiddenInTables.union(".-".utf8)
 
-    /// A point is identified by its series and time. The offset as nanoseconds keeps readings of one millisecond
-    /// distinct, and makes a repeated reading replace itself.
     package static func encode(_ batch: NativeBatch, for dialect: Dialect = .influxdb) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(batch.count * 96)
         var heads: [Series: [UInt8]] = [:]
         for item in batch.items {
-            if let head = heads[item.series] {
+            if item.window?.gateway != nil {
+                bytes += head(of: item, in: batch, dialect)
+            } else if let head = heads[item.series] {
                 bytes += head
             } else {
-                let head = head(of: item.series, in: batch, dialect)
+                let head = head(of: item, in: batch, dialect)
                 heads[item.series] = head
                 bytes += head
             }
@@ -34,10 +34,19 @@ package enum LineProtocol {
                 bytes += ",quality=\"\(item.quality.jsonName)\"".utf8
             }
             bytes.append(0x20)
-            bytes += String(item.time.rawValue &* 1_000_000 &+ Int64(item.offset.rawValue % 1_000_000)).utf8
+            bytes += String(nanoseconds(of: item, dialect)).utf8
             bytes.append(0x0A)
         }
         return bytes
+    }
+
+    /// A point is identified by its series and time. The offset as nanoseconds keeps readings of one millisecond
+    /// distinct, and makes a repeated reading replace itself. All revisions of a window have one time, except for
+    /// VictoriaMetrics, which replaces nothing.
+    private static func nanoseconds(of item: NativeBatch.Item, _ dialect: Dialect) -> Int64 {
+        let time = dialect == .victoriametrics ? item.revisionTime : item.time
+        let offset = item.window.map { $0.legacyOffset ?? .zero } ?? item.offset
+        return time.rawValue &* 1_000_000 &+ Int64(offset.rawValue % 1_000_000)
     }
 
     /// `true` if the servers need different lines for the reading.
@@ -64,7 +73,8 @@ package enum LineProtocol {
     }
 
     /// A line up to its value.
-    private static func head(of series: Series, in batch: NativeBatch, _ dialect: Dialect) -> [UInt8] {
+    private static func head(of item: NativeBatch.Item, in batch: NativeBatch, _ dialect: Dialect) -> [UInt8] {
+        let series = item.series
         var device = series.device.rawValue
         var metric = series.metric
         switch dialect {
@@ -75,7 +85,8 @@ package enum LineProtocol {
             device = replacing(hasOddDots ? forbiddenInTables.union(".".utf8) : forbiddenInTables, in: device)
             metric = replacing(forbiddenInColumns, in: metric)
         }
-        let gateway = batch.siteName(of: series) ?? (batch.gateway.isEmpty ? batch.node.description : batch.gateway)
+        let source = batch.sourceName(of: item)
+        let gateway = source.isEmpty ? batch.node.description : source
         // A line that begins with `#` is a comment.
         var head = (device.utf8.first == UInt8(ascii: "#") ? "\\" : "") + escaped(device, ", ")
         head += ",gateway=" + escaped(gateway, ",= ")

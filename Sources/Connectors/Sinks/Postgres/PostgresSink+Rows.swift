@@ -12,6 +12,10 @@ extension PostgresSink {
             + (others.isEmpty ? [] : [("tags", String(decoding: json.bytes, as: UTF8.self))])
     }
 
+    /// The revision of a window follows the id in the column `log`. The gateway's user may be allowed neither to add a
+    /// column nor to change a row.
+    private static func logSuffix(of item: NativeBatch.Item) -> String { item.revision > 0 ? "/\(item.revision)" : "" }
+
     /// One row for each reading.
     package static func rows(of batch: NativeBatch) -> [UInt8] {
         var rows = [UInt8]()
@@ -24,8 +28,9 @@ extension PostgresSink {
         for item in batch.items {
             if time.value != item.time { time = (item.time, item.time.iso8601) }
             rows += time.text.utf8
-            rows.append(column: batch.siteName(of: item.series) ?? batch.gateway)
+            rows.append(column: batch.sourceName(of: item))
             rows += origin
+            rows += logSuffix(of: item).utf8
             rows.append(column: item.offset.description)
             rows.append(column: item.series.device.rawValue)
             rows.append(column: item.series.metric)
@@ -54,8 +59,9 @@ extension PostgresSink {
             var text: String?
             if case .text(let value) = item.value { text = value }
             let members = [
-                ("t", item.time.iso8601), ("gateway", batch.siteName(of: item.series) ?? batch.gateway),
-                ("node", batch.node.description), ("log", batch.log.description), ("offset", item.offset.description),
+                ("t", item.time.iso8601), ("gateway", batch.sourceName(of: item)),
+                ("node", batch.node.description), ("log", batch.log.description + logSuffix(of: item)),
+                ("offset", item.offset.description),
                 ("device", item.series.device.rawValue), ("metric", item.series.metric), ("unit", item.series.unit),
                 ("quality", item.quality.jsonName), ("text", text), ("site", batch.tags.site),
                 ("value", item.value.asNumber.map { String(decoding: Value.number($0).plainText, as: UTF8.self) }),

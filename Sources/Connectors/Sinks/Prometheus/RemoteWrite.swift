@@ -2,18 +2,26 @@ package import Model
 
 /// Version 1 of Prometheus' remote write protocol.
 package enum RemoteWrite {
+    private struct Key: Hashable {
+        let series: Series
+        let source: String
+    }
+
     /// Texts are left out. Of the readings of a series with the same time only the last is sent, as Prometheus would
     /// refuse the request.
     package static func encode(_ batch: NativeBatch) -> [UInt8] {
-        var samples: [Series: [UnixTime: Double]] = [:]
+        var samples: [Key: [UnixTime: Double]] = [:]
         for item in batch.items {
-            if let number = item.value.asNumber { samples[item.series, default: [:]][item.time] = number }
+            guard let number = item.value.asNumber else { continue }
+            let key = Key(series: item.series, source: batch.sourceName(of: item))
+            samples[key, default: [:]][item.revisionTime] = number
         }
         var request = ProtobufWriter()
-        for (series, samples) in samples.sorted(by: { $0.key < $1.key }) {
+        for (key, samples) in samples.sorted(by: { ($0.key.series, $0.key.source) < ($1.key.series, $1.key.source) }) {
+            let series = key.series
             let own = [
                 ("__name__", "sensor_" + series.metric.asIdentifier), ("device", series.device.rawValue),
-                ("gateway", batch.siteName(of: series) ?? batch.gateway), ("metric", series.metric),
+                ("gateway", key.source), ("metric", series.metric),
                 ("unit", series.unit ?? ""),
             ]
             // The protocol requires this order.

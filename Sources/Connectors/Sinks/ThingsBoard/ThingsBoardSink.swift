@@ -74,7 +74,7 @@ final class ThingsBoardSink: Sink {
     private static func payload(of batch: NativeBatch) -> [UInt8] {
         // Names are unique in a tenant, which may have several sites.
         let devices = Dictionary(grouping: batch.items) {
-            "\(batch.siteName(of: $0.series) ?? qualifiedName(of: batch.gateway, site: batch.tags.site)) \($0.series.device)"
+            "\(batch.siteName(of: $0.series) ?? qualifiedName(of: batch.sourceName(of: $0), site: batch.tags.site)) \($0.series.device)"
         }
         var json = JSONWriter(reserving: batch.count * 64)
         json.object { json in

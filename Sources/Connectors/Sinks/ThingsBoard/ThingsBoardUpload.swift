@@ -37,6 +37,7 @@ struct ThingsBoardUpload: SinkConnector {
 
     var place: String { "\(address)" }
     var takesTags: Bool { false }
+    var replacesWindows: Bool { true }
     var cost: TrafficCost? {
         TrafficCost(perRequest: 270, plain: 52, keepAlive: keepAlive, probeBytes: TrafficCost.pingBytes)
     }

@@ -39,6 +39,7 @@ actor QueryReadings {
     private struct Content: Hashable {
         let series: Series
         let value: Value
+        let revision: Int?
     }
 
     /// Readings of one page.
@@ -89,6 +90,9 @@ actor QueryReadings {
             }
         }
     }
+
+    /// The readings that no peer has delivered so far.
+    var undelivered: [Missing] { query?.missing ?? [] }
 
     /// The readings that are not asked of peers.
     func ownScope() async -> LocalScope { await begun().ownScope }
@@ -156,7 +160,8 @@ actor QueryReadings {
         let owners = await parts.clockAndOwners.owners
         return readings.filter { entry in
             let stored = entry.reading.stored
-            let content = Content(series: stored.reading.series, value: stored.reading.value)
+            let content = Content(
+                series: stored.reading.series, value: stored.reading.value, revision: stored.reading.windowRevision)
             guard copies.original(of: content, at: entry.reading.time.rawValue, in: stored.log) != nil else {
                 return true
             }

@@ -44,7 +44,7 @@ actor WindowRows {
     private let query: WindowQuery
     private let subject: Subject
     private let lens: SeriesLens
-    private let peers: QueryReadings
+    let peers: QueryReadings
     private let findings = Findings()
     private var reader: WindowReader?
     private var noteCount = 0

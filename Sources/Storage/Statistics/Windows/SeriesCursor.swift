@@ -107,6 +107,7 @@ struct SeriesCursor: Sendable {
     mutating func complete(_ row: inout WindowRow) {
         row.increase = counter?.takeIncrease(of: row.window.lowerBound.rawValue)
         row.leap = counter?.takeLeap(of: row.window.lowerBound.rawValue)
+        row.revisesFrom = counter?.revisedHour.map { UnixTime($0 * Hour.length) }
     }
 
     /// Consumes what begins before `end`. Without an open window, that only changes the state of the series.

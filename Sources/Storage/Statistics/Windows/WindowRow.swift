@@ -31,6 +31,8 @@ package struct WindowRow: Sendable {
     package internal(set) var isApproximate = false
     /// A rise of a counter that was taken for another meter, and is not in `increase`.
     package internal(set) var leap: Double?
+    /// The time from which the counter's readings in and after the query's range may have changed earlier windows.
+    package internal(set) var revisesFrom: UnixTime?
 
     /// The milliseconds of the window that are within the query's range, and not in the future.
     let length: Int64

@@ -1,0 +1,72 @@
+import ConnectorKit
+import Environment
+import GatewayCore
+package import GatewayLog
+package import KeyValue
+import Logging
+import Model
+import Posix
+import RingLog
+import Synchronization
+package import TOMLConfiguration
+package import Uploads
+
+/// Keeps the ``UploadHistory`` through restarts. For any thread.
+package final class StoredUploadHistory: Sendable {
+    private static let key = "upload-history"
+
+    private struct State {
+        var history = UploadHistory()
+        var writer: DeferredWriter?
+        /// That of the configuration which was recorded last.
+        var edition: Int?
+    }
+
+    private let state = Mutex(State())
+
+    package func former(of name: String) -> [UploadHistory.Former] { state.withLock { $0.history.former(of: name) } }
+
+    package func load(from store: any KeyValueStore, writer: DeferredWriter, log: LimitedLog) async {
+        state.withLock { $0.writer = writer }
+        do {
+            guard let bytes = try await store.get(Self.key, in: .identity) else { return }
+            try state.withLock { $0.history = try UploadHistory(encoded: bytes) }
+        } catch {
+            log.logger.warning(
+                "the former settings of uploads cannot be read, so only the present ones apply: \(error)")
+        }
+    }
+
+    /// Records the present configuration. Call it before ``former(of:)`` if that may have changed.
+    package func update(_ context: GatewayContext) async {
+        guard state.withLock({ $0.edition }) != context.live.edition else { return }
+        let now = await Self.timeOfEdit(context)
+        state.withLock { state in
+            state.edition = context.live.edition
+            // A sink that shows current values would announce a series that its owner has just removed.
+            let uploads = context.configuration.uploads.filter { $0.target.sessionBroker == nil }.map {
+                UploadHistory.Upload(name: $0.name, target: $0.target.place.stableHash, selection: $0.selection)
+            }
+            let earlier = state.history
+            state.history.update(uploads, at: now)
+            guard state.history != earlier else { return }
+            state.writer?.write([.put(.identity, key: Self.key, value: state.history.encoded)])
+        }
+    }
+
+    /// After a boot, the clock may be behind the stored readings.
+    private static func timeOfEdit(_ context: GatewayContext) async -> UnixTime {
+        let stamp = context.clock.stamp
+        guard !stamp.isTrusted else { return stamp.wall }
+        let newest = await context.gateway.read { core in
+            core.ring.heldLogs.compactMap { core.ring.lastTime(of: $0.log) }.max()
+        }
+        return max(stamp.wall, UnixTime((newest?.rawValue ?? 0) + 1))
+    }
+}
+
+extension UploadConfiguration {
+    package var selection: UploadSelection {
+        UploadSelection(filter: filter, windowLength: windows?.length, aggregates: windows?.aggregateNames ?? [])
+    }
+}
