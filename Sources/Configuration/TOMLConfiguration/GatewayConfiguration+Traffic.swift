@@ -33,10 +33,10 @@ extension GatewayConfiguration {
 }
 
 extension SinkConnector {
-    /// `true` if the host of the receiver's URL is this machine.
-    fileprivate var isOnLoopback: Bool {
+    /// `true` if the host of the receiver's URL, or of `TOPIC of HOST`, is this machine.
+    var isOnLoopback: Bool {
         let authority = place.split(separator: "://", maxSplits: 1).last?.prefix { $0 != "/" && $0 != "?" }
-        let address = authority?.split(separator: "@").last ?? ""
+        let address = authority?.split(whereSeparator: "@ ".contains).last ?? ""
         let host = address.hasPrefix("[") ? address.dropFirst().prefix { $0 != "]" } : address.prefix { $0 != ":" }
         return HostPort(host: String(host), port: 0).isLoopback
     }
