@@ -251,6 +251,24 @@ struct DeviceStateTests {
         #expect(Set(plain.readings.map(\.stamp.wall)).count == 3, "different times, so that no database merges them")
     }
 
+    /// Seconds. The live message arrives at 0, and the queued one at 600.
+    @Test(arguments: [
+        (live: -3600, queued: -3500, stored: 100), (live: 3600, queued: 3700, stored: 100),
+        // A right clock, one that was set since, and records of a logger.
+        (live: -1, queued: 100, stored: 100), (live: -3600, queued: 100, stored: 100),
+        (live: 3600, queued: 100, stored: 100), (live: -30, queued: -7200, stored: -7200),
+        (live: -7200, queued: -3600, stored: -3600),
+    ])
+    func `the offset of a device's clock corrects its queued messages`(live: Int, queued: Int, stored: Int) {
+        func time(_ seconds: Int) -> UnixTime { stamp(Int64(seconds) * 1000).wall }
+        func payload(_ seconds: Int) -> String { #"{"a":1,"time":\#(time(seconds).rawValue)}"# }
+        var device = device()
+        _ = device.process([routed(payload(live))], now: start)
+        let late = RoutedMessage(
+            message: message(payload(queued)), decoder: json, stamp: stamp(600_000), isQueued: true)
+        #expect(device.process([late], now: start).readings.first?.stamp.wall == time(stored))
+    }
+
     @Test("an old state published again does not make a stale device fresh")
     func repeated() {
         var device = device(DevicePolicy(expectedInterval: .seconds(900)))

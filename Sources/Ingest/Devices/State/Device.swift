@@ -32,13 +32,17 @@ package actor Device {
 
     /// See ``DeviceState/process(_:now:crashGuard:)``.
     ///
-    /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:)``. Few devices need them, and only once.
+    /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:)``. They are seldom needed.
     package func process(
         _ messages: [RoutedMessage], now: MonotonicInstant, stored: @Sendable () async -> [Reading] = { [] }
     ) async -> DeviceOutcome {
         if state.needsRecall(for: messages) {
             let readings = await stored()
             state.recall(readings)
+        }
+        if state.needsClock(for: messages) {
+            let readings = await stored()
+            state.recallClock(readings)
         }
         return reported(state.process(messages, now: now, crashGuard: crashGuard))
     }

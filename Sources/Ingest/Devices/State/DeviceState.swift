@@ -81,6 +81,14 @@ package struct DeviceState: Sendable {
     /// - Parameter stored: The newest reading of each series of this device, the oldest first.
     package mutating func recall(_ stored: [Reading]) { screen.recall(stored) }
 
+    /// `true` if ``recallClock(_:)`` should come before these messages.
+    func needsClock(for messages: [RoutedMessage]) -> Bool {
+        !times.isClockCurrent && messages.contains { $0.isUndated && !$0.message.isRetained }
+    }
+
+    /// See ``MessageTimes/recall(_:)``.
+    mutating func recallClock(_ stored: [Reading]) { times.recall(stored) }
+
     /// Decodes and processes messages. A retained message is an old state that the broker has stored, not a new
     /// reading. It is not counted, and shown only until there is a reading.
     package mutating func process(
@@ -477,6 +485,7 @@ package struct DeviceState: Sendable {
     /// Records that another gateway of the cluster received a reading of this device.
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {
         activeOnPeerAt = now
+        times.isClockCurrent = false
         source.forgetFailures()
         failedLoops = [:]
         guard staleSince != nil else { return nil }

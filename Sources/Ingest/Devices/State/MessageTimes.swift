@@ -7,6 +7,20 @@ struct MessageTimes: Sendable {
 
     /// Uptime assigned to the last queued message that had no time of its own.
     private var lastQueued = Microseconds(.min)
+    /// From the last message whose time was known.
+    private var clock: DeviceClock?
+    /// `false` if an earlier process or a peer may have had a later message.
+    var isClockCurrent = false
+
+    /// Learns the device's clock from its stored readings, which have both times.
+    ///
+    /// - Parameter stored: The oldest first.
+    mutating func recall(_ stored: [Reading]) {
+        isClockCurrent = true
+        let clocks = stored.filter { $0.quality == .good }.compactMap { DeviceClock($0.deviceTime, at: $0.stamp) }
+        guard let newest = clocks.last, clock.map({ $0.trueTime < newest.trueTime }) ?? true else { return }
+        clock = newest
+    }
 
     /// The best estimate of when the values of a message were measured.
     ///
@@ -14,7 +28,7 @@ struct MessageTimes: Sendable {
     /// |---|---|---|
     /// | delivered without a delay | arrival | `good` |
     /// | stamped by the broker, queued or not | its arrival at the broker | `good` |
-    /// | queued by the broker, with the device's time | the device's time | `good` |
+    /// | queued by the broker, with the device's time | that time, corrected by ``DeviceClock`` | `good` |
     /// | queued by the broker, without a time | arrival, each at least 1 ms after the previous | `stale` |
     /// | repeats a state that is known to be old | arrival | `stale` |
     mutating func moment(
@@ -22,9 +36,17 @@ struct MessageTimes: Sendable {
     ) -> (stamp: Stamp, quality: Quality, age: Duration) {
         let stamp = input.stamp
         let delay = input.delay ?? .zero
+        var time = decoded.measurements.first?.deviceTime
+        if let sent = time, decoded.measurements.first?.timing == .current, !decoded.isTimeOfValues {
+            if !input.isUndated {
+                clock = DeviceClock(sent, at: stamp)
+            } else if let clock {
+                time = clock.corrected(sent, arrival: stamp.wall)
+            }
+        }
         guard input.isUndated || decoded.isTimeOfValues else { return (stamp, .good, delay) }
         var age: Int64?
-        if stamp.isTrusted, let time = decoded.measurements.first?.deviceTime {
+        if stamp.isTrusted, let time {
             // Programs write the year 1 or 1601 for a time that was never set.
             age = stamp.wall.rawValue &- max(time.rawValue, 0)
         }
