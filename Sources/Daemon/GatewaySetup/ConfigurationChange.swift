@@ -4,6 +4,7 @@ import Drivers
 package import MQTTLink
 import Model
 import Rules
+import Settings
 package import TOMLConfiguration
 
 /// Separates the changes of a new configuration that apply to the running gateway from those that need a restart.
@@ -119,6 +120,8 @@ extension GatewayConfiguration {
         if devices.contains(where: { $0.mqtt?.broker == broker.name && !$0.protections.isEmpty && isShared($0) }) {
             settings.keepAlive = min(settings.keepAlive, .seconds(publishes ? 5 : 10))
         }
+        let isMetered = uploads.contains { $0.isMetered && $0.target.brokerUse?.broker == broker.name }
+        if isMetered, publishes, !broker.address.isLoopback { settings.reconnect.localCap = nil }
         return settings
     }
 

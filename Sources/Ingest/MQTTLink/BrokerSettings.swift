@@ -6,6 +6,8 @@ package import Model
 package struct ReconnectSettings: Hashable, Sendable {
     package var base = Duration.seconds(1)
     package var cap = Duration.seconds(60)
+    /// Replaces `cap` for a broker of the ``LocalNetwork``; `nil` if the broker never counts as local.
+    package var localCap: Duration?
     /// A connection that lasts at least this long resets the delay to `base`.
     package var stableAfter = Duration.seconds(30)
     /// Limit for the TCP connection, the TLS handshake and the broker's answer together.
@@ -120,7 +122,7 @@ func describe(_ code: Int32) -> String {
     String(cString: strerror(code))
 }
 
-private func readTextFile(_ path: String, limit: Int) -> [UInt8]? {
+func readTextFile(_ path: String, limit: Int) -> [UInt8]? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }
     defer { _ = close(descriptor) }

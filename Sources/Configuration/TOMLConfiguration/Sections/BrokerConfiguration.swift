@@ -162,8 +162,7 @@ extension BrokerConfiguration {
         settings.silentAlarm = silentAlarm
         settings.commitWindow = window
         settings.version = version
-        // Attempts cost nothing there, and the broker of the same board may start after the gateway.
-        if address.isLoopback { settings.reconnect.cap = .seconds(2) }
+        settings.reconnect.localCap = .seconds(2)
         guard let siteAddress else { return settings }
         settings.reconnect.base = .milliseconds(250)
         settings.reconnect.cap = .seconds(2)

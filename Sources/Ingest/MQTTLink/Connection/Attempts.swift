@@ -12,6 +12,8 @@ struct Attempts {
     private var endedSoon = 0
     /// The IP addresses of the broker's host at the last attempt.
     private(set) var addresses: [String] = []
+    /// One of them that was found in the ``LocalNetwork``. It is remembered, as a pulled cable removes the signs of that.
+    private var localAddress: String?
 
     /// A single one may be a coincidence or a restart of the broker.
     private static let endedSoonToDoubt = 2
@@ -26,6 +28,8 @@ struct Attempts {
     /// Number of the next attempt since the last stable connection; from 1.
     var next: Int { pacer.failuresInRow + 1 }
 
+    var isLocal: Bool { localAddress.map(addresses.contains) ?? false }
+
     /// Resolves the broker's address and opens the connection that `prepare` creates. Tries once more if the broker
     /// does not support the MQTT version.
     mutating func connect(
@@ -36,13 +40,26 @@ struct Attempts {
         let resolved = try resolver.resolve()
         addresses = resolved.map(\.text)
         let target = try resolver.target(among: resolved, deadline: deadline)
+        var connection: Connection
         do {
-            try prepare(choice.next).open(target, on: thread, deadline: deadline)
+            connection = try prepare(choice.next)
+            try connection.open(target, on: thread, deadline: deadline)
         } catch {
             guard case .failure(let failure) = error, choice.failed(failure) else { throw error }
-            try prepare(choice.next).open(target, on: thread, deadline: deadline)
+            connection = try prepare(choice.next)
+            try connection.open(target, on: thread, deadline: deadline)
         }
         choice.connected()
+        locateBroker(roundTrip: connection.roundTrip)
+        if isLocal { connection.probeOften() }
+    }
+
+    private mutating func locateBroker(roundTrip: Duration?) {
+        guard settings.reconnect.localCap != nil, !isLocal else { return }
+        localAddress = addresses.first {
+            LocalNetwork.contains($0, roundTrip: roundTrip, neighbours: LocalNetwork.neighbours)
+                || LocalNetwork.isOwn($0)
+        }
     }
 
     /// Records an attempt that failed at `now`, or the end of a connection that began at `connectedAt`. Returns the
@@ -50,12 +67,13 @@ struct Attempts {
     mutating func failed(
         _ failure: LinkFailure, at now: MonotonicInstant, connectedAt: MonotonicInstant?
     ) -> (failure: LinkFailure, delay: Duration) {
+        locateBroker(roundTrip: nil)
         let lasted = connectedAt?.duration(to: now)
         let isSoon = lasted.map { $0 < settings.reconnect.stableAfter } ?? false
         endedSoon = failure.code == .lost && isSoon ? endedSoon + 1 : lasted == nil ? endedSoon : 0
         // Many brokers do not report that another client with the same id has replaced this one.
         let reported =
             isSoon && endedSoon >= Self.endedSoonToDoubt ? LinkFailure.takenOver(clientID: settings.clientID) : failure
-        return (reported, pacer.failed(connectedFor: lasted, using: &random))
+        return (reported, pacer.failed(connectedFor: lasted, isLocal: isLocal, using: &random))
     }
 }

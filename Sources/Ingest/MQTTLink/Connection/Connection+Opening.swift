@@ -79,6 +79,14 @@ extension Connection {
         _ = covey_set_tcp_option(socket, TCP_USER_TIMEOUT, seconds * 1000)
     }
 
+    /// A broker that has lost its power closes no connection. After its return it answers the next probe with a reset.
+    /// `TCP_USER_TIMEOUT` still decides how long the probes may go unanswered.
+    func probeOften() {
+        let seconds = Int32(settings.keepAlive.components.seconds)
+        _ = covey_set_tcp_option(socket, TCP_KEEPIDLE, min(max(1, seconds / 2), 10))
+        _ = covey_set_tcp_option(socket, TCP_KEEPINTVL, min(max(1, seconds / 6), 2))
+    }
+
     private func openingFailed(_ result: Int32, systemError: Int32) -> LinkEnd {
         // The library could not use a file although it is readable, so retries are useless.
         if result == MOSQ_ERR_TLS.result,

@@ -18,10 +18,11 @@ package struct ReconnectPacer: Sendable {
     /// Returns the delay after a failed attempt or a lost connection. `connectedFor`: duration of the connection; `nil`
     /// if there was none.
     package mutating func failed(
-        connectedFor: Duration?, using generator: inout some RandomNumberGenerator
+        connectedFor: Duration?, isLocal: Bool = false, using generator: inout some RandomNumberGenerator
     ) -> Duration {
         if let connectedFor, connectedFor >= settings.stableAfter { failures = 0 }
-        let limit = settings.base.doubled(failures, upTo: settings.cap).nanoseconds
+        let cap = isLocal ? settings.localCap ?? settings.cap : settings.cap
+        let limit = settings.base.doubled(failures, upTo: cap).nanoseconds
         failures += 1
         let shortest = min(Self.shortest.nanoseconds, limit)
         return .nanoseconds(Int64.random(in: shortest...max(shortest, limit), using: &generator))
