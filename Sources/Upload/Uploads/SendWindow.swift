@@ -8,11 +8,11 @@ package import Environment
 ///
 /// | event | window |
 /// |---|---|
-/// | start | ``UploadSettings/initialWindow``, or the largest on a metered link |
+/// | start | ``UploadSettings/initialWindow``, or ``UploadSettings/meteredWindow`` |
 /// | an answer within the time | grows in proportion, by an eighth to the double of what was under way |
 /// | a later answer | shrinks in proportion, by a fifth at least |
 /// | a later answer, although hardly anything was under way | stays. The receiver is slow, so its delay no longer counts |
-/// | a failure | half of what was under way. The link may return slower, so it is at most the initial one, unless metered |
+/// | a failure | half of what was under way. The link may return slower, so it is at most the initial one |
 package struct SendWindow: Hashable, Sendable {
     /// The state at the beginning of one request.
     package struct Mark: Hashable, Sendable {
@@ -38,7 +38,7 @@ package struct SendWindow: Hashable, Sendable {
     package init(_ settings: UploadSettings) {
         largest = settings.chunkReadings * settings.chunksPerRequest * settings.chunksInFlight
         smallest = min(settings.smallestWindow, largest)
-        initial = settings.isMetered ? largest : min(settings.initialWindow, largest)
+        initial = min(settings.isMetered ? settings.meteredWindow : settings.initialWindow, largest)
         readings = initial
     }
 

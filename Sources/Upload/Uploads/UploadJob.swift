@@ -63,6 +63,8 @@ struct UploadJob: Sendable {
     var isRefusedWhole: Bool { isUnexplained && unexplainedRange != nil }
     /// `true` while the answers do not show whether the sink or the readings are at fault.
     var isUnexplained: Bool { accepted.isEmpty && confirmedRefusals.isEmpty }
+    /// The number of readings that are still to be sent.
+    var unsentCount: Int { parts.reduce(0) { $0 + $1.count } }
     var firstRefusal: RefusedReading? { refusals.first ?? doubtful.first }
     /// `true` if the sink has refused some of its readings before, with nothing accepted since.
     var isRepetition = false

@@ -26,6 +26,10 @@ extension UploadMachine {
             return
         }
         breaker.ended(id)
+        // Any of the paths below may pause the sink.
+        let log = jobs[index].log
+        let epoch = breaker.epoch
+        defer { if breaker.epoch != epoch { outage.failed(log, part.range) } }
         if jobs[index].isDropped {
             return finishDropped(jobs.remove(at: index), part.range, outcome, now: now, using: &rng, &out)
         }
@@ -36,6 +40,7 @@ extension UploadMachine {
             jobs[index].partAccepted()
             sinkHasJudged(part.range, of: index)
             closeBreaker(epoch: part.epoch, &out)
+            if isTooLong(jobs[index]) { return finish(jobs.remove(at: index), &out) }
         case .omitted: jobs[index].partOmitted()
         case .partial(let verdict):
             if jobs[index].isOversized, jobs[index].accepted.isEmpty, verdict.hasStored { size.learn(part.range.count) }
@@ -76,6 +81,12 @@ extension UploadMachine {
         if jobs[index].isDone { conclude(jobs.remove(at: index), epoch: part.epoch, now: now, using: &rng, &out) }
     }
 
+    /// `true` if the rest of a split run needs several requests, and can be formed into new runs. Progress counts only
+    /// when a run ends, and its lane waits until then, which may take many minutes on a slow link.
+    private func isTooLong(_ job: UploadJob) -> Bool {
+        job.unsentCount > requestLimit && job.firstRefusal == nil && !skippedRanges.contains { $0.overlaps(job) }
+    }
+
     /// The sink has stored readings, or called them late. So it does not refuse everything alike.
     private mutating func sinkHasJudged(_ part: Range<Offset>, of index: Int) {
         toleratedRefusals = Self.maxToleratedRefusals
@@ -89,6 +100,8 @@ extension UploadMachine {
     }
 
     mutating func closeBreaker(epoch: UInt64, _ out: inout [UploadDirective]) {
+        acceptedSends += 1
+        if epoch == breaker.epoch { outage = Outage() }
         if breaker.accepted(epoch: epoch) { out.append(.recovered("the sink accepts again")) }
     }
 
@@ -107,6 +120,7 @@ extension UploadMachine {
             !job.isDropped
         else { return }
         // No loss was reported, so the same range would be read again at once. Pause first.
+        outage.failed(job.log, part.range)
         let text = "log \(job.log) could not be read at \(part.range.lowerBound)"
         pause(text, retryAfter: nil, epoch: part.epoch, opens: false, now: now, using: &rng, &out)
     }

@@ -110,7 +110,7 @@ extension UploadMachine {
         jobs.filter { $0.log == log }.map(\.range).sorted { $0.lowerBound < $1.lowerBound }
     }
 
-    private var hasWork: Bool {
+    var hasWork: Bool {
         jobs.contains { $0.current == nil }
             || order.contains { log in
                 logs[log].map { mayBegin(log, $0) && $0.firstSendable(from: .zero) != nil } ?? false

@@ -47,6 +47,7 @@ package struct LogUploadSnapshot: Hashable, Sendable {
 
 /// The status of one sink.
 package struct UploadSnapshot: Sendable {
+    /// See ``UploadMachine/availability(at:)``.
     package let breaker: BreakerState
     /// Failures in a row.
     package let failures: Int
@@ -193,8 +194,10 @@ extension UploadMachine {
         let relayed = order.compactMap { log in
             logs[log].flatMap { $0.isRelayed ? LogUploadSnapshot(log, $0) : nil }
         }
+        let isOver = outage.isOver(at: now)
         return UploadSnapshot(
-            breaker: breaker.state, failures: breaker.failures, lastError: breaker.lastError,
+            breaker: availability(at: now), failures: isOver ? 0 : breaker.failures,
+            lastError: isOver ? nil : breaker.lastError,
             retryIn: breaker.retryAt.flatMap { $0 > now ? now.duration(to: $0) : nil },
             fresh: depth(.fresh, pending[.fresh] ?? 0), backFill: depth(.backFill, pending[.backFill] ?? 0),
             freshLag: freshLag,

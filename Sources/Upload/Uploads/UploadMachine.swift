@@ -27,6 +27,9 @@ package struct UploadMachine: Sendable {
     var jobs: [UploadJob] = []
     var skippedRanges: [SkippedRange] = []
     package internal(set) var breaker: Breaker
+    var outage = Outage()
+    /// The number of sends of this process that have shown that the sink works.
+    package internal(set) var acceptedSends: UInt64 = 0
     /// Number of further refusals that are attributed to the readings alone, because the sink has recently accepted
     /// others.
     var toleratedRefusals = 0
@@ -133,6 +136,7 @@ package struct UploadMachine: Sendable {
             break
         }
         schedule(now: now, &out)
+        updateOutage(after: event, now: now)
         return out
     }
 

@@ -161,12 +161,14 @@ package struct UploadSettings: Hashable, Sendable {
     package var isOrdered = false
     /// How long newer logs wait in ordered mode for an older one that makes no progress.
     package var orderPatience: Duration = .seconds(300)
-    /// `true` if each request costs money, so that the first ones are not made smaller as a precaution.
+    /// `true` if each request costs money, so that the first ones are larger.
     package var isMetered = false
     /// Number of parallel sends; at least 1.
     package var chunksInFlight = Limits.chunksInFlight
     /// The readings that may be under way before the link is measured: 6 s of JSON at 20 kbit/s.
     package var initialWindow = 128
+    /// The same on a metered link: a quarter of an hour of one reading a second fits, and takes a minute at that rate.
+    package var meteredWindow = 1024
     /// Smaller requests would mostly consist of headers.
     package var smallestWindow = 16
     /// How long a partial chunk waits for more readings.

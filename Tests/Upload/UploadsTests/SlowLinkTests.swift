@@ -59,13 +59,24 @@ import Testing
     @Test(arguments: [(1, false), (10, false), (16, true)])
     func `a slow link is used well, and its queue stays short`(chunks: Int, isMetered: Bool) {
         var site = Site(backlog: 40_000) { ($0.chunksPerRequest, $0.isMetered) = (chunks, isMetered) }
-        // The first requests of a metered upload are as large as they may be.
-        site.run(isMetered ? 1700 : 30)
+        // The first requests of a metered upload are larger.
+        site.run(isMetered ? 200 : 30)
         let before = site.uploaded
         site.longest = .zero
         site.run(300)
         #expect(site.longest < .seconds(6))
         #expect(site.uploaded - before > 300 * 20 * 2 / 3)
+    }
+
+    @Test func `a request that was too large counts as soon as a part of it is accepted`() {
+        var driver = MachineDriver {
+            $0.chunkReadings = 512
+            $0.chunksPerRequest = 16
+        }
+        driver.openOld(logA, 6000)
+        for _ in 0..<3 { driver.answer(.tooLarge(reason: "128 KiB")) }
+        driver.answer(.accepted)
+        #expect(driver.machine.counts.uploaded == 750)
     }
 
     @Test func `fresh readings and an old alarm pass a backlog`() {

@@ -46,11 +46,14 @@ package struct SinkStatus: Hashable, Sendable {
     /// No gateway may release readings that this sink lacks.
     package let isRequired: Bool
     package let isReachable: Bool
+    /// `true` if readings wait at the gateway that no gateway could deliver.
+    package let isStalled: Bool
 
-    package init(sink: SinkID, isRequired: Bool, isReachable: Bool) {
+    package init(sink: SinkID, isRequired: Bool, isReachable: Bool, isStalled: Bool = false) {
         self.sink = sink
         self.isRequired = isRequired
         self.isReachable = isReachable
+        self.isStalled = isStalled
     }
 }
 
@@ -58,7 +61,7 @@ package struct SinkStatus: Hashable, Sendable {
 /// |---|---|
 /// | version | one byte, 1 |
 /// | number of sinks | varint, at most 64 |
-/// | per sink | 8 bytes id, one byte: 1 required, 2 reachable; the other bits are ignored |
+/// | per sink | 8 bytes id, one byte: 1 required, 2 reachable, 4 stalled; the other bits are ignored |
 /// | more | ignored: fields of later versions |
 extension SinkStatus {
     static let version: UInt8 = 1
@@ -72,7 +75,7 @@ extension SinkStatus {
         bytes.append(varint: UInt64(kept.count))
         for status in kept {
             bytes.append(fixed: status.sink.rawValue)
-            bytes.append((status.isRequired ? 1 : 0) | (status.isReachable ? 2 : 0))
+            bytes.append((status.isRequired ? 1 : 0) | (status.isReachable ? 2 : 0) | (status.isStalled ? 4 : 0))
         }
         return bytes
     }
@@ -84,7 +87,9 @@ extension SinkStatus {
         for _ in 0..<(try reader.count(limit: maxSinks, "sinks")) {
             let sink = SinkID(try reader.fixed(UInt64.self))
             let flags = try reader.byte()
-            sinks.append(SinkStatus(sink: sink, isRequired: flags & 1 != 0, isReachable: flags & 2 != 0))
+            sinks.append(
+                SinkStatus(
+                    sink: sink, isRequired: flags & 1 != 0, isReachable: flags & 2 != 0, isStalled: flags & 4 != 0))
         }
         return sinks
     }

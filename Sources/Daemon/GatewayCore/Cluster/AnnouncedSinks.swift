@@ -34,12 +34,14 @@ struct AnnouncedSinks: Sendable {
         let isUnchanged = sinks.indices.allSatisfy { index in
             index < statuses.count
                 && statuses[index].isReachable == sinks[index].machine.breaker.isReachable(at: now)
+                && statuses[index].isStalled == sinks[index].machine.isStalled
         }
         guard !isUnchanged || hasRemoved else { return nil }
         hasRemoved = false
         statuses = zip(ids, sinks).map { id, sink in
             let isReachable = sink.machine.breaker.isReachable(at: now)
-            return SinkStatus(sink: id, isRequired: sink.isRequired, isReachable: isReachable)
+            return SinkStatus(
+                sink: id, isRequired: sink.isRequired, isReachable: isReachable, isStalled: sink.machine.isStalled)
         }
         return statuses
     }

@@ -45,6 +45,7 @@ package struct Cluster: Sendable {
     // Published state
     var announcedMembers = AnnouncedMembers()
     var announcedSinks: AnnouncedSinks
+    var peerStalls: [NodeID: [PeerStall]] = [:]
     package internal(set) var servedBrokers = ServedBrokers()
     var statusPublisher = StatusPublisher()
     var configurations = PublishedConfigurations()

@@ -164,6 +164,7 @@ extension GatewayCore {
             stepCoordinator(.uploads(of: writer, key, claim), now: now)
         case ClusterSpace.sinks:
             guard let sinks = try? SinkStatus.decode(value ?? SinkStatus.encode([])) else { return ignoreEntry() }
+            noteStalls(among: sinks, of: writer, now: now)
             stepCoordinator(.sinks(of: writer, sinks), now: now)
         case ClusterSpace.anchors:
             if let value, let anchor = ClockAnchor(key: name.key, value: value) { adoptAnchor(anchor, now: now) }

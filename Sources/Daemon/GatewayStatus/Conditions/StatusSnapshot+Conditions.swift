@@ -26,10 +26,13 @@ extension StatusSnapshot {
         var conditions = alarmConditions + ringConditions
         conditions += brokers.compactMap(\.outage) + brokers.flatMap { $0.conditions(now: now) } + devices.conditions
         for sink in core.sinks {
-            let snapshot = sink.machine.snapshot(now: now)
-            guard snapshot.breaker != .closed else { continue }
-            let error = snapshot.lastError.map { ": \($0)" } ?? ""
-            conditions.append(Condition(.sinkUnavailable, sink.name, "sink \(sink.name) is unavailable\(error)"))
+            let health = core.health(of: sink, now: now)
+            guard health.state != .closed else { continue }
+            let error = health.error.map { ": \($0)" } ?? ""
+            var condition = Condition(.sinkUnavailable, sink.name, "sink \(sink.name) is unavailable\(error)")
+            // That gateway publishes and notifies the fault, with its cause.
+            condition.peer = health.peer
+            conditions.append(condition)
         }
         for upload in configuration.current.uploads {
             guard let budget = upload.monthlyBudget, let use = uploads[upload.name]?.monthlyUse,

@@ -11,10 +11,11 @@ extension StatusSnapshot {
 
     private func document(of sink: SinkState, _ assignments: UploadAssignments) -> UploadDocument {
         let machine = sink.machine.snapshot(now: now)
+        let health = core.health(of: sink, now: now)
         let figures = uploads[sink.name]
         var upload = UploadDocument()
         upload.name = sink.name
-        upload.state = machine.breaker.word
+        upload.state = health.state.word
         upload.isRequired = sink.isRequired
         upload.counts = UploadCountsDocument(machine.counts)
         upload.fresh = Int(clamping: machine.fresh.pending)
@@ -23,7 +24,7 @@ extension StatusSnapshot {
         upload.inFlight = machine.fresh.chunks + machine.backFill.chunks
         upload.requestLimit = sink.machine.requestLimit
         upload.failures = machine.failures
-        upload.lastError = machine.lastError
+        upload.lastError = health.error
         upload.retryIn = machine.retryIn?.inSeconds
         upload.reason = assignments.reason
         upload.relayed = assignments.relayed.map(Self.document)

@@ -186,7 +186,8 @@ package struct MetricsPage: Sendable {
         text.counter(
             "covey_sink_readings_damaged_total", "Readings that the disk spoilt before the sink had them.",
             instruments.grown("\(sink.name) damaged", Int(counts.damaged)), labels)
-        text.gauge("covey_sink_up", "Whether the sink takes readings.", snapshot.breaker == .closed, labels)
+        let isUp = status.core.health(of: sink, now: status.now).state == .closed
+        text.gauge("covey_sink_up", "Whether the sink takes readings.", isUp, labels)
         text.gauge("covey_sink_failures_in_a_row", "Requests that failed since one did not.", snapshot.failures, labels)
         text.gauge(
             "covey_sink_retry_seconds", "Until the next attempt; 0 where nothing holds it back.",
