@@ -31,6 +31,18 @@ package struct SessionContext: Sendable {
         package init(hasPeers: Bool = false) { self.hasPeers = hasPeers }
     }
 
+    package struct Peers: Sendable {
+        /// Brings ``SessionContext/latest`` up to date, unless peers send their readings to this session anyway.
+        package var refresh: @Sendable () async -> Void = {}
+        /// Asks all other gateways, and returns `true` if none can have a newer reading than ``SessionContext/latest``.
+        package var confirm: @Sendable () async -> Bool = { false }
+        /// Returns the public names of the gateways that are dead or have left.
+        package var absent: @Sendable () async -> [String] = { [] }
+
+        package init() {}
+    }
+
+    package var peers = Peers()
     package let gateway: String
     /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
     package var publicName: String

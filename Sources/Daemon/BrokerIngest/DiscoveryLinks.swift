@@ -32,6 +32,8 @@ package final class DiscoveryLinks: Sendable {
         var requests: [String: Mailbox<Message>] = [:]
         /// The link to the site's broker on this board.
         var ownSiteLink: PublishLink?
+        /// The links to the site's brokers on other boards, by name.
+        var peerLinks: [String: PublishLink] = [:]
     }
 
     /// A device stops publishing after 60 s.
@@ -109,7 +111,12 @@ package final class DiscoveryLinks: Sendable {
         let name = plan.broker.name
         let link = PublishLink(
             settings: plan.broker.settings(clientSuffix: "discovery"), presence: nil, seed: .random(in: .min ... .max),
-            events: events(name + "/discovery"))
+            events: { [weak self, report = events(name + "/discovery")] event in
+                report(event)
+                if case .connected = event, plan.broker.siteAddress != nil, !plan.broker.isOfPeer { self?.copyAgain() }
+            })
+        if plan.broker.isOfPeer { state.withLock { $0.peerLinks[name] = link } }
+        defer { state.withLock { if $0.peerLinks[name] === link { $0.peerLinks[name] = nil } } }
         if plan.broker.siteAddress != nil {
             if !plan.broker.isOfPeer { state.withLock { $0.ownSiteLink = link } }
             // Whether retained announcements count depends on the holder of the address.
@@ -171,6 +178,11 @@ package final class DiscoveryLinks: Sendable {
             state.withLock { $0.ownSiteLink }?.offerLatest(topic: message.topic, payload: message.payload)
         }
         return true
+    }
+
+    /// This board's broker may have lost the copies. The holder sends its retained announcements to a new connection.
+    private func copyAgain() {
+        for holder in holders.holders { state.withLock { $0.peerLinks[holder] }?.reconnect() }
     }
 
     private func receive(_ message: Message, _ plan: DiscoveryPlan) {

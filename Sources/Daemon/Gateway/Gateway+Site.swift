@@ -82,7 +82,6 @@ extension Gateway {
         let links = parts.sinks.all.filter { $0.upload.target.sessionBroker == broker }.map { children(of: $0)[0] }
         await replace(links, with: links, under: "uploads", &report)
         log(ReloadReport(failures: report.failures), as: "site address")
-        addressMoves.add(1, ordering: .relaxed)
     }
 }
 

@@ -42,8 +42,6 @@ package final class Gateway: Sendable {
     let changes = AsyncLock()
     /// The configuration that the files ask for, without the brokers of other boards.
     let wanted: Mutex<GatewayConfiguration>
-    /// How often the gateway has connected to a new holder of the site's address.
-    let addressMoves = Atomic(0)
     /// See ``APIConfiguration/fileDigests``.
     let apiFilesAtStart: [UInt64?]
     private let lock: InstanceLock

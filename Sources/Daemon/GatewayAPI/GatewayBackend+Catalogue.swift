@@ -17,8 +17,9 @@ extension GatewayBackend {
         let catalogue = context.catalogue
         let globs = catalogue.resolvingNames(in: try parameters.globs())
         try parameters.finish()
+        await context.peerValues.refresh()
         let core = await parts.gateway.read { $0 }
-        let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
+        let entries = context.entries(of: core, matching: globs)
         let values = context.newestValues(of: core, among: entries, node: parts.node)
         let meanings = values.filter { !$0.reading.series.device.isReport }.map { value in
             let series = value.reading.series

@@ -113,6 +113,7 @@ extension GatewayBackend {
     private func knownDevice(_ name: String) async throws(ControlError) -> DeviceID {
         let catalogue = parts.context.catalogue
         let named = catalogue.names.filter { $0.value.device == name }.map(\.key)
+        await parts.context.peerValues.refresh()
         for device in [DeviceID(validating: name)].compactMap(\.self) + (named.count == 1 ? named : []) {
             guard !DeviceID.reserved(hasDerivedSeries: parts.directory[.derived] == nil).contains(device) else {
                 continue
@@ -130,9 +131,11 @@ extension GatewayBackend {
     /// A series may appear several times. A new board may have only the hours of an old device.
     func newestReadings(of device: DeviceID) async -> [(series: Series, time: UnixTime)] {
         let summarized = (try? await parts.hours.snapshot?.hours.lastTimes(of: device)) ?? []
-        return await summarized
-            + parts.context.latestOfAll().filter { $0.item.series.device == device }.map {
-                ($0.item.series, $0.item.time)
+        let core = await parts.gateway.read { $0 }
+        let readings = parts.context.entries(of: core, matching: []).map(\.stored.reading)
+        return summarized
+            + readings.filter { $0.series.device == device }.map {
+                ($0.series, core.ring.clock.time(of: $0.stamp).time)
             }
     }
 

@@ -107,12 +107,13 @@ package struct GatewayBackend: ControlBackend {
 
     package func latest(_ globs: [Glob], history: Int) async throws -> [UInt8] {
         let globs = parts.context.catalogue.resolvingNames(in: globs)
+        await parts.context.peerValues.refresh()
         let (retained, core) = (await retained(globs), await parts.gateway.read { $0 })
         return try await serializer.run { latest(globs, history: history, retained: retained, core) }
     }
 
     private func latest(_ globs: [Glob], history: Int, retained: [Reading], _ core: GatewayCore) -> [UInt8] {
-        let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: history) }
+        let entries = parts.context.entries(of: core, matching: globs, values: history)
         let clock = core.ring.clock
         let site = parts.context.names.name
         let shown = Set(entries.map(\.stored.reading.series))

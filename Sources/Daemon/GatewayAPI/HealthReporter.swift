@@ -25,6 +25,7 @@ struct HealthReporter {
 
     private let parts: GatewayParts
     private var last: Last?
+    private var connections: Set<Publishers.Connection> = []
     /// `true` after a report with news, which must not wait for the `linger` of an upload.
     private var needsFlush = false
 
@@ -38,24 +39,29 @@ struct HealthReporter {
         let now = parts.clock.now
         let patience = interval * 2 + (configuration.uploads.map(\.linger).max() ?? .zero)
         let report = HealthRecord(status, due: UnixTime(stamp.wall.rawValue + patience.nanoseconds / 1_000_000))
+        let open = parts.context.publishers.connections
+        let reconnected = open.subtracting(exchange(&connections, with: open)).map(\.broker)
         if let last {
             let hasChanged = last.summary != report.summary || last.isClockTrusted != stamp.isTrusted
             guard last.time.duration(to: now) >= (hasChanged ? min(Self.shortestPause, interval) : interval) else {
-                return
+                return publish(report, of: site, at: configuration.brokers.filter { reconnected.contains($0.name) })
             }
         }
         needsFlush = last?.summary != report.summary
         last = Last(time: now, summary: report.summary, isClockTrusted: stamp.isTrusted)
-        if parts.site.duties.machine.presentPeers.allSatisfy({ $0 > parts.name }) {
-            let payload = report.json(site: site, at: stamp.wall)
-            for broker in configuration.brokers {
-                parts.context.publishers[broker.name]?.offerLatest(
-                    topic: broker.topicRoot + "covey/\(site.asTopicLevel)/health", payload: payload)
-            }
-        }
+        publish(report, of: site, at: configuration.brokers)
         // The faults of a gateway without a card and an uplink must still be notified, so this does not wait.
         guard !status.core.isFull else { return }
         let window = needsFlush ? .zero : configuration.storage.commitWindow
         await parts.gateway.submit(Submission(entries: [Entry(report.readings(at: stamp))], window: window))
+    }
+
+    private func publish(_ report: HealthRecord, of site: String, at brokers: [BrokerConfiguration]) {
+        guard parts.site.duties.machine.presentPeers.allSatisfy({ $0 > parts.name }) else { return }
+        for broker in brokers {
+            parts.context.publishers[broker.name]?.offerLatest(
+                topic: broker.topicRoot + "covey/\(site.asTopicLevel)/health",
+                payload: report.json(site: site, at: parts.clock.stamp.wall))
+        }
     }
 }

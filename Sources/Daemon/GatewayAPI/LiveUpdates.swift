@@ -21,6 +21,7 @@ package actor LiveUpdates {
     package init() {}
 
     package func next(_ backend: GatewayBackend) async -> EventFeed.Update {
+        backend.parts.context.peerValues.refreshInBackground()
         let snapshot = await backend.snapshot()
         var values = JSONWriter()
         let core = snapshot.core

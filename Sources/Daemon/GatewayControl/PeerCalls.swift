@@ -19,6 +19,8 @@ package final class PeerCalls: Sendable {
         case statistics([UInt8])
         /// The rules that read a device.
         case dependents(device: String)
+        /// A question for the newest readings.
+        case newestValues([UInt8])
     }
 
     package typealias Answer = Result<[UInt8], ControlError>
@@ -135,6 +137,10 @@ extension PeerCalls.Question {
             var bytes: [UInt8] = [5]
             bytes.append(text: device)
             return bytes
+        case .newestValues(let question):
+            var bytes: [UInt8] = [6]
+            bytes.append(blob: question)
+            return bytes
         }
     }
 
@@ -146,6 +152,7 @@ extension PeerCalls.Question {
         case 3: self = .declarations(unless: try reader.fixed(UInt64.self))
         case 4: self = .statistics(try reader.blob(limit: 1 << 16, "question"))
         case 5: self = .dependents(device: try reader.text(limit: Limits.deviceNameBytes, "device"))
+        case 6: self = .newestValues(try reader.blob(limit: 1 << 16, "question"))
         default: throw .invalid("question")
         }
     }

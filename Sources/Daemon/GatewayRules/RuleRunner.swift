@@ -45,7 +45,7 @@ actor RuleRunner {
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
     private var lastLook = Duration.zero
-    private var published: (revision: UInt64?, json: [UInt8], connects: UInt64) = (nil, [], 0)
+    private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
 
@@ -307,13 +307,13 @@ actor RuleRunner {
     /// The retained topic `covey/GATEWAY/alarms`. A broker may have lost it with the connection.
     private func publishAlarms() {
         let links = context.publishers.all.values.filter { $0.presence != nil }
-        let connects = links.reduce(0) { $0 + $1.status.connects }
-        guard !links.isEmpty, published.revision != engine.revision || published.connects != connects,
+        let connections = context.publishers.connections
+        guard !links.isEmpty, published.revision != engine.revision || published.connections != connections,
             engine.hasAlarmRules, engine.isInformed(site.duties.machine)
         else { return }
         let json = engine.activeAlarms.prefix(Self.publishedAlarms).map { AlarmsDocument.Alarm(view: $0) }.json
-        let earlier = exchange(&published, with: (engine.revision, json, connects))
-        guard earlier.json != json || earlier.connects != connects else { return }
+        let earlier = exchange(&published, with: (engine.revision, json, connections))
+        guard earlier.json != json || earlier.connections != connections else { return }
         let topic = "covey/\((context.names.name ?? context.names.gateway).asTopicLevel)/alarms"
         for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: json) }
     }

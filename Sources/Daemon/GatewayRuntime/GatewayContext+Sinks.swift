@@ -46,10 +46,12 @@ extension GatewayContext {
             isShared: isShared, traits: traits,
             silent: { [self] in await silentSeries(among: $0, countsPeers: $1) { _ in true } },
             latest: { [self] series, skipsOutdated in
-                let (own, copies, clock) = await gateway.read { ($0.latest, $0.copiedLatest, $0.ring.clock) }
+                let core = await gateway.read { $0 }
+                let own = core.latest
+                let clock = core.ring.clock
+                let ofPeers = skipsOutdated ? entriesOfPeers(core) : []
                 var newest: [Series: UnixTime] = [:]
-                for reading in copies.all.map(\.reading) where skipsOutdated && series?.contains(reading.series) ?? true
-                {
+                for reading in ofPeers.map(\.stored.reading) where series?.contains(reading.series) ?? true {
                     newest.merge([reading.series: clock.time(of: reading.stamp).time], uniquingKeysWith: max)
                 }
                 let retirements = sharedCatalogue.retirements
@@ -62,11 +64,43 @@ extension GatewayContext {
             })
         session.site = configuration.backendName(at: broker.name)
         session.publicName = qualifiedName(of: session.gateway, site: session.site)
+        session.peers = peers(at: broker.name)
+        if !isDuty { session.peers.refresh = { [peerValues] in await peerValues.refresh() } }
         return session
     }
 }
 
 extension GatewayContext {
+    /// What a session at this broker may ask about the other gateways.
+    package func peers(at broker: String) -> SessionContext.Peers {
+        var peers = SessionContext.Peers()
+        peers.confirm = { [self] in
+            guard await gateway.read({ !$0.hasDeadGateway }) else { return false }
+            return await peerValues.refresh()
+        }
+        peers.absent = { [self] in
+            let site = configuration.backendName(at: broker)
+            return await gateway.read { $0.absentGateways }.map { qualifiedName(of: $0, site: site) }
+        }
+        return peers
+    }
+
+    /// The newest reading of each series and gateway: first those of this gateway, each part ascending by series. Call
+    /// ``PeerValues/refresh(without:)`` before.
+    package func entries(of core: GatewayCore, matching globs: [Glob], values: Int = 0) -> [LatestTable.Entry] {
+        let ofPeers = peerValues.values.merged(
+            with: core.copiedLatest.entries(matching: globs, values: values), matching: globs, values: values,
+            clock: core.ring.clock)
+        func order(_ entry: LatestTable.Entry) -> (Series, NodeID) {
+            (entry.stored.reading.series, entry.owner ?? NodeID(high: 0, low: 0))
+        }
+        return core.latest.entries(matching: globs, values: values) + ofPeers.sorted { order($0) < order($1) }
+    }
+
+    private func entriesOfPeers(_ core: GatewayCore) -> [LatestTable.Entry] {
+        peerValues.values.merged(with: core.copiedLatest.allEntries, matching: [], values: 0, clock: core.ring.clock)
+    }
+
     /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``. Retired devices are left out, and so is the last value
     /// in a unit that a series no longer has.
     ///
@@ -81,7 +115,7 @@ extension GatewayContext {
         // A new board never learns which devices a dead gateway had.
         let forgotten = Set(owners.forgotten.map(\.name))
         let values = core.newestValues(
-            among: (entries ?? core.latest.allEntries + core.copiedLatest.allEntries).filter {
+            among: (entries ?? core.latest.allEntries + entriesOfPeers(core)).filter {
                 !retirements.contains($0.stored.reading.series.device)
             },
             owners: owners,
@@ -119,7 +153,7 @@ extension GatewayContext {
         }
     }
 
-    /// The newest reading of each series and gateway that is known here.
+    /// The newest reading of each series and gateway that this ring has.
     package func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String)] {
         let (own, copies, clock, owners) = await gateway.read { [self] in
             ($0.latest, $0.copiedLatest, $0.ring.clock, self.owners(of: $0, node: NodeID(high: 0, low: 0)))

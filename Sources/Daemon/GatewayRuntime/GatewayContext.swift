@@ -13,6 +13,7 @@ package final class GatewayContext: Sendable {
     package let directory: DeviceDirectory
     package let clock: any Environment.Clock
     package let sharedCatalogue: SharedCatalogue
+    package let peerValues: PeerValues
     package let uploads = UploadActivities()
     package let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
 
@@ -24,6 +25,7 @@ package final class GatewayContext: Sendable {
         self.live = live
         self.names = names
         sharedCatalogue = SharedCatalogue(gateway: names.gateway)
+        peerValues = PeerValues(name: names.gateway, gateway: gateway, clock: clock)
         self.transport = transport
         self.publishers = publishers
         self.gateway = gateway

@@ -129,6 +129,7 @@ package struct GatewayParts: Sendable {
         self.tracer = tracer
         self.memberChanges = memberChanges
         self.valueEnds = valueEnds
+        context.peerValues.connect { [calls = control.calls] in try? await calls.ask($0, .newestValues($1)).get() }
     }
 
     /// Runs `body` on a thread that may block on the disk.

@@ -5,6 +5,7 @@ import Devices
 import MQTTLink
 package import Model
 import Supervision
+import Synchronization
 package import Uploads
 
 /// Announces each series to Home Assistant, and publishes its current value. Home Assistant cannot be given the past,
@@ -12,6 +13,31 @@ package import Uploads
 ///
 /// An entity is available while the gateway that has announced it is online, and its device is not silent.
 package actor HomeAssistantSink: SessionSink {
+    /// Why a value is published.
+    private enum Occasion {
+        case reading
+        case connection
+        /// All peers have confirmed that they have no newer one.
+        case confirmation
+    }
+
+    /// The status topics that the broker had retained as `online`, and that have not been published since.
+    private final class RetainedPresences: Sendable {
+        /// Any client of the broker can make them up.
+        private static let limit = 4096
+        let topics = Mutex<Set<String>>([])
+
+        func observe(_ message: Message) {
+            topics.withLock { topics in
+                topics.remove(message.topic)
+                guard message.isRetained, message.payload == Array("online".utf8), topics.count < Self.limit else {
+                    return
+                }
+                topics.insert(message.topic)
+            }
+        }
+    }
+
     private let context: SessionContext
     private let prefix: String
 
@@ -32,6 +58,9 @@ package actor HomeAssistantSink: SessionSink {
     /// Overdue series of living devices, which are published as unknown.
     private var unknown: Set<Series> = []
     private let startedAt: UnixTime
+    /// Totals that are not published on this connection, as a peer may have a newer value.
+    private var withheld: Set<Series> = []
+    private let retainedPresences = RetainedPresences()
 
     /// Messages that are under way at a time, so that neither each waits for a round trip nor the link's queue
     /// overflows.
@@ -43,7 +72,7 @@ package actor HomeAssistantSink: SessionSink {
         self.context = context
         self.prefix = prefix
 
-        presence = "covey-values/\(context.publicName.asTopicLevel)/status"
+        presence = Self.presence(of: context.publicName)
         link = PublishLink(
             settings: context.broker,
             presence: .init(topic: presence, online: Array("online".utf8), offline: Array("offline".utf8)),
@@ -53,16 +82,20 @@ package actor HomeAssistantSink: SessionSink {
             if case .connected = event { connections.offer(()) }
         }
         link.listen(
-            .init(filters: ["covey-values/+/status"], orderFilters: []) { [peerLosses, presence] message in
+            .init(filters: ["covey-values/+/status"], orderFilters: []) {
+                [peerLosses, presence, retainedPresences] message in
+                retainedPresences.observe(message)
                 if message.topic != presence, message.payload == Array("offline".utf8) { peerLosses.offer(()) }
             } notReadyReason: { _ in
             })
     }
 
+    private static func presence(of gateway: String) -> String { "covey-values/\(gateway.asTopicLevel)/status" }
+
     package func run(heartbeat: @escaping @Sendable () -> Void) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             // The broker may have lost its retained messages.
-            group.addTask { while try await self.connections.next(upTo: 1) != nil { _ = await self.publish(nil) } }
+            group.addTask { while try await self.connections.next(upTo: 1) != nil { await self.publishAll() } }
             // That gateway may have announced shared devices since this one did.
             group.addTask { while try await self.peerLosses.next(upTo: 1) != nil { await self.forgetShared() } }
             group.addTask { try await SessionContext.watch { await self.watchDevices() } }
@@ -72,24 +105,42 @@ package actor HomeAssistantSink: SessionSink {
     }
 
     package func send(_ batch: NativeBatch) async -> SendOutcome {
-        batch.gateway == context.gateway ? await publish(Set(batch.items.map(\.series))) : .omitted
+        batch.gateway == context.gateway ? await publish(Set(batch.items.map(\.series)), for: .reading) : .omitted
     }
 
     private func forgetShared() { announced = announced.filter { !context.isShared($0.device) } }
 
+    private func publishAll() async {
+        await context.peers.refresh()
+        _ = await publish(nil, for: .connection)
+    }
+
+    /// The broker may have returned with older totals, and without the last wills of gateways that died with it.
+    private func repairRollback() async {
+        guard let age = link.connectionAge, PublishLink.repairPeriod.contains(age) else { return }
+        for topic in await context.peers.absent().map(Self.presence) where topic != presence {
+            guard retainedPresences.topics.withLock({ $0.remove(topic) }) != nil else { continue }
+            _ = await retain(Array("offline".utf8), at: topic)
+        }
+        if !withheld.isEmpty, await context.peers.confirm() {
+            _ = await publish(exchange(&withheld, with: []), for: .confirmation)
+        }
+    }
+
     private func watchDevices() async {
+        await repairRollback()
         await turn.enter()
         defer { turn.leave() }
         if link.connectionAge != nil { _ = await publishAvailability(of: Set(isAvailable.keys)) }
     }
 
-    private func publish(_ changed: Set<Series>?) async -> SendOutcome {
+    private func publish(_ changed: Set<Series>?, for occasion: Occasion) async -> SendOutcome {
         await turn.enter()
         defer { turn.leave() }
         if changed == nil { (announced, isAvailable) = ([], [:]) }
         let items = await context.latest(changed, true)
         if items.isEmpty { return .omitted }
-        let outcome = await forEach(items) { await self.publish(item: $0, isNews: changed != nil) }
+        let outcome = await forEach(items) { await self.publish(item: $0, for: occasion) }
         guard outcome == .accepted else { return outcome }
         // Afterwards, so that the last value from before a silence does not return for a moment.
         return await publishAvailability(of: Set(items.map(\.series.device)).filter { isAvailable[$0] != true })
@@ -142,8 +193,7 @@ package actor HomeAssistantSink: SessionSink {
         return outcome
     }
 
-    /// - Parameter isNews: `false` if it is published only because the connection is new.
-    private func publish(item: NativeBatch.Item, isNews: Bool) async -> SendOutcome {
+    private func publish(item: NativeBatch.Item, for occasion: Occasion) async -> SendOutcome {
         let series = item.series
         let owner = owner(of: item.series.device)
         let kind = kinds[series] ?? HomeAssistantEntity.Kind(item.value)
@@ -154,7 +204,8 @@ package actor HomeAssistantSink: SessionSink {
         // A peer may have published a newer value, and Home Assistant would take the fall of a counter for a new meter.
         let isDoubtful =
             context.isShared(series.device) && context.traits.hasPeers && choice.isTotal
-            && (!isNews || item.time < startedAt)
+            && (occasion == .connection || occasion == .reading && item.time < startedAt)
+        if isDoubtful { withheld.insert(series) } else { withheld.remove(series) }
         var messages = isDoubtful ? [] : [(entity.stateTopic, entity.state(of: item))]
         unknown.remove(series)
         if !announced.contains(series) {

@@ -102,8 +102,9 @@ extension GatewayBackend {
         series: Series, board: String?, isFlag: Bool
     )] {
         let context = parts.context
+        await context.peerValues.refresh()
         let core = await parts.gateway.read { $0 }
-        let entries = [core.latest, core.copiedLatest].flatMap { $0.entries(matching: globs, values: 0) }
+        let entries = context.entries(of: core, matching: globs)
         var all = context.newestValues(of: core, among: entries, node: parts.node).filter {
             $0.reading.value.asNumber != nil
         }.map { value in

@@ -31,6 +31,9 @@ extension GatewayBackend {
             .success([parts.context.sharedCatalogue.declarations.encoded].first { $0.stableHash != hash } ?? [])
         case .statistics(let question): await answer(statistics: question)
         case .dependents(let device): .success(await dependentsDocument(of: DeviceID(device)))
+        case .newestValues(let question):
+            await parts.context.peerValues.answer(question).map { .success($0) }
+                ?? .failure(ControlError(.badRequest, "the question cannot be read"))
         }
     }
 

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 package import Model
 import RingLog
 
@@ -14,11 +14,21 @@ package struct LatestTable: Sendable {
         /// The gateway that has stored it; `nil` for this one.
         package let owner: NodeID?
         /// When this process got it; `nil` if the ring had it at the start.
-        let arrival: MonotonicInstant?
+        package let arrival: MonotonicInstant?
         /// Oldest first, at most ``Limits/historyValues``. Flags are 0 and 1, texts are left out.
         package let history: [Float]
         /// The longest usual time between two readings, in milliseconds; `nil` until there were three.
         package let interval: UInt32?
+
+        package init(
+            stored: StoredReading, owner: NodeID?, arrival: MonotonicInstant?, history: [Float], interval: UInt32?
+        ) {
+            self.stored = stored
+            self.owner = owner
+            self.arrival = arrival
+            self.history = history
+            self.interval = interval
+        }
     }
 
     private struct Row: Sendable {
@@ -129,11 +139,24 @@ package struct LatestTable: Sendable {
 
     /// As ``readings(matching:)``, each with its last `values`: 0 to ``Limits/historyValues``.
     package func entries(matching globs: [Glob], values: Int) -> [Entry] {
-        places(matching: globs).map {
-            Entry(
-                stored: rows[$0].stored, owner: rows[$0].owner, arrival: rows[$0].arrival,
-                history: history(at: $0, values), interval: rows[$0].interval)
-        }
+        places(matching: globs).map { entry(at: $0, values: values) }
+    }
+
+    /// - Parameter place: Below ``count``. A series keeps its place.
+    package func entry(at place: Int, values: Int) -> Entry {
+        let row = rows[place]
+        return Entry(
+            stored: row.stored, owner: row.owner, arrival: row.arrival, history: history(at: place, values),
+            interval: row.interval)
+    }
+
+    /// `true` if the series at this place has had a reading at this time or later.
+    package func hasChanged(at place: Int, since time: MonotonicInstant) -> Bool {
+        rows[place].arrival.map { $0 >= time } ?? false
+    }
+
+    func readings(of device: DeviceID) -> [Reading] {
+        rows.indices.filter { rows[$0].stored.reading.series.device == device }.map { rows[$0].stored.reading }
     }
 
     /// In no particular order, and without their last values.

@@ -19,7 +19,7 @@ extension GatewayCore {
     /// The newest reading of each series of a device, the oldest first.
     package func newestReadings(of device: DeviceID, includingCopies: Bool) -> [Reading] {
         let tables = includingCopies ? [latest, copiedLatest] : [latest]
-        return tables.flatMap(\.allEntries).map(\.stored.reading).filter { $0.series.device == device }
+        return tables.flatMap { $0.readings(of: device) }
             .sorted { ring.clock.time(of: $0.stamp).time < ring.clock.time(of: $1.stamp).time }
     }
 
@@ -27,7 +27,7 @@ extension GatewayCore {
     /// have stored it. Those come first, and then the series of each gateway.
     ///
     /// - Parameters:
-    ///   - entries: Of ``latest`` and ``copiedLatest``.
+    ///   - entries: Of ``latest``, ``copiedLatest`` and ``ReportedValues``.
     ///   - isOfSite: Gets a device, and the name of the gateway that has stored its reading.
     package func newestValues(
         among entries: [LatestTable.Entry], owners: LogOwners, isOfSite: (DeviceID, String) -> Bool
@@ -73,7 +73,7 @@ extension LogOwners {
 
 extension LatestTable.Entry {
     /// The clock of a board without the time may be months behind. Then the order of arrival is the better guess.
-    fileprivate func isOlder(than other: Self, _ clock: ClockTable) -> Bool {
+    func isOlder(than other: Self, _ clock: ClockTable) -> Bool {
         let ours = clock.time(of: stored.reading.stamp)
         let theirs = clock.time(of: other.stored.reading.stamp)
         guard !ours.isTrusted || !theirs.isTrusted, arrival != other.arrival else { return ours.time < theirs.time }

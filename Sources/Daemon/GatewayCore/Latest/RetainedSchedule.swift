@@ -34,10 +34,9 @@ package struct RetainedSchedule: Sendable {
         let wasSuspended = exchange(&lastStep, with: now).map { now - $0 > Self.lifetime } != false
         let hasConnected = exchange(&self.connections, with: connections) != connections
         let earlier = exchange(&present, with: presentPeers)
-        guard hasKnownPeers else { return true }
         let mayHaveReturned =
             presentPeers.isEmpty ? hasConnected || !earlier.isEmpty : presentPeers.contains { !earlier.contains($0) }
         if wasSuspended || mayHaveReturned { settledAt = now + Self.settlingTime }
-        return now >= settledAt
+        return !hasKnownPeers || now >= settledAt
     }
 }

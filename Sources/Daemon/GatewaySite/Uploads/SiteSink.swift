@@ -73,6 +73,8 @@ final class SiteSink: SessionSink {
     }
 
     private func serve(_ heartbeat: @escaping @Sendable () -> Void) async throws {
+        let duties = site.duties.machine
+        await site.context.peerValues.refresh(without: duties.knownPeers.filter { !duties.presentPeers.contains($0) })
         let sink = try site.context.makeSink(upload, session: session)
         state.withLock { $0.shared = sink }
         relay.setHandler({ [self] in await sendHere($0) }, of: duty.id)
@@ -100,6 +102,7 @@ final class SiteSink: SessionSink {
             traits: context.traits, silent: { [self] items, _ in await silentSeries(among: items) },
             latest: { [self] series, _ in await latest(series) })
         session.site = context.configuration.backendName(at: broker.name)
+        session.peers = context.peers(at: broker.name)
         return session
     }
 

@@ -63,6 +63,10 @@ package final class PublishLink: Sendable {
         var unsent: [(topic: String, payload: [UInt8], deadline: MonotonicInstant?)] = []
     }
 
+    /// The ages of a connection at which a gateway corrects what the broker retains of its peers. Earlier it may not
+    /// have found them yet. By the end, a peer that died with the broker counts as dead.
+    package static let repairPeriod = Duration.seconds(15)...Duration.seconds(120)
+
     package let presence: Presence?
     /// The last will of a link without presence, from the number of earlier connections.
     let will: (@Sendable (UInt64) -> Message)?

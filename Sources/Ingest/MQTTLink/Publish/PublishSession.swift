@@ -20,6 +20,8 @@ final class PublishSession: ConnectionOwner {
     private var lastTick = MonotonicInstant(nanoseconds: 0)
     /// Id of the offline message whose acknowledgement a stop waits for.
     private var offlineMessageID: Int32?
+    /// `true` if the broker has another presence than `online`.
+    private var isPresenceDue = false
     private var will: Connection.Will?
     /// Of the oldest message without an acknowledgement.
     private var awaited: (number: UInt64, since: MonotonicInstant, watch: ProgressWatch)?
@@ -88,8 +90,11 @@ final class PublishSession: ConnectionOwner {
     private func serve() throws(LinkEnd) {
         guard let connection else { throw .failure(LinkFailure(.lost, "there is no connection")) }
         subscribe(connection)
-        if let presence = link.presence {
-            _ = connection.publish(topic: presence.topic, payload: presence.online, retain: true)
+        publishPresence(connection)
+        // A peer that cannot reach this gateway may declare it offline. Cloud services would close the connection for
+        // a subscription that their policy lacks.
+        if let presence = link.presence, attempts.isLocal {
+            _ = connection.subscribe(presence.topic, qos: 0, keepsRetainFlag: false)
         }
         link.shared.withLock {
             $0.unavailableReason = nil
@@ -108,12 +113,19 @@ final class PublishSession: ConnectionOwner {
                 guard thread.isStopping else { return }
                 throw .stopped
             }
+            if isPresenceDue { publishPresence(connection) }
             pump(connection)
             if connection.wantsWrite { try connection.write() }
             let tickedAt = lastTick
             try turn(connection, until: monotonicNow().advanced(by: .seconds(1)))
             if lastTick != tickedAt { try checkProgress(connection) }
         }
+    }
+
+    private func publishPresence(_ connection: Connection) {
+        isPresenceDue = false
+        guard let presence = link.presence else { return }
+        _ = connection.publish(topic: presence.topic, payload: presence.online, retain: true)
     }
 
     private func turn(_ connection: Connection, until deadline: MonotonicInstant) throws(LinkEnd) {
@@ -234,11 +246,18 @@ final class PublishSession: ConnectionOwner {
     // MARK: Events of the connection
 
     func received(_ message: mosquitto_message, properties: MessageProperties) {
+        let topic = String(cString: message.topic)
+        let payload = UnsafeRawBufferPointer(start: message.payload, count: Int(message.payloadlen))
+        if let presence = link.presence, topic == presence.topic, !message.retain,
+            payload.elementsEqual(presence.offline)
+        {
+            isPresenceDue = true
+        }
+        guard let listener else { return }
         // One byte beyond the limit shows that the payload is too long.
-        let payload = UnsafeRawBufferPointer(start: message.payload, count: Int(message.payloadlen)).prefix(
-            (listener?.payloadBytes ?? 0) + 1)
-        listener?.message(
-            Message(topic: String(cString: message.topic), payload: Array(payload), isRetained: message.retain))
+        listener.message(
+            Message(topic: topic, payload: Array(payload.prefix(listener.payloadBytes + 1)), isRetained: message.retain)
+        )
     }
 
     func logged(_ line: UnsafePointer<CChar>) {}

@@ -1,0 +1,54 @@
+package import Model
+package import RingLog
+
+/// The newest readings of other gateways, as peers have reported them: at most ``Limits/series``.
+///
+/// Copies do not show the whole site. In a large cluster a gateway copies only some logs, and no gateway copies
+/// readings that were uploaded in its absence. Reports come only on request, so rules do not use them.
+package struct ReportedValues: Sendable {
+    private struct Key: Hashable {
+        let series: Series
+        let owner: NodeID?
+
+        init(_ entry: LatestTable.Entry) {
+            series = entry.stored.reading.series
+            owner = entry.owner
+        }
+    }
+
+    private var entries: [Key: LatestTable.Entry] = [:]
+
+    package init() {}
+
+    package mutating func insert(_ entry: LatestTable.Entry, clock: ClockTable) {
+        let key = Key(entry)
+        guard entries[key].map({ entry.follows($0, clock) }) ?? (entries.count < Limits.series) else { return }
+        entries[key] = entry
+    }
+
+    /// The newer of copy and report for each series and gateway, in no particular order.
+    ///
+    /// - Parameter values: How many of their last values the reports keep.
+    package func merged(with copies: [LatestTable.Entry], matching globs: [Glob], values: Int, clock: ClockTable)
+        -> [LatestTable.Entry]
+    {
+        guard !entries.isEmpty else { return copies }
+        var merged = Dictionary(copies.map { (Key($0), $0) }) { $1 }
+        for (key, entry) in entries where globs.isEmpty || globs.contains(where: { $0.matches(key.series) }) {
+            guard merged[key].map({ entry.follows($0, clock) }) ?? true else { continue }
+            merged[key] = LatestTable.Entry(
+                stored: entry.stored, owner: entry.owner, arrival: entry.arrival, history: entry.history.suffix(values),
+                interval: entry.interval)
+        }
+        return Array(merged.values)
+    }
+}
+
+extension LatestTable.Entry {
+    /// Compares two readings of one series and gateway. A later offset may have a record of a device's history.
+    fileprivate func follows(_ other: Self, _ clock: ClockTable) -> Bool {
+        guard stored.log == other.stored.log else { return other.isOlder(than: self, clock) }
+        return stored.offset > other.stored.offset
+            ? !stored.reading.predates(other.stored.reading) : other.stored.reading.predates(stored.reading)
+    }
+}
