@@ -16,14 +16,19 @@ package struct ReportedValues: Sendable {
         }
     }
 
-    private var entries: [Key: LatestTable.Entry] = [:]
+    private var entries: [LatestTable.Entry] = []
+    private var places: [Key: Int] = [:]
 
     package init() {}
 
     package mutating func insert(_ entry: LatestTable.Entry, clock: ClockTable) {
         let key = Key(entry)
-        guard entries[key].map({ entry.follows($0, clock) }) ?? (entries.count < Limits.series) else { return }
-        entries[key] = entry
+        if let place = places[key] {
+            if entry.follows(entries[place], clock) { entries[place] = entry }
+        } else if entries.count < Limits.series {
+            places[key] = entries.count
+            entries.append(entry)
+        }
     }
 
     /// The newer of copy and report for each series and gateway, in no particular order.
@@ -33,14 +38,15 @@ package struct ReportedValues: Sendable {
         -> [LatestTable.Entry]
     {
         guard !entries.isEmpty else { return copies }
-        var merged = Dictionary(copies.map { (Key($0), $0) }) { $1 }
-        for (key, entry) in entries where globs.isEmpty || globs.contains(where: { $0.matches(key.series) }) {
-            guard merged[key].map({ entry.follows($0, clock) }) ?? true else { continue }
-            merged[key] = LatestTable.Entry(
+        var merged = ReportedValues()
+        for copy in copies { merged.insert(copy, clock: clock) }
+        for entry in entries where globs.isEmpty || globs.contains(where: { $0.matches(entry.stored.reading.series) }) {
+            let shortened = LatestTable.Entry(
                 stored: entry.stored, owner: entry.owner, arrival: entry.arrival, history: entry.history.suffix(values),
                 interval: entry.interval)
+            merged.insert(shortened, clock: clock)
         }
-        return Array(merged.values)
+        return merged.entries
     }
 }
 

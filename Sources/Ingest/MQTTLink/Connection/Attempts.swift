@@ -12,7 +12,7 @@ struct Attempts {
     private var endedSoon = 0
     /// The IP addresses of the broker's host at the last attempt.
     private(set) var addresses: [String] = []
-    /// One of them that was found in the ``LocalNetwork``. It is remembered, as a pulled cable removes the signs of that.
+    /// One of them that was found in the ``LocalNetwork``. It is kept, as a pulled cable empties the ARP table.
     private var localAddress: String?
 
     /// A single one may be a coincidence or a restart of the broker.

@@ -42,7 +42,7 @@ enum LocalNetwork {
         }
     }
 
-    /// The proxy in a satellite terminal answers at once for public addresses. With IPv6, a site has such addresses too.
+    /// The proxy in a satellite terminal answers at once for public addresses. With IPv6, a site has those too.
     private static func mayBeOfSite(_ address: String) -> Bool {
         let bytes = address.split(separator: ".").compactMap { UInt8($0) }
         guard bytes.count == 4 else { return true }
