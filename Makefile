@@ -49,7 +49,7 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
     shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
-.PHONY: slow-link many-sites stamp-events screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
+.PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
@@ -73,6 +73,7 @@ help:
 	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
 	@echo "make stamp-events  restarts, kills, power cuts and a partition on a broker with stamps: SHARE=0.1 of a processor (root)"
+	@echo "make power-cuts  the acknowledged messages that each kind of power cut loses, and whether the status reports it (root)"
 	@echo "make slow-link  each sink at 20 kbit/s for ten minutes, beside the program EARLIER if that is given (root)"
 	@echo "make many-sites  forty sites at one broker and one PostgreSQL (root)"
 	@echo "make modbus-soak  an hour on a Modbus line with late, damaged and missing answers"
@@ -104,7 +105,7 @@ setup-test: setup-build
 
 # $(call plugin,FOLDER[,COMPILER]) builds the plugin for mosquitto. Tests, demonstration and packages find it beside the program.
 plugin = mkdir -p "$(1)" && $(or $(2),$(CC)) -O2 -Wall -Wextra -Werror -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIC -shared -s \
-    -Wl,-z,relro,-z,now -o "$(1)/stamps.so.new" Sources/C/MosquittoPlugin/stamps.c && mv "$(1)/stamps.so.new" "$(1)/stamps.so"
+    -Wl,-z,relro,-z,now -o "$(1)/stamps.so.new" Sources/C/MosquittoPlugin/*.c && mv "$(1)/stamps.so.new" "$(1)/stamps.so"
 
 build: setup-build
 	$(COMPILE)
@@ -250,6 +251,9 @@ sim-plant: setup-build
 SHARE ?= 1
 stamp-events: release setup-test
 	$(SUDO) env PYTHONPATH="$(PYTHONPATH)" Tests/Runner/isolate.sh python3 -Bu Tests/Scripts/Tools/stamp_events.py $(BUILD)/covey $(SHARE)
+
+power-cuts: release setup-test
+	$(SUDO) env PYTHONPATH="$(PYTHONPATH)" python3 -Bu Tests/Scripts/Tools/power_cuts.py $(BUILD)/covey
 
 # Each sink behind a link of 20 kbit/s and 600 ms, for ten minutes. EARLIER may be another program, which runs beside it.
 slow-link: test-program lab-python

@@ -2,13 +2,9 @@
 // Documentation/Reference/Stamps.md has the format.
 //
 // mosquitto does not start if a plugin fails to load or returns an error. Therefore every function here reports success, and whatever
-// is missing only leaves messages without stamps. Two files of the system are read at the start, and none afterwards.
+// is missing only leaves messages without stamps.
 
-#define _GNU_SOURCE
-#include <mosquitto.h>
-#include <mosquitto_broker.h>
-#include <mosquitto_plugin.h>
-#include <mqtt_protocol.h>
+#include "broker.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,12 +15,7 @@
 #include <unistd.h>
 
 #include "../CCovey/include/stamp_check.h"
-
-// The plugin also loads into a mosquitto that lacks one of these.
-#pragma weak mosquitto_broker_publish_copy
-#pragma weak mosquitto_callback_register
-#pragma weak mosquitto_callback_unregister
-#pragma weak mosquitto_property_add_string_pair
+#include "sessions.h"
 
 enum {
     INTERFACE_VERSION = 5,
@@ -47,6 +38,7 @@ struct counter {
 
 struct plugin {
     mosquitto_plugin_id_t *identifier;
+    struct sessions *sessions;
     struct covey_stamp_key key;
     uint64_t run;
     uint64_t boot;
@@ -56,12 +48,6 @@ struct plugin {
 };
 
 static bool is_interface_known;
-
-static uint64_t microseconds(clockid_t clock) {
-    struct timespec now = {0, 0};
-    clock_gettime(clock, &now);
-    return now.tv_sec < 0 ? 0 : (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
 
 // A topic that has no counter replaces the one of its set that was used least recently, and begins a new epoch.
 static struct counter *find_counter(struct plugin *plugin, const char *topic, uint64_t uptime) {
@@ -115,7 +101,7 @@ static int publish_notice(int event, void *event_data, void *user_data) {
     (void)event;
     (void)event_data;
     struct plugin *plugin = user_data;
-    const uint64_t uptime = microseconds(CLOCK_BOOTTIME) / 1000;
+    const uint64_t uptime = uptime_milliseconds();
     if (uptime < plugin->next_notice) return MOSQ_ERR_SUCCESS;
     plugin->next_notice = uptime + NOTICE_INTERVAL;
     char text[128];
@@ -159,20 +145,19 @@ int mosquitto_plugin_version(int supported_count, const int *supported) {
 }
 
 int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **user_data, struct mosquitto_opt *options, int option_count) {
-    (void)options;
-    (void)option_count;
     const bool has_functions = mosquitto_broker_publish_copy && mosquitto_callback_register && mosquitto_callback_unregister &&
                                mosquitto_property_add_string_pair;
     if (!is_interface_known || !has_functions) return MOSQ_ERR_SUCCESS;
     struct plugin *plugin = calloc(1, sizeof *plugin);
-    // The registration fails if the configuration names the plugin twice.
-    if (!plugin || !identify(plugin) || mosquitto_callback_register(identifier, MOSQ_EVT_MESSAGE, stamp_message, NULL, plugin)) {
-        free(plugin);
-        return MOSQ_ERR_SUCCESS;
-    }
-    mosquitto_callback_register(identifier, MOSQ_EVT_TICK, publish_notice, NULL, plugin);
+    if (!plugin) return MOSQ_ERR_SUCCESS;
     plugin->identifier = identifier;
+    plugin->sessions = covey_sessions_start(identifier, options, option_count);
     *user_data = plugin;
+    // The registration fails if the configuration names the plugin twice.
+    if (!identify(plugin) || mosquitto_callback_register(identifier, MOSQ_EVT_MESSAGE, stamp_message, NULL, plugin)) return MOSQ_ERR_SUCCESS;
+    mosquitto_callback_register(identifier, MOSQ_EVT_TICK, publish_notice, NULL, plugin);
+    // Version 2.0.11 has no ticks with per_listener_settings. A gateway that finds an old notice disconnects, and reads it again.
+    mosquitto_callback_register(identifier, MOSQ_EVT_DISCONNECT, publish_notice, NULL, plugin);
     return publish_notice(MOSQ_EVT_TICK, NULL, plugin);
 }
 
@@ -183,6 +168,8 @@ int mosquitto_plugin_cleanup(void *user_data, struct mosquitto_opt *options, int
     if (!is_interface_known || !plugin) return MOSQ_ERR_SUCCESS;
     mosquitto_callback_unregister(plugin->identifier, MOSQ_EVT_MESSAGE, stamp_message, NULL);
     mosquitto_callback_unregister(plugin->identifier, MOSQ_EVT_TICK, publish_notice, NULL);
+    mosquitto_callback_unregister(plugin->identifier, MOSQ_EVT_DISCONNECT, publish_notice, NULL);
+    covey_sessions_stop(plugin->sessions);
     free(plugin);
     return MOSQ_ERR_SUCCESS;
 }

@@ -8,7 +8,7 @@ import struct
 from devices import readings
 from gateways import Gateway, folder, free_port, program, start, until
 
-# The settings that `covey init` writes for the queues.
+# Settings with which the queues lose nothing.
 QUEUES = ["persistence true", "max_queued_messages 0", "queue_qos0_messages true"]
 UPGRADE = "upgrade_outgoing_qos true"
 STAMPS = f"plugin {pathlib.Path(program).with_name('stamps.so')}"
@@ -22,11 +22,12 @@ def string(text):
 class Client:
     """It never acknowledges a message."""
 
-    def __init__(self, broker, name, is_persistent=False):
-        self.socket = socket.create_connection(("127.0.0.1", broker.port), timeout=200)
+    def __init__(self, broker, name, is_persistent=False, login=(), timeout=200):
+        self.socket = socket.create_connection((broker.host, broker.port), timeout=timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile("rb")
-        self.send(CONNECT, string("MQTT") + bytes([4, 0 if is_persistent else 2, 0, 255]) + string(name))
+        flags = (0 if is_persistent else 2) | (0xC0 if login else 0)
+        self.send(CONNECT, string("MQTT") + bytes([4, flags, 0, 255]) + b"".join(map(string, [name, *login])))
         assert self.read()[1][1] == 0
 
     def send(self, kind, body=b""):
@@ -62,6 +63,8 @@ class Client:
 
 
 class Mosquitto:
+    host = "127.0.0.1"
+
     def __init__(self, *settings):
         self.port = free_port()
         self.name = f"broker-{self.port}"

@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 import LogFormat
 import MQTTSession
 import Model
@@ -30,9 +31,9 @@ struct StampVerifier {
     mutating func prepare(_ settings: BrokerSettings, on thread: LinkThread) {
         guard isDoubtful, nextReading.map({ $0 <= monotonicNow() }) ?? true else { return }
         do {
-            let payload = try RetainedMessage.read(StampNotice.topic, from: settings, on: thread)
+            let notice = try Self.readNotice(settings, on: thread)
             let now = monotonicNow()
-            plugin = payload?.withUnsafeBytes { StampNotice($0) }.map {
+            plugin = notice.map {
                 ($0, BrokerClock(time: $0.time, uptime: $0.uptime, boot: $0.boot, now: now))
             }
             isDoubtful = plugin == nil
@@ -40,6 +41,17 @@ struct StampVerifier {
         } catch {
             nextReading = monotonicNow().advanced(by: Self.retryInterval)
         }
+    }
+
+    /// In some brokers the plugin can renew its notice only when a client disconnects, so one that seems old is read
+    /// twice.
+    private static func readNotice(_ settings: BrokerSettings, on thread: LinkThread) throws(LinkEnd) -> StampNotice? {
+        func read() throws(LinkEnd) -> StampNotice? {
+            try RetainedMessage.read(StampNotice.topic, from: settings, on: thread)?.withUnsafeBytes { StampNotice($0) }
+        }
+        guard let notice = try read() else { return nil }
+        let seemsCurrent = abs(Int64(time(nil)) - notice.time.rawValue / 1000) <= 1
+        return seemsCurrent ? notice : try read()
     }
 
     /// Gives the messages with genuine stamps their ``InboundMessage/stamp``, and returns how many those are.

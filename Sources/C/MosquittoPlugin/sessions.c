@@ -1,0 +1,269 @@
+// Makes up for three gaps of mosquitto:
+// - It saves only by the clock. Here it also saves when a subscription changes, and while it queues messages that no gateway reads.
+// - At a reload it checks the password of each session, and queues nothing more for those that fail. A session from its database has none.
+// - Its limits for a queue do not count messages with QoS 0.
+//
+// Version 2.0 shows subscriptions and deliveries only to callbacks that check access. These callbacks leave every decision about a
+// connected client to mosquitto's files. `StampPlugin.swift` writes the options.
+
+#include "sessions.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../CCovey/include/stamp_check.h"
+#include "save_schedule.h"
+
+enum {
+    GATEWAY_LIMIT = 64,
+    // A subscription that has lost its place costs one needless save.
+    SUBSCRIPTION_PLACES = 16384,
+    SETTINGS_INTERVAL = 1000,
+    // mosquitto saves in the next turn of its loop, which has begun within these milliseconds.
+    SAVE_LATENCY = 50,
+    // What a queued message takes in the database besides its payload.
+    STORED_MESSAGE_BYTES = 256,
+};
+
+struct options {
+    // The file of mosquitto's configuration that names the password file and the access list.
+    char settings[PATH_MAX];
+    char database[PATH_MAX];
+    // Milliseconds.
+    uint64_t save_interval;
+    // For each absent gateway; 0 is no limit.
+    uint64_t queue_messages;
+    uint64_t queue_bytes;
+};
+
+// The session in which a gateway reads sensors.
+struct gateway {
+    uint64_t id_hash;
+    // Only compared, as mosquitto may have freed it.
+    const struct mosquitto *client;
+    enum { UNUSED, CONNECTED, ABSENT } state;
+    uint64_t used_at;
+    // Since it is absent.
+    uint64_t queued_messages;
+    uint64_t queued_bytes;
+};
+
+struct sessions {
+    mosquitto_plugin_id_t *identifier;
+    struct options options;
+    struct save_schedule schedule;
+    // 0 unless a save is under way.
+    uint64_t save_requested_at;
+    uint64_t next_settings_check;
+    // The length of a restored queue is unknown. Without this, each start would add as much again.
+    bool was_database_full;
+    // What has become of the last message.
+    enum { UNWANTED, ONLY_QUEUED, DELIVERED } delivery;
+    struct gateway gateways[GATEWAY_LIMIT];
+    // For a client and a filter, the hash of both plus the kind of its last request.
+    uint64_t subscriptions[SUBSCRIPTION_PLACES];
+};
+
+static uint64_t hash_text(uint64_t seed, const char *text) { return covey_siphash((struct covey_stamp_key){seed, 0}, text, strlen(text)); }
+
+// MARK: Sessions
+
+// Every client that has connected since the start has an address.
+static bool is_restored(const struct mosquitto *client) { return !mosquitto_client_address(client); }
+
+// Returns NULL for other clients. A new session replaces the one that was used least recently.
+static struct gateway *find_gateway(struct sessions *sessions, const struct mosquitto_evt_acl_check *check) {
+    const char *user = mosquitto_client_username(check->client);
+    if (!user || strcmp(user, "gateway") != 0) return NULL;
+    const uint64_t id_hash = hash_text(0, mosquitto_client_id(check->client));
+    struct gateway *found = sessions->gateways;
+    for (struct gateway *gateway = found; gateway < sessions->gateways + GATEWAY_LIMIT && found->id_hash != id_hash; gateway++) {
+        if (gateway->id_hash == id_hash || gateway->used_at < found->used_at) found = gateway;
+    }
+    // A new connection may have the memory of an earlier one, but it subscribes.
+    if (found->id_hash != id_hash || found->client != check->client || check->access == MOSQ_ACL_SUBSCRIBE) {
+        *found = (struct gateway){.id_hash = id_hash, .client = check->client, .state = is_restored(check->client) ? ABSENT : CONNECTED};
+    }
+    found->used_at = uptime_milliseconds();
+    return found;
+}
+
+// Clients repeat their subscriptions at each connection, which changes nothing.
+static void record_subscription(struct sessions *sessions, const struct mosquitto_evt_acl_check *check) {
+    const uint64_t hash = hash_text(hash_text(0, mosquitto_client_id(check->client)), check->topic);
+    const uint64_t request = hash + (uint64_t)check->access + check->qos;
+    uint64_t *place = &sessions->subscriptions[hash % SUBSCRIPTION_PLACES];
+    const bool is_new_session = check->access == MOSQ_ACL_SUBSCRIBE && mosquitto_client_sub_count(check->client) == 0;
+    if (*place != request || is_new_session) schedule_subscriptions(&sessions->schedule, uptime_milliseconds());
+    *place = request;
+}
+
+static bool reaches(uint64_t amount, uint64_t limit) { return limit != 0 && amount >= limit; }
+
+// mosquitto checks the queue against its access list when the gateway has logged in again.
+static int queue_message(struct sessions *sessions, struct gateway *gateway, const struct mosquitto_evt_acl_check *check) {
+    const bool is_full = reaches(gateway->queued_messages, sessions->options.queue_messages) ||
+                         reaches(gateway->queued_bytes, sessions->options.queue_bytes) ||
+                         (sessions->was_database_full && is_restored(check->client));
+    if (is_full && check->qos == 0) return MOSQ_ERR_ACL_DENIED;
+    gateway->queued_messages += 1;
+    gateway->queued_bytes += check->payloadlen;
+    if (sessions->delivery == UNWANTED) sessions->delivery = ONLY_QUEUED;
+    return MOSQ_ERR_SUCCESS;
+}
+
+static int on_access(int event, void *event_data, void *user_data) {
+    (void)event;
+    const struct mosquitto_evt_acl_check *check = event_data;
+    struct sessions *sessions = user_data;
+    if (check->access == MOSQ_ACL_WRITE || check->topic[0] == '$' || mosquitto_client_clean_session(check->client)) {
+        return MOSQ_ERR_PLUGIN_DEFER;
+    }
+    if (check->access != MOSQ_ACL_READ) record_subscription(sessions, check);
+    struct gateway *gateway = check->access == MOSQ_ACL_UNSUBSCRIBE ? NULL : find_gateway(sessions, check);
+    if (!gateway || check->access != MOSQ_ACL_READ) return MOSQ_ERR_PLUGIN_DEFER;
+    if (gateway->state == ABSENT) return queue_message(sessions, gateway, check);
+    sessions->delivery = DELIVERED;
+    return MOSQ_ERR_PLUGIN_DEFER;
+}
+
+// At a reload, a restored session keeps the rights of its user, as it does at a start. Whoever resumes it needs the password.
+static int on_login(int event, void *event_data, void *user_data) {
+    (void)event;
+    (void)user_data;
+    const struct mosquitto_evt_basic_auth *login = event_data;
+    const bool is_restored_subscriber = is_restored(login->client) && mosquitto_client_sub_count(login->client) > 0;
+    return is_restored_subscriber ? MOSQ_ERR_SUCCESS : MOSQ_ERR_PLUGIN_DEFER;
+}
+
+static int on_disconnect(int event, void *event_data, void *user_data) {
+    (void)event;
+    const struct mosquitto *client = ((struct mosquitto_evt_disconnect *)event_data)->client;
+    struct sessions *sessions = user_data;
+    bool was_reading = false, is_another_reading = false;
+    for (struct gateway *gateway = sessions->gateways; gateway < sessions->gateways + GATEWAY_LIMIT; gateway++) {
+        if (gateway->state != CONNECTED) continue;
+        if (gateway->client == client) {
+            gateway->state = ABSENT;
+            was_reading = true;
+        } else {
+            is_another_reading = true;
+        }
+    }
+    // The messages that it has not acknowledged are in its queue again.
+    if (was_reading && !is_another_reading) schedule_queue(&sessions->schedule, sessions->options.save_interval, uptime_milliseconds());
+    return MOSQ_ERR_SUCCESS;
+}
+
+// MARK: Files
+
+static uint64_t file_size(const char *path) {
+    struct stat status;
+    return stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+}
+
+// mosquitto syncs the new database, but not its name.
+static void sync_folder(const struct options *options) {
+    char path[PATH_MAX];
+    memcpy(path, options->database, sizeof path);
+    const int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) return;
+    fsync(folder);
+    close(folder);
+}
+
+// mosquitto refuses what all callbacks defer. So the callbacks above would lock everybody out if an owner removes one of these lines.
+static bool lacks_access_files(const char *settings) {
+    FILE *file = fopen(settings, "re");
+    if (!file) return errno == ENOENT || errno == EACCES;
+    bool has_passwords = false, has_access_list = false;
+    char line[1024], key[16];
+    while (fgets(line, sizeof line, file)) {
+        if (sscanf(line, "%15s", key) != 1) continue;
+        has_passwords |= strcmp(key, "password_file") == 0;
+        has_access_list |= strcmp(key, "acl_file") == 0;
+    }
+    // A file is empty for a moment while an editor writes it.
+    const bool was_read = !ferror(file) && ftell(file) > 0;
+    fclose(file);
+    return was_read && !(has_passwords && has_access_list);
+}
+
+// Runs at each tick, and before each message is delivered.
+static int on_progress(int event, void *event_data, void *user_data) {
+    (void)event;
+    (void)event_data;
+    struct sessions *sessions = user_data;
+    const uint64_t now = uptime_milliseconds();
+    if (sessions->delivery == ONLY_QUEUED) schedule_queue(&sessions->schedule, sessions->options.save_interval, now);
+    sessions->delivery = UNWANTED;
+    if (sessions->save_requested_at != 0 && now >= sessions->save_requested_at + SAVE_LATENCY) {
+        sessions->save_requested_at = 0;
+        sync_folder(&sessions->options);
+        charge_save(&sessions->schedule, file_size(sessions->options.database), now);
+    }
+    if (begin_save(&sessions->schedule, now)) {
+        sessions->save_requested_at = now;
+        raise(SIGUSR1);
+    }
+    if (now >= sessions->next_settings_check) {
+        sessions->next_settings_check = now + SETTINGS_INTERVAL;
+        if (lacks_access_files(sessions->options.settings)) {
+            mosquitto_callback_unregister(sessions->identifier, MOSQ_EVT_ACL_CHECK, on_access, NULL);
+            mosquitto_callback_unregister(sessions->identifier, MOSQ_EVT_BASIC_AUTH, on_login, NULL);
+            sessions->next_settings_check = UINT64_MAX;
+        }
+    }
+    return MOSQ_ERR_SUCCESS;
+}
+
+// MARK: Start and stop
+
+static const struct {
+    int event;
+    MOSQ_FUNC_generic_callback function;
+} callbacks[] = {
+    {MOSQ_EVT_ACL_CHECK, on_access},          {MOSQ_EVT_BASIC_AUTH, on_login}, {MOSQ_EVT_DISCONNECT, on_disconnect},
+    {MOSQ_EVT_CLIENT_OFFLINE, on_disconnect}, {MOSQ_EVT_MESSAGE, on_progress}, {MOSQ_EVT_TICK, on_progress},
+};
+
+static void read_option(struct options *options, const char *key, const char *value) {
+    if (strcmp(key, "settings") == 0) snprintf(options->settings, sizeof options->settings, "%s", value);
+    if (strcmp(key, "database") == 0) snprintf(options->database, sizeof options->database, "%s", value);
+    if (strcmp(key, "save_interval") == 0) options->save_interval = strtoull(value, NULL, 10) * 1000;
+    if (strcmp(key, "queue_messages") == 0) options->queue_messages = strtoull(value, NULL, 10);
+    if (strcmp(key, "queue_bytes") == 0) options->queue_bytes = strtoull(value, NULL, 10);
+}
+
+struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const struct mosquitto_opt *given, int option_count) {
+    struct options options = {0};
+    for (int index = 0; index < option_count; index++) read_option(&options, given[index].key, given[index].value);
+    const bool has_functions = mosquitto_client_address && mosquitto_client_clean_session && mosquitto_client_id &&
+                               mosquitto_client_sub_count && mosquitto_client_username;
+    if (!has_functions || file_size(options.settings) == 0 || lacks_access_files(options.settings)) return NULL;
+    struct sessions *sessions = calloc(1, sizeof *sessions);
+    if (!sessions) return NULL;
+    sessions->identifier = identifier;
+    sessions->options = options;
+    sessions->was_database_full = reaches(file_size(options.database), options.queue_bytes + options.queue_messages * STORED_MESSAGE_BYTES);
+    for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
+        mosquitto_callback_register(identifier, callbacks[index].event, callbacks[index].function, NULL, sessions);
+    }
+    return sessions;
+}
+
+void covey_sessions_stop(struct sessions *sessions) {
+    if (!sessions) return;
+    for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
+        mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);
+    }
+    free(sessions);
+}

@@ -1,0 +1,12 @@
+// Protects the sessions at a broker that Covey has set up.
+#pragma once
+
+#include "broker.h"
+
+struct sessions;
+
+// Returns NULL unless the options ask for it.
+struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const struct mosquitto_opt *options, int option_count);
+
+// Accepts NULL.
+void covey_sessions_stop(struct sessions *sessions);
