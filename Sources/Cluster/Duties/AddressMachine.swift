@@ -3,6 +3,8 @@
 /// | this board | may hold the address |
 /// |---|---|
 /// | has lost its broker | no |
+/// | leaves the site | no |
+/// | has just started, and stores nothing while it searches for peers | only if it has the address already, or after 20 s |
 /// | cannot write its card | only if no peer is ready: a gateway without its disk still uploads |
 /// | has had an outdated set-up for 10 s, or no keepalived | only if no peer is ready |
 /// | has received no packet since it lost all peers | for 15 s |
@@ -20,10 +22,20 @@
 /// sensors gives the address up for 10 s: at once if it was senior, and then after 15 s, 30 s and so on. That ends when
 /// anything answers it.
 package struct AddressMachine: Sendable {
+    /// What the gateway does with the messages of its broker.
+    package enum Intake: Sendable {
+        /// They wait in the broker's memory until the gateway knows its peers.
+        case waiting
+        case storing
+        /// It stores the last ones before it leaves.
+        case draining
+    }
+
     /// What the gateway sees of its board.
     package struct Look: Sendable {
         /// `true` if the broker is connected, and keepalived watches the right interface.
         let isServing: Bool
+        let intake: Intake
         let hasDisk: Bool
         /// `true` if mosquitto and keepalived run with the site's present settings.
         let isSetUp: Bool
@@ -35,11 +47,13 @@ package struct AddressMachine: Sendable {
         let hasClients: Bool
 
         package init(
-            isServing: Bool, hasDisk: Bool, isSetUp: Bool = true, isHolder: Bool, receivedPackets: UInt64?,
+            isServing: Bool, intake: Intake = .storing, hasDisk: Bool, isSetUp: Bool = true, isHolder: Bool,
+            receivedPackets: UInt64?,
             hasClients: Bool
         ) {
             self.hasClients = hasClients
             self.isServing = isServing
+            self.intake = intake
             self.hasDisk = hasDisk
             self.isSetUp = isSetUp
             self.isHolder = isHolder
@@ -86,6 +100,8 @@ package struct AddressMachine: Sendable {
     private static let receptionPatience = Duration.seconds(15)
     /// A board updates its set-up within this time, so a new password does not move the address.
     private static let setupPatience = Duration.seconds(10)
+    /// Longer than the search for peers. A broker that only queues is better than none.
+    private static let intakePatience = Duration.seconds(20)
     /// Two holders that hear each other have settled within this time.
     private static let trialTime = Duration.seconds(5)
     /// Longer than a peer needs to take the address, and to become senior.
@@ -95,6 +111,7 @@ package struct AddressMachine: Sendable {
 
     private let startedAt: Duration
     private var connectedAt: Duration?
+    package private(set) var hasBegunToStore = false
     private var outdatedSince: Duration?
     private var reception = Reception.withPeers
     private var seniority = Seniority.none
@@ -115,6 +132,8 @@ package struct AddressMachine: Sendable {
     /// the lease.
     package mutating func step(_ look: Look, duties: DutyMachine, now: Duration) -> (state: AddressState, lease: Lease)
     {
+        if look.intake == .draining { return (AddressState(isHolder: look.isHolder), .revoked) }
+        if look.intake == .storing || now - startedAt >= Self.intakePatience { hasBegunToStore = true }
         if look.isServing { connectedAt = now }
         let hasBroker = connectedAt.map { now - $0 < Self.brokerPatience } == true
         updateSuspicion(look, duties: duties, now: now)
@@ -124,10 +143,11 @@ package struct AddressMachine: Sendable {
         if case .standsDown = suspicion { canReceive = false }
         outdatedSince = look.isSetUp ? nil : outdatedSince ?? now
         let isFit = look.hasDisk && now - (outdatedSince ?? now) < Self.setupPatience
-        let state = AddressState(isHolder: look.isHolder, isReady: hasBroker && isFit && canReceive)
+        let canServe = hasBroker && canReceive && (hasBegunToStore || look.isHolder)
+        let state = AddressState(isHolder: look.isHolder, isReady: canServe && isFit)
         guard connectedAt != nil || now - startedAt > Self.brokerPatience * 2 else { return (state, .unchanged) }
         let hasReadyPeer = duties.addressStates.dropFirst().contains(where: \.state.isReady)
-        return (state, hasBroker && canReceive && (isFit || !hasReadyPeer) ? .renewed : .revoked)
+        return (state, canServe && (isFit || !hasReadyPeer) ? .renewed : .revoked)
     }
 
     private mutating func updateSuspicion(_ look: Look, duties: DutyMachine, now: Duration) {

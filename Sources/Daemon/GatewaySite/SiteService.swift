@@ -118,7 +118,7 @@ package final class SiteService: Sendable {
     }
 
     /// Does the site's work until the task is cancelled. Then peers take over at once.
-    package func run() async throws {
+    package func run(intake: @escaping @Sendable () async -> BrokerIntake = { BrokerIntake() }) async throws {
         surroundings.link.receiver = { [self] in receive($0, on: $1, from: $2) }
         state.withLock { $0.isRunning = true }
         reconfigure()
@@ -132,7 +132,7 @@ package final class SiteService: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.files.run() }
             group.addTask { try await self.files.runTrial(holdTime: self.holdTime) { self.setup.trialState } }
-            group.addTask { try await self.address.run() }
+            group.addTask { try await self.address.run(intake: intake) }
             group.addTask { await self.setup.run() }
             group.addTask { await self.broker.run { self.members.map(\.host) } }
             group.addTask { try await self.searchPeers() }

@@ -4,6 +4,7 @@ import Environment
 import GatewayCore
 import GatewayPeers
 import GatewayRuntime
+import GatewaySite
 import GatewayStatus
 package import Logging
 import Posix
@@ -23,6 +24,7 @@ package struct LeaveTask: Sendable {
     }
 
     package func run() async throws {
+        try await parts.site.address.handOver { await parts.ingestLinks.siteIntake }
         logger.notice("leaving the cluster: no more readings are accepted")
         for source in ["site", "discovery", "devices", "brokers"] { await stop(source) }
         await parts.ingestLinks.endSharing()

@@ -139,6 +139,38 @@ private struct Gateways {
         #expect(try lease(packets: 9, after: 600) == .renewed)
     }
 
+    @Test func `a board takes the address once it stores, as the last one without a card, and never when it leaves`()
+        throws
+    {
+        let site = Gateways()
+        let duties = try #require(site.machines["east"])
+        func lease(_ intake: AddressMachine.Intake, hasDisk: Bool = true, isHolder: Bool = false, age: Int = 5)
+            -> AddressMachine.Lease
+        {
+            var address = AddressMachine(now: site.now - .seconds(age))
+            let look = AddressMachine.Look(
+                isServing: true, intake: intake, hasDisk: hasDisk, isHolder: isHolder, receivedPackets: nil,
+                hasClients: false)
+            return address.step(look, duties: duties, now: site.now).lease
+        }
+        #expect(lease(.waiting) == .revoked)
+        #expect(lease(.waiting, isHolder: true) == .renewed && lease(.waiting, age: 20) == .renewed)
+        #expect(lease(.storing) == .renewed && lease(.storing, hasDisk: false) == .renewed)
+        #expect(lease(.draining, isHolder: true) == .revoked)
+    }
+
+    @Test func `a broker is drained when it has lost the address and is quiet, within a limit`() {
+        var drain = BrokerDrain(now: .zero)
+        func step(at second: Int, isHolder: Bool = false, isIdle: Bool = true, messages: UInt64 = 1) -> BrokerDrain
+            .Outcome?
+        {
+            drain.step(isHolder: isHolder, isIdle: isIdle, messages: messages, now: .seconds(second))
+        }
+        #expect(step(at: 0) == nil && step(at: 3, isHolder: true) == nil && step(at: 6, isIdle: false) == nil)
+        #expect(step(at: 9, messages: 2) == nil && step(at: 11, messages: 2) == .drained)
+        #expect(step(at: 30, messages: 3) == .timedOut)
+    }
+
     @Test(arguments: [false, true]) func `a board with an outdated set-up yields, but only to a ready one`(
         isPeerReady: Bool
     ) throws {

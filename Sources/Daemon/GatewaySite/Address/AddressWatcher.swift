@@ -20,6 +20,7 @@ package final class AddressWatcher: Sendable {
         var changedAt: Duration
         var movedAt: UnixTime?
         var awaitsPacket = false
+        var isLeaving = false
     }
 
     /// Longer than a move, and than the start of keepalived.
@@ -74,7 +75,7 @@ package final class AddressWatcher: Sendable {
         ]
     }
 
-    func run() async throws {
+    func run(intake: () async -> BrokerIntake) async throws {
         var machine = AddressMachine(now: site.clock.uptime)
         var lease: Int64?
         var isSenior: Bool?
@@ -93,6 +94,7 @@ package final class AddressWatcher: Sendable {
                 state.withLock { $0.changedAt = now }
                 continue
             }
+            let stage = stage(of: await intake())
             // Without a set-up nobody is expected to have the address, and that has its own condition.
             if !setup.isSetUp || !setup.watchesRightInterface { state.withLock { $0.changedAt = now } }
             // Once the broker has the gateway's session, it keeps the messages while that connection is renewed.
@@ -111,11 +113,14 @@ package final class AddressWatcher: Sendable {
                 askedAt = now
             }
             let look = AddressMachine.Look(
-                isServing: hasBroker && setup.watchesRightInterface, hasDisk: hasDisk, isSetUp: setup.isSetUp,
+                isServing: hasBroker && setup.watchesRightInterface, intake: stage, hasDisk: hasDisk,
+                isSetUp: setup.isSetUp,
                 isHolder: interfaces.contains { $0.host == address },
                 receivedPackets: isAlone ? interfaces.first { $0.isNeighbour(address) }?.receivedPackets : nil,
                 hasClients: isAlone && !clients.isEmpty)
+            let wasStarting = !machine.hasBegunToStore
             let decision = machine.step(look, duties: duties, now: now)
+            if wasStarting, hasBroker { state.withLock { $0.changedAt = now } }
             state.withLock { $0.awaitsPacket = machine.awaitsPacket(now: now) }
             // A gateway that restarts keeps the seniority of its board for as long as that has the address.
             let isSettled =
@@ -131,6 +136,35 @@ package final class AddressWatcher: Sendable {
             let uptime = site.clock.stamp.uptime.rawValue / 1_000_000
             let end = decision.lease == .renewed ? uptime + AddressMachine.leaseTime.components.seconds : 0
             if end != lease, write("\(end)\n", to: BrokerSetup.leaseFile(of: configuration)) { lease = end }
+        }
+    }
+
+    private func stage(of intake: BrokerIntake) -> AddressMachine.Intake {
+        if state.withLock({ $0.isLeaving }) { return .draining }
+        return intake.isStoring ? .storing : .waiting
+    }
+
+    /// Gives the address up for good. Returns when the messages of this board's broker are stored, or after
+    /// ``BrokerDrain/timeLimit``.
+    package func handOver(intake: () async -> BrokerIntake) async throws {
+        guard let address = site.context.configuration.site?.address?.host else { return }
+        state.withLock { $0.isLeaving = true }
+        var drain = BrokerDrain(now: site.clock.uptime)
+        while true {
+            let intake = await intake()
+            let outcome = drain.step(
+                isHolder: FoundInterface.all.contains { $0.host == address },
+                isIdle: isBrokerRead() && intake.waiting == 0, messages: intake.messages, now: site.clock.uptime)
+            switch outcome {
+            case nil: try await site.clock.sleep(for: .milliseconds(250))
+            case .drained: return
+            case .timedOut:
+                site.log.line(
+                    .warning, source: "site drain",
+                    "leaving although this board's broker may have or get messages: check that all sensors send to \(address), and restart this gateway to read the rest"
+                )
+                return
+            }
         }
     }
 
