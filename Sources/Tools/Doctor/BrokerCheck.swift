@@ -59,7 +59,7 @@ struct BrokerCheck: Sendable {
             settings.ports.contains(broker.address.port)
         else { return [] }
         let sources = configuration.sources(at: broker.name)
-        var findings: [Finding?] = []
+        var findings = [settings.listenerFinding(broker: broker.name)]
         if broker.siteAddress == nil {
             let readsTasmota = sources.contains { $0.decoder == .tasmota }
             findings.append(settings.finding(broker: broker.name, readsQoS0: readsTasmota))

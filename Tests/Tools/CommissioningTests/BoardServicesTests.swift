@@ -9,6 +9,7 @@ import Testing
     private let root = NSTemporaryDirectory() + "covey-board-\(UUID())"
     private var commands: [String] = []
     private var hasFailed = false
+    private var memory = 430 << 20
 
     private static let settings = "/etc/mosquitto/conf.d/covey-site.conf"
     private static let keepalived = "/etc/keepalived/keepalived.conf"
@@ -35,7 +36,7 @@ import Testing
     /// Its mosquitto starts neither at port 1884 nor with zeros in its database.
     private var services: BoardServices {
         BoardServices(
-            BoardSystem(root: root) { [self] command in
+            BoardSystem(root: root, memory: memory) { [self] command in
                 if command.hasSuffix("install-stamps") { return read(command) == "sound" }
                 if command.contains("is-failed") { return hasFailed && command.hasSuffix("mosquitto") }
                 if command.contains("is-active") { return !command.contains("activating") }
@@ -105,11 +106,59 @@ import Testing
         #expect(read("/etc/mosquitto/covey-sensors.acl")?.ranges(of: "topic deny plant/out/#\n").count == 1)
     }
 
+    private func limits(in path: String) -> [Substring] {
+        (read(path) ?? "").split(separator: "\n").filter { $0.hasPrefix("max_queued") }
+    }
+
+    @Test func `an upgrade limits the queue by the memory, until the owner changes that line`() throws {
+        let (path, board) = ("/etc/mosquitto/conf.d/covey-sensors.conf", try setup(["address": nil]))
+        try write("listener 1883\nmax_queued_messages 0\nqueue_qos0_messages true\n", to: path)
+        _ = try services.follow(board)
+        #expect(limits(in: path) == ["max_queued_messages 100000", "max_queued_bytes 33554432"])
+        #expect(try commands == ["restart mosquitto"] && services.follow(board).changed.isEmpty)
+        memory = 1900 << 20
+        _ = try services.follow(board)
+        try write(
+            (read(path) ?? "").replacing("\nmax_queued_messages 400000", with: "\nmax_queued_messages 0"), to: path)
+        _ = try services.follow(board)
+        #expect(try limits(in: path) == ["max_queued_messages 0"] && services.follow(board).changed.isEmpty)
+    }
+
+    @Test func `a site's broker keeps the owner's limit and interval`() throws {
+        let plugin = "/etc/mosquitto/conf.d/covey-stamps.conf"
+        try write("sound", to: "/usr/lib/covey/install-stamps")
+        try write("include_dir \(root)/etc/mosquitto/conf.d\n", to: "/etc/mosquitto/mosquitto.conf")
+        memory = 8 << 30
+        try install()
+        #expect(
+            try limits(in: Self.settings).first == "max_queued_messages 100000"
+                && services.follow(setup()).changed.isEmpty)
+        #expect(read(plugin)?.contains("save_interval 60\nplugin_opt_queue_messages 100000\n") == true)
+        try write("max_queued_messages 300000\nautosave_interval 600\n", to: "/etc/mosquitto/conf.d/a.conf")
+        _ = try services.follow(setup())
+        #expect(limits(in: Self.settings).isEmpty)
+        #expect(read(plugin)?.contains("save_interval 0\nplugin_opt_queue_messages 300000\n") == true)
+    }
+
+    @Test func `an upload that an earlier version left open stays open through commands and repairs`() throws {
+        let path = "/etc/mosquitto/covey-sensors.acl"
+        try write("user sensor\ntopic deny covey/#\ntopic readwrite #\nuser operator\ntopic readwrite #\n", to: path)
+        let request = try setup(["address": nil, "topic": "plant/+", "narrowed_topics": [String: [String]]()])
+        for _ in 0..<2 {
+            try services.install(#require(try setup(["address": nil])))
+            #expect(try services.follow(request).openTopics == ["plant/+"])
+            #expect(read(path)?.contains("plant") == false && read(path)?.contains("deny covey-set/#") == true)
+            try write("\0\0", to: path)
+        }
+    }
+
     @Test func `the plugin is named only while mosquitto starts with it`() throws {
         let (settings, installer) = ("/etc/mosquitto/conf.d/covey-stamps.conf", "/usr/lib/covey/install-stamps")
         try write("sound", to: installer)
         try install()
-        #expect(read(settings)?.hasSuffix("\nplugin /var/lib/covey-stamps/stamps.so\n") == true)
+        #expect(
+            read(settings)?.contains("\nplugin /var/lib/covey-stamps/stamps.so\nplugin_opt_settings \(Self.settings)\n")
+                == true)
         #expect(MosquittoSettings(read(settings) ?? "").accessLine == nil)
         try write("refused", to: installer)
         #expect(try services.follow(setup()).changed == [settings] && read(settings) == nil)
@@ -161,6 +210,7 @@ import Testing
     @Test func `a request brings no text of its own into a file`() {
         let requests: [[String: Any]] = [
             ["address": "198.51.100.50\nnotify /bin/sh"], ["unicast_peers": ["}"]], ["port": 22],
+            ["narrowed_topics": ["covey-set/#": ["a"]]], ["narrowed_topics": ["covey/#": ["a\nuser x"]]],
             ["lease_file": "/a\nreboot"],
             ["topic": "a\nuser x"], ["denied_topics": []], ["users": ["gateway": "gggggggg"]],
             ["users": ["gateway": "gggggggg", "sensor": "ssssssss\nroot:x", "operator": "oooooooo"]],
@@ -170,7 +220,7 @@ import Testing
     }
 }
 
-/// The lines are those of mosquitto 2.0.11 and 2.0.21.
+/// The lines are those of mosquitto 2.0.11, 2.0.21 and 2.1.2.
 @Suite struct BrokerLogTests {
     @Test(arguments: ["<unknown>", "bed 1"]) func `a client is named after two refusals, until it logs in`(id: String) {
         var log = BrokerLog()
@@ -183,6 +233,16 @@ import Testing
         #expect(log.clientsWithRefusedLogin(now: .seconds(7200)).isEmpty)
         log.read("1798581683: New client connected from 10.0.0.7:43282 as bed 1 (p2, c1, k60, u'sensor2').", now: .zero)
         #expect(log.clientsWithRefusedLogin(now: .zero).isEmpty && log.users == ["10.0.0.7:43282": "sensor2"])
+    }
+
+    @Test func `a line with the client's address names its host`() {
+        var log = BrokerLog()
+        for client in ["bed [1] [10.0.0.7:1]", "bed [1] [10.0.0.7:2]", "covey-a [10.0.0.2:1]", "covey-a [10.0.0.2:2]"] {
+            log.read("1: Client \(client) disconnected: not authorised.", now: .zero)
+        }
+        log.read("1: Client camera [10.0.0.8:1] disconnected: oversize packet.", now: .zero)
+        #expect(log.clientsWithRefusedLogin(now: .zero) == ["10.0.0.7"])
+        #expect(log.clientsWithOversizedMessage(now: .zero) == ["camera"])
     }
 
     @Test func `no host is blamed while several wait`() {

@@ -87,10 +87,17 @@ import Testing
         #expect(MosquittoSettings(written).commandFinding(broker: "local") == nil)
     }
 
+    @Test func `settings for each listener are named, and the limit of a board is not`() {
+        #expect(MosquittoSettings("per_listener_settings true").listenerFinding(broker: "local")?.grade == .warning)
+        let board = MosquittoSettings("per_listener_settings false\npersistence true\nmax_queued_messages 50000")
+        #expect(
+            board.listenerFinding(broker: "local") == nil && board.finding(broker: "local", readsQoS0: false) == nil)
+    }
+
     @Test func `settings of mosquitto that lose messages are named with their correction`() {
         let debian = "pid_file /run/mosquitto/mosquitto.pid\npersistence true\ninclude_dir /etc/mosquitto/conf.d\n"
         let finding = MosquittoSettings(debian).finding(broker: "local", readsQoS0: true)
-        #expect(finding?.remedy?.contains("max_queued_messages 0, queue_qos0_messages true") == true, "\(finding)")
+        #expect(finding?.remedy?.contains("max_queued_messages 100000, queue_qos0_messages true") == true, "\(finding)")
         #expect(finding?.remedy?.contains("persistence") == false)
         let mended = debian + "max_queued_messages 0\nqueue_qos0_messages true\nlistener 1884 127.0.0.1\n"
         #expect(MosquittoSettings(mended).finding(broker: "local", readsQoS0: true) == nil)

@@ -170,6 +170,12 @@ package struct ConditionKind: Hashable, Sendable {
     package static let oldLoginValid = ConditionKind(
         "old-login-valid", .warning, "Sensors have a new login, and the old one is still valid.",
         remedy: "once all sensors have the new login, run sudo covey site password sensor --end-old")
+    package static let topicsOpen = ConditionKind(
+        "topics-open", .warning,
+        "Sensors may use the topics of an upload or a notifier, as they could before an upgrade.",
+        remedy:
+            "give the receivers the login operator, then run sudo rm /var/lib/covey-setup/open-topics && sudo systemctl restart covey"
+    )
     package static let brokerRepaired = ConditionKind(
         "broker-repaired", .warning,
         "mosquitto did not start with its database, which was set aside. Its retained and queued messages are lost.",
@@ -322,7 +328,7 @@ package struct ConditionKind: Hashable, Sendable {
         ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
-        brokerRepaired,
+        topicsOpen, brokerRepaired,
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,

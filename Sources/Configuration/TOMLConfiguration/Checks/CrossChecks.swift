@@ -25,7 +25,6 @@ struct CrossChecks {
         reportDuplicates(of: brokers, "two brokers have one client_id at the same address:") {
             ["\($0.clientID) \($0.address)"]
         }
-        for upload in uploads { reportLoop(upload) }
         reportOwnTopics()
         for broker in brokers where cluster != nil { noteClientID(broker) }
         if uploads.isEmpty {
@@ -93,22 +92,6 @@ struct CrossChecks {
 
     private static func filter(_ topic: String) -> TopicFilter? {
         do throws(TopicFilterError) { return try TopicFilter(topic) } catch { return nil }
-    }
-
-    /// Reports a device that would receive the messages of an upload and store them again, in an endless loop.
-    private func reportLoop(_ upload: Located<UploadConfiguration>) {
-        guard let use = upload.value.target.brokerUse else { return }
-        let broker = use.broker
-        let topic = use.topic.replacing("{gateway}", with: gateway)
-        for device in devices {
-            guard let source = device.value.mqtt, source.broker == broker,
-                source.topics.contains(where: { Self.filter($0)?.match(topic) != nil })
-            else { continue }
-            findings.fault(
-                at: upload.position,
-                "device \(quoted(device.value.id)) receives the messages of this upload: readings would loop",
-                suggestion: "its section begins \(device.position.reference)")
-        }
     }
 
     /// Reports devices that cannot use a line, a port or a topic together.

@@ -1,11 +1,15 @@
-/// What the log of mosquitto 2.0 tells of its clients. The lines that matter are:
+/// What the log of mosquitto tells of its clients. The lines that matter are:
 /// ```
 /// 1798581682: New connection from 10.0.0.7:43256 on port 1883.
 /// 1798581682: New client connected from 10.0.0.7:43256 as bed3 (p2, c1, k60, u'sensor').
 /// 1798581682: Client bed3 disconnected, not authorised.
 /// 1798581682: Client bed3 disconnected due to oversize packet.
 /// ```
-/// In place of the id of a refused client, version 2.0.11 writes `<unknown>`.
+/// In place of the id of a refused client, version 2.0.11 writes `<unknown>`. Version 2.1 writes:
+/// ```
+/// 1798581682: Client bed3 [10.0.0.7:43256] disconnected: not authorised.
+/// 1798581682: Client bed3 [10.0.0.7:43256] disconnected: oversize packet.
+/// ```
 package struct BrokerLog: Sendable {
     /// A client that the broker has turned away.
     private struct RefusedClient {
@@ -52,6 +56,10 @@ package struct BrokerLog: Sendable {
             Self.count(client, in: &refusedLogins, now: now)
         } else if let id = text.between("Client ", " disconnected due to oversize packet.") {
             Self.count(id, in: &oversized, now: now)
+        } else if let (id, endpoint) = text.client(disconnectedFor: "not authorised") {
+            if !id.hasPrefix("covey-") { Self.count(Self.host(of: endpoint), in: &refusedLogins, now: now) }
+        } else if let (id, _) = text.client(disconnectedFor: "oversize packet") {
+            Self.count(id, in: &oversized, now: now)
         }
     }
 
@@ -83,6 +91,14 @@ package struct BrokerLog: Sendable {
 }
 
 extension Substring {
+    /// Reads a line of version 2.1.
+    fileprivate func client(disconnectedFor reason: String) -> (id: String, endpoint: String)? {
+        guard hasSuffix("] disconnected: \(reason)."), let id = between("Client ", " ["),
+            let bracket = lastIndex(of: "["), let endpoint = self[bracket...].between("[", "]")
+        else { return nil }
+        return (id, endpoint)
+    }
+
     /// The text between a beginning and the first `end`, shortened to a length for messages.
     fileprivate func between(_ prefix: String, _ end: String) -> String? {
         guard hasPrefix(prefix) else { return nil }

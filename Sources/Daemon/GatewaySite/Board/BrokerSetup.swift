@@ -1,4 +1,3 @@
-import ConnectorKit
 import Model
 import Posix
 import Settings
@@ -21,25 +20,24 @@ package struct BrokerSetup: Hashable, Sendable {
         package let leaseFile: String
     }
 
-    /// Topics of commands, state and values. The last is free for notifications.
-    private static let ownTopics = [
-        "covey", "covey-set", "covey-result", "covey-state", "covey-state-set", "covey-values", "covey-alarms",
-    ]
-
-    /// The filters of these topics, which sensors may never use.
-    private static var ownFilters: [String] { ownTopics.map { $0 + "/#" } }
+    /// The topics that every gateway has.
+    package static let ownFilters = [BrokerTopics.valuesFilter] + BrokerTopics.reservedFilters
 
     /// `nil` for the broker of a board that is in no site.
     package let address: Address?
     package let users: [BrokerUser]
     /// Filters of the topics that sensors may not use.
-    package var deniedTopics: [String]
+    package let deniedTopics: [String]
+    /// For those that could cut a device off, the filters to deny instead; `nil` if the devices are not known.
+    package let narrowedTopics: [String: [String]]?
 
     /// The present one first.
     package var sensors: [BrokerUser] { users.filter { $0.login == .sensor } }
 
     /// `nil` if the gateway reads no broker that Covey sets up. Reads the passwords.
-    package init?(_ configuration: GatewayConfiguration) throws {
+    ///
+    /// - Parameter peers: The names of the other gateways. They do not change the ``digest``.
+    package init?(_ configuration: GatewayConfiguration, peers: [String] = []) throws {
         guard let broker = configuration.ownBroker else { return nil }
         let site = configuration.site?.address
         address = site.map {
@@ -48,7 +46,9 @@ package struct BrokerSetup: Hashable, Sendable {
                 leaseFile: Self.leaseFile(of: configuration))
         }
         users = try Self.users { site?.passwordFiles[$0] ?? $0.boardPasswordFile(in: configuration.folder) }
-        deniedTopics = Self.ownFilters + Self.publishedTopics(of: configuration, at: broker.name)
+        let denials = BrokerTopics(configuration, at: broker.name, peers: peers).denials
+        deniedTopics = denials.filters.filter(Self.isOneLine)
+        narrowedTopics = denials.narrowed.mapValues { $0.filter(Self.isOneLine) }
     }
 
     /// That of a board that is in no site, before it has a configuration.
@@ -56,6 +56,7 @@ package struct BrokerSetup: Hashable, Sendable {
         address = nil
         users = try Self.users { $0.boardPasswordFile(in: folder) }
         deniedTopics = Self.ownFilters
+        narrowedTopics = nil
     }
 
     private static func users(path: (SiteConfiguration.Login) -> String) throws -> [BrokerUser] {
@@ -64,21 +65,8 @@ package struct BrokerSetup: Hashable, Sendable {
         }
     }
 
-    /// The filters of notifications and uploads.
-    private static func publishedTopics(of configuration: GatewayConfiguration, at broker: String) -> [String] {
-        let notifiers = configuration.monitoring.notifiers.filter { $0.target.broker == broker }
-        let uploads = configuration.uploads.compactMap(\.target.brokerUse).filter { $0.broker == broker }.map { use in
-            let levels = use.topic.split(separator: "/", omittingEmptySubsequences: false)
-            guard use.hasSession, levels.first == "spBv1.0" else {
-                return levels.map { $0.contains("{") ? "+" : $0 }.joined(separator: "/")
-            }
-            // Sensors may be edge nodes of the same group.
-            return "spBv1.0/\(levels[1])/+/\(configuration.site?.name ?? configuration.gateway.name)/#"
-        }
-        return Set(notifiers.compactMap(\.target.topic) + uploads).sorted().filter {
-            isOneLine($0) && !(ownTopics + ["+"]).contains(String($0.prefix { $0 != "/" }))
-        }
-    }
+    /// The filters that the access list has for one of ``deniedTopics``.
+    package func denials(for topic: String) -> [String] { narrowedTopics?[topic] ?? [topic] }
 
     private static func isOneLine(_ text: String) -> Bool {
         (1...1024).contains(text.utf8.count) && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
@@ -97,7 +85,8 @@ package struct BrokerSetup: Hashable, Sendable {
     package var digest: String {
         let place = address.map { [$0.host, "\($0.port)", $0.leaseFile] + $0.unicastPeers } ?? []
         let logins = users.map { $0.name == $0.login.rawValue ? $0.password : "\($0.name):\($0.password)" }
-        return sha256(Array((place + logins + deniedTopics).joined(separator: "\n").utf8)).hexText
+        let topics = deniedTopics + (narrowedTopics ?? [:]).keys.sorted()
+        return sha256(Array((place + logins + topics).joined(separator: "\n").utf8)).hexText
     }
 }
 
@@ -113,6 +102,9 @@ extension BrokerSetup {
         json.key("users")
         json.object { json in for user in users { json.member(user.name, user.password) } }
         json.list("denied_topics", deniedTopics)
+        guard let narrowedTopics else { return }
+        json.key("narrowed_topics")
+        json.object { json in for (topic, filters) in narrowedTopics { json.list(topic, filters) } }
     }
 
     /// Trusts nothing in `json`.
@@ -130,6 +122,9 @@ extension BrokerSetup {
             try BrokerUser(name: member.name, password: member.value.string ?? "")
         }
         deniedTopics = texts("denied_topics")
+        narrowedTopics = json["narrowed_topics"].map { topics in
+            Dictionary(topics.members.map { ($0.name, $0.value.elements.map { $0.string ?? "" }) }) { $1 }
+        }
         if let address {
             try require(([address.host] + address.unicastPeers).allSatisfy(SiteConfiguration.isHost), "address")
             try require((1024...65_535).contains(address.port), "port")
@@ -138,14 +133,8 @@ extension BrokerSetup {
         try require(Set(users.map(\.login)).count == SiteConfiguration.Login.allCases.count, "list of users")
         try require(Set(users.map(\.name)).count == users.count && sensors.count <= 2, "list of users")
         try require(deniedTopics.starts(with: Self.ownFilters) && deniedTopics.allSatisfy(Self.isOneLine), "topic")
-    }
-}
-
-extension GatewayConfiguration {
-    /// The mosquitto on this board that Covey sets up; `nil` if the gateway uses none.
-    package var ownBroker: BrokerConfiguration? {
-        if site?.address != nil { return brokers.first { $0.name == SiteConfiguration.brokerName } }
-        let passwordFile = SiteConfiguration.Login.gateway.boardPasswordFile(in: folder)
-        return brokers.first { $0.address.isLoopback && $0.passwordFile == passwordFile }
+        for (topic, filters) in narrowedTopics ?? [:] {
+            try require(!BrokerTopics.reservedFilters.contains(topic) && filters.allSatisfy(Self.isOneLine), "topic")
+        }
     }
 }

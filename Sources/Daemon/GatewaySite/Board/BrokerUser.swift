@@ -2,13 +2,6 @@ import ConnectorKit
 import Model
 package import TOMLConfiguration
 
-extension SiteConfiguration.Login {
-    /// Its password on a board that is in no site, from `covey init --open-broker`. A site that begins there keeps it.
-    ///
-    /// - Parameter folder: That of `covey.toml`.
-    package func boardPasswordFile(in folder: String) -> String { "\(folder)/broker-\(rawValue).password" }
-}
-
 /// A user of the brokers that Covey sets up. Name and password are checked, as they become a part of files of root.
 ///
 /// mosquitto has one password for each user. So a new password of the sensors comes with a new user, and their password

@@ -9,8 +9,11 @@ package struct SetupRequest: Sendable {
         package var error: String?
         /// The new name of mosquitto's database, if that was set aside.
         package var setAside: String?
+        /// The filters of uploads and notifiers that stay open to sensors, as they were before an upgrade.
+        package var openTopics: [String]
 
-        package init(error: String? = nil, setAside: String? = nil) {
+        package init(error: String? = nil, setAside: String? = nil, openTopics: [String] = []) {
+            self.openTopics = openTopics
             self.error = error
             self.setAside = setAside
         }
@@ -45,7 +48,9 @@ package struct SetupRequest: Sendable {
     /// `nil` until there is one.
     package var answer: Answer? {
         guard let json = Self.read(folder + "/setup-answer"), json.text("id") == id else { return nil }
-        return Answer(error: json["error"]?.string, setAside: json["set_aside"]?.string)
+        return Answer(
+            error: json["error"]?.string, setAside: json["set_aside"]?.string,
+            openTopics: json["open_topics"]?.elements.compactMap(\.string) ?? [])
     }
 
     // MARK: The unit
@@ -69,6 +74,7 @@ package struct SetupRequest: Sendable {
             json.member("id", id)
             json.member("error", answer.error)
             json.member("set_aside", answer.setAside)
+            json.list("open_topics", answer.openTopics)
         }
         // The folder is gone if the gateway has been stopped.
         FolderOwner.act(in: folder) {

@@ -23,10 +23,10 @@ final class SetupWatcher: Sendable {
         var wantedInterface: String?
 
         /// Blocks.
-        init(_ configuration: GatewayConfiguration?) {
+        init(_ configuration: GatewayConfiguration?, peers: [String] = []) {
             guard let configuration else { return }
             let host = configuration.site?.address?.host
-            do { setup = try BrokerSetup(configuration) } catch {
+            do { setup = try BrokerSetup(configuration, peers: peers) } catch {
                 setupFault = host.map { _ in "the site's brokers cannot be set up: \(error)" }
             }
             guard let host, let setup else { return }
@@ -53,6 +53,7 @@ final class SetupWatcher: Sendable {
         /// The edition of the configuration that has changed the settings of a working address.
         var changingEdition: Int?
         var repair: (file: String, at: Duration)?
+        var openTopics: [String] = []
     }
 
     /// Longer than the start of keepalived.
@@ -103,6 +104,13 @@ final class SetupWatcher: Sendable {
     }
 
     var conditions: [Condition] {
+        let topics = state.withLock { $0.look.setup == nil ? [] : $0.openTopics }
+        guard !topics.isEmpty else { return serviceConditions }
+        let text = "sensors can read and forge the messages at \(topics.joined(separator: ", "))"
+        return serviceConditions + [Condition(.topicsOpen, "", text)]
+    }
+
+    private var serviceConditions: [Condition] {
         let state = state.withLock(\.self)
         let repair = state.repair.flatMap { file, time in
             site.clock.uptime - time < Self.repairWarningTime
@@ -162,12 +170,13 @@ final class SetupWatcher: Sendable {
             }
             let wanted = settings(of: look)
             let mustAsk = state.withLock { [look] state in
-                if state.wasWorking, state.look.setup?.address != nil, look.setup != state.look.setup {
+                if state.wasWorking, state.look.setup?.address != nil, look.setup?.digest != state.look.setup?.digest {
                     state.changingEdition = edition
                 }
                 state.look = look
                 state.edition = edition
                 if let answer { state.machine.answered(error: answer.error, now: now) }
+                if let answer, answer.error == nil { state.openTopics = answer.openTopics }
                 if let file = answer?.setAside { state.repair = (file, now) }
                 let isSound = look.setupFault == nil && look.interfaceFault == nil && runsKeepalived(state)
                 state.wasWorking = look.setup == nil || isSound && broker.isConnected
@@ -186,13 +195,16 @@ final class SetupWatcher: Sendable {
 
     private func look() async -> Look {
         let configuration = site.context.configuration
+        let peers = site.duties.machine.knownPeers
         // A gateway without such a broker must not wait for its disk.
-        return configuration.ownBroker == nil ? Look(nil) : await site.onDisk { _ in Look(configuration) }
+        return configuration.ownBroker == nil ? Look(nil) : await site.onDisk { _ in Look(configuration, peers: peers) }
     }
 
     private func settings(of look: Look) -> String? {
         guard runtimeFolder != nil else { return nil }
-        if let setup = look.setup { return setup.digest + (look.wantedInterface ?? "") }
+        if let setup = look.setup {
+            return setup.digest + (look.wantedInterface ?? "") + setup.deniedTopics.flatMap(setup.denials).joined()
+        }
         // A gateway that has lost its site file leaves the board as it is.
         return hasSiteFile() && site.context.configuration.ownBroker == nil ? "no address" : nil
     }

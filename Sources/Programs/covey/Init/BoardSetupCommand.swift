@@ -17,7 +17,7 @@ struct BoardSetupCommand: ParsableCommand {
             if let file = outcome.setAside {
                 printMessage("mosquitto did not start with its database, which is now \(file)")
             }
-            request.send(SetupRequest.Answer(setAside: outcome.setAside))
+            request.send(SetupRequest.Answer(setAside: outcome.setAside, openTopics: outcome.openTopics))
         } catch {
             // The gateway reports it. A failed unit would stay in `systemctl --failed` after its cause has gone.
             let message = (error as? Failure)?.message ?? "\(error)"

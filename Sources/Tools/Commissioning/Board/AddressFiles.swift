@@ -28,8 +28,7 @@ package struct AddressFiles {
 
     func files(on system: BoardSystem) throws -> [ServiceFile] {
         let broker = BrokerFiles.site
-        let topics = broker.accessList(setup, present: system.read(broker.accessFile))
-        return try broker.files(setup, settings: mosquitto(folder: broker.folder), accessList: topics, on: system) + [
+        return try broker.files(setup, settings: settings(folder: broker.folder), on: system) + [
             ServiceFile(
                 path: InstalledAddress.keepalivedFile, text: keepalived(user: "covey"), effect: .restartKeepalived),
             ServiceFile(path: Self.dropInFile, text: dropIn, effect: .restartKeepalived),
@@ -37,14 +36,19 @@ package struct AddressFiles {
         ]
     }
 
+    /// The settings on a board with 512 MiB and no settings of a person.
+    ///
     /// - Parameter folder: The folder of the files with ``passwords`` and ``accessList``.
     package func mosquitto(folder: String) -> String {
+        QueueLimit.usual.applied(to: settings(folder: folder), others: MosquittoSettings(""))
+    }
+
+    private func settings(folder: String) -> String {
         Self.mark
             + BrokerFiles(name: BrokerFiles.site.name, mark: Self.mark, folder: folder).listener(port: address.port)
             + BrokerFiles.watchLines.map { $0 + "\n" }.joined() + """
-                # For a gateway that restarts. The limit protects the memory while a board is dead.
+                # For a gateway that restarts.
                 queue_qos0_messages true
-                max_queued_messages 100000
                 max_inflight_messages 4096
 
                 """
@@ -53,7 +57,9 @@ package struct AddressFiles {
     /// In plain text, for `mosquitto_passwd -U`.
     package var passwords: String { BrokerFiles.passwords(setup) }
 
-    package var accessList: String { BrokerFiles.site.accessList(setup, present: nil) }
+    package var accessList: String {
+        BrokerFiles.site.accessList(setup, SensorAccess(setup, list: nil, record: nil), present: nil)
+    }
 
     /// It runs every second, so it starts no other program.
     package var check: String {

@@ -14,6 +14,8 @@ package struct BoardServices {
         package var changed: [String] = []
         /// The new name of mosquitto's database, if that was set aside.
         package var setAside: String?
+        /// The filters of uploads and notifiers that stay open to sensors.
+        package var openTopics: [String] = []
     }
 
     /// Only root may enter it.
@@ -43,7 +45,10 @@ package struct BoardServices {
             guard let setup else { return try removeAddress() }
             let isWanted =
                 setup.address == nil ? !hasSiteFiles && system.has(BrokerFiles.board.settingsFile) : followsSite
-            return isWanted ? try update(setup, startsAll: false) : Outcome()
+            guard isWanted else { return Outcome() }
+            var outcome = try update(setup, startsAll: false)
+            outcome.openTopics = (setup.address == nil ? BrokerFiles.board : .site).access(setup, on: system).open
+            return outcome
         }
     }
 
@@ -51,12 +56,6 @@ package struct BoardServices {
     @discardableResult
     package func install(_ setup: BrokerSetup) throws -> Outcome {
         try exclusively {
-            var setup = setup
-            if setup.address == nil {
-                // Only the gateway knows the topics of its uploads and notifiers.
-                let present = BrokerFiles.deniedTopics(in: system.read(BrokerFiles.board.accessFile) ?? "")
-                for topic in present where !setup.deniedTopics.contains(topic) { setup.deniedTopics.append(topic) }
-            }
             let outcome = try update(setup, startsAll: true)
             for service in setup.address == nil ? ["mosquitto"] : ["mosquitto", "keepalived"] {
                 try system.run("systemctl is-enabled --quiet \(service) || systemctl enable --quiet \(service)")
@@ -79,7 +78,7 @@ package struct BoardServices {
 
     private func update(_ setup: BrokerSetup, startsAll: Bool) throws -> Outcome {
         guard let address = setup.address else {
-            return try ServiceUpdate(system: system, files: boardFiles(setup) + [StampPlugin.settings(on: system)])
+            return try ServiceUpdate(system: system, files: boardFiles(setup))
                 .perform(startsAll: startsAll)
         }
         try AddressConflicts(host: address.host, port: address.port, system: system).check()
@@ -97,7 +96,7 @@ package struct BoardServices {
             ]
         }
         let outcome = try ServiceUpdate(
-            system: system, files: replaced + files.files(on: system) + [StampPlugin.settings(on: system)]
+            system: system, files: replaced + files.files(on: system)
         ).perform(
             startsAll: startsAll)
         try keepConsent()
@@ -120,8 +119,7 @@ package struct BoardServices {
         for line in present.missingWatchLines where !settings.contains(line) {
             settings += (settings.hasSuffix("\n") ? "" : "\n") + line + "\n"
         }
-        let topics = files.accessList(setup, present: system.read(files.accessFile))
-        return try files.files(setup, settings: settings, accessList: topics, on: system)
+        return try files.files(setup, settings: settings, on: system)
     }
 
     private func removeAddress() throws -> Outcome {

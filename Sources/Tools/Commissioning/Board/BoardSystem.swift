@@ -20,11 +20,15 @@ package struct BoardSystem {
     /// Empty on a board. Tests put a folder before all paths, and their files keep their owner.
     private let root: String
     private let execute: (String) -> Bool
+    let queueLimit: QueueLimit
 
-    /// - Parameter execute: Runs a line of the shell, and returns `true` for success.
-    package init(root: String = "", execute: @escaping (String) -> Bool = { system($0) == 0 }) {
+    /// - Parameters:
+    ///   - memory: In bytes; `nil` for that of this machine.
+    ///   - execute: Runs a line of the shell, and returns `true` for success.
+    package init(root: String = "", memory: Int? = nil, execute: @escaping (String) -> Bool = { system($0) == 0 }) {
         self.root = root
         self.execute = execute
+        queueLimit = QueueLimit(memory: memory ?? sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE)))
     }
 
     func place(of path: String) -> String { root + path }
@@ -35,6 +39,14 @@ package struct BoardSystem {
     func read(_ path: String) -> String? {
         let bytes = (try? File.read(place(of: path), limit: 1 << 20)) ?? []
         return bytes.isEmpty || bytes.contains(0) ? nil : String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// mosquitto's settings if `files` are the only ones of Covey, and have this text.
+    func mosquittoSettings(with text: String, in files: BrokerFiles) -> MosquittoSettings {
+        var planned = [place(of: BrokerFiles.board.settingsFile): "", place(of: BrokerFiles.site.settingsFile): ""]
+        planned[place(of: files.settingsFile)] = text
+        return MosquittoSettings(file: place(of: BrokerFiles.mosquittoFolder + "/mosquitto.conf"), planned: planned)
+            ?? MosquittoSettings(text)
     }
 
     /// Returns when it is durable. The file never has more readers than it will have in the end.

@@ -35,17 +35,29 @@ struct BrokerFiles {
         "listener \(port)\nallow_anonymous false\npassword_file \(passwordFile)\nacl_file \(accessFile)\n"
     }
 
-    func files(_ setup: BrokerSetup, settings: String, accessList: String, on system: BoardSystem) throws
+    func access(_ setup: BrokerSetup, on system: BoardSystem) -> SensorAccess {
+        SensorAccess(setup, list: system.read(accessFile), record: system.read(SensorAccess.recordFile))
+    }
+
+    /// Also those of the plugin.
+    func files(_ setup: BrokerSetup, settings: String, on system: BoardSystem) throws
         -> [ServiceFile]
     {
         let others = (system.read(passwordFile) ?? "").split(separator: "\n").filter { line in
             line.contains(":") && BrokerUser.login(of: String(line.prefix { $0 != ":" })) == nil
         }
         let passwords = try Self.hashedPasswords(setup, on: system) + others.map { $0 + "\n" }.joined()
+        let limit = setup.address == nil ? system.queueLimit : system.queueLimit.inSite
+        let settings = limit.applied(to: settings, others: system.mosquittoSettings(with: "", in: self))
+        let access = access(setup, on: system)
+        let accessList = accessList(setup, access, present: system.read(accessFile))
         return [
+            // Before the list that refers to it.
+            access.record,
             ServiceFile(path: passwordFile, text: passwords, access: .mosquitto, effect: .reloadBroker),
             ServiceFile(path: accessFile, text: accessList, access: .mosquitto, effect: .reloadBroker),
             ServiceFile(path: settingsFile, text: settings, effect: .restartBroker),
+            StampPlugin.settings(beside: self, with: settings, limit: limit, on: system),
         ]
     }
 
@@ -82,32 +94,33 @@ struct BrokerFiles {
     // MARK: Topics
 
     /// - Parameter present: The file as it is. The lines of a person stay.
-    func accessList(_ setup: BrokerSetup, present: String?) -> String {
-        let own = setup.users.map { user in
+    func accessList(_ setup: BrokerSetup, _ access: SensorAccess, present: String?) -> String {
+        let users = setup.users.map { user in
             let further =
                 switch user.login {
-                case .sensor: setup.deniedTopics.map { "topic deny \($0)\n" }.joined()
+                case .sensor: access.denied.map { "topic deny \($0)\n" }.joined()
                 case .gateway: "topic read $SYS/broker/log/#\ntopic read $SYS/covey/#\n"
                 case .operator: ""
                 }
             return "\nuser \(user.name)\n\(further)topic readwrite #\n"
         }
+        let own = (access.isMarked ? SensorAccess.mark : "") + users.joined()
         let text = present ?? ""
         if let start = text.firstRange(of: Self.ownPart),
             let end = text[start.upperBound...].firstRange(of: Self.endOfOwnPart)
         {
-            return text[..<start.upperBound] + own.joined() + text[end.lowerBound...]
+            return text[..<start.upperBound] + own + text[end.lowerBound...]
         }
         // A file of an earlier version lacks the comments.
-        return mark + Self.ownPart + own.joined() + Self.endOfOwnPart + Self.linesOfPerson(in: text)
+        return mark + Self.ownPart + own + Self.endOfOwnPart + Self.linesOfPerson(in: text)
     }
 
     /// The filters that Covey's part of an access list closes to sensors.
     static func deniedTopics(in text: String) -> [String] {
-        guard let start = text.firstRange(of: ownPart), let end = text[start.upperBound...].firstRange(of: endOfOwnPart)
-        else { return [] }
-        return text[start.upperBound..<end.lowerBound].split(separator: "\n").filter { $0.hasPrefix("topic deny ") }
-            .map { String($0.dropFirst("topic deny ".count)) }
+        // A file of an earlier version lacks the comments.
+        let start = text.firstRange(of: ownPart)?.upperBound ?? text.startIndex
+        return text[start...].split(separator: "\n").drop { !$0.hasPrefix("user sensor") }.dropFirst()
+            .prefix { $0.hasPrefix("topic deny ") }.map { String($0.dropFirst("topic deny ".count)) }
     }
 
     /// The lines that no version of Covey has written, each below its user.

@@ -11,7 +11,7 @@ package struct MosquittoSettings: Sendable {
     private var maxQueued = 1000
     private var queuesQoS0 = false
     private var upgradesQoS = false
-    private var keys: Set<Substring> = []
+    private var values: [String: String] = [:]
     /// The first line with which somebody has decided who may connect; `nil` for the settings of Debian's package.
     package private(set) var accessLine: String?
 
@@ -27,28 +27,40 @@ package struct MosquittoSettings: Sendable {
     }
 
     /// Also reads the files of each `include_dir`.
-    package init?(file: String) {
+    ///
+    /// - Parameter planned: Texts that count in place of included files, by path.
+    package init?(file: String, planned: [String: String] = [:]) {
         guard let first = try? File.readText(file, limit: 1 << 20) else { return nil }
         let lines = first.split(whereSeparator: \.isNewline).flatMap { line -> [String] in
             let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
             guard words.count > 1, words[0] == "include_dir" else { return [String(line)] }
-            return File.names(in: words[1]).sorted().filter { $0.hasSuffix(".conf") }.compactMap {
-                try? File.readText(words[1] + "/" + $0, limit: 1 << 20)
+            let folder = words[1].hasSuffix("/") ? words[1] : words[1] + "/"
+            let paths = File.names(in: folder).map { folder + $0 } + planned.keys.filter { $0.hasPrefix(folder) }
+            return Set(paths).sorted().filter { $0.hasSuffix(".conf") }.compactMap {
+                planned[$0] ?? (try? File.readText($0, limit: 1 << 20))
             }
         }
         self.init(lines.joined(separator: "\n"))
     }
 
-    /// The lines that keep all messages for an absent gateway, except for keys that have a value already.
+    /// The last value of a key.
+    subscript(key: String) -> String? { values[key] }
+
+    var databaseFile: String {
+        let name = values["persistence_file"] ?? "mosquitto.db"
+        return values["persistence_location"].map { $0.hasSuffix("/") ? $0 + name : $0 + "/" + name } ?? name
+    }
+
+    /// The lines that keep messages for an absent gateway, except for keys that have a value already.
     package var missingQueueLines: [String] {
-        ["persistence true", "max_queued_messages 0", "queue_qos0_messages true", "max_inflight_messages 4096"].filter {
-            !keys.contains($0.prefix { $0 != " " })
+        ["persistence true", "queue_qos0_messages true", "max_inflight_messages 4096"].filter {
+            values[String($0.prefix { $0 != " " })] == nil
         }
     }
 
     /// The lines with which a gateway watches its broker, except for a limit that has a value already.
     var missingWatchLines: [String] {
-        BrokerFiles.watchLines.filter { $0.hasPrefix("log_dest") || !keys.contains($0.prefix { $0 != " " }) }
+        BrokerFiles.watchLines.filter { $0.hasPrefix("log_dest") || values[String($0.prefix { $0 != " " })] == nil }
     }
 
     /// The file that fixes all findings.
@@ -59,7 +71,7 @@ package struct MosquittoSettings: Sendable {
         for line in text.split(whereSeparator: \.isNewline) {
             let words = line.split(whereSeparator: \.isWhitespace)
             guard words.count > 1 else { continue }
-            keys.insert(words[0])
+            values[String(words[0])] = words.dropFirst().joined(separator: " ")
             if accessLine == nil, Self.accessKeys.contains(words[0]), words[1] != StampPlugin.file {
                 accessLine = words.joined(separator: " ")
             }
@@ -84,6 +96,17 @@ package struct MosquittoSettings: Sendable {
             remedy: "remove that line from the files in /etc/mosquitto, and restart mosquitto")
     }
 
+    /// `nil` without the setting with which some versions queue nothing.
+    package func listenerFinding(broker: String) -> Finding? {
+        guard values["per_listener_settings"] == "true" else { return nil }
+        return Finding(
+            "broker \(broker)", .warning,
+            "mosquitto has per_listener_settings true, with which its versions 2.0.12 to 2.0.22 keep no message while the gateway is away",
+            remedy:
+                "if mosquitto -h shows such a version, remove that line from the files in /etc/mosquitto, and restart mosquitto"
+        )
+    }
+
     /// `nil` if nothing is lost while the gateway is away.
     ///
     /// - Parameter readsQoS0: `true` if devices send with QoS 0, as Tasmota does.
@@ -94,9 +117,9 @@ package struct MosquittoSettings: Sendable {
             limits.append("nothing over its own restart")
             settings.append("persistence true")
         }
-        if maxQueued != 0 {
+        if maxQueued != 0, maxQueued < QueueLimit.smallest.messages {
             limits.append("at most \(maxQueued) messages")
-            settings.append("max_queued_messages 0")
+            settings.append("max_queued_messages \(QueueLimit.usual.messages)")
         }
         if readsQoS0, !queuesQoS0 {
             limits.append("none of Tasmota, which sends with QoS 0")
