@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2034
 # Functions for scenarios with a site of Documentation/Guides/Site.md. boards.sh defines the other variables and functions.
 
 address=10.80.0.50
@@ -92,6 +92,7 @@ as_sensor() {
 # start_sensor PAUSE: sends numbered messages. /dev/shm/meter.times gets each number that a broker has acknowledged, with its time, and
 # /dev/shm/meter.failed the others.
 start_sensor() {
+    sensor_pause=$1
     : >/dev/shm/meter.times
     : >/dev/shm/meter.failed
     rm -f /dev/shm/meter.end
@@ -139,6 +140,17 @@ has_nearly_all() {
 missing_times() {
     comm -23 /dev/shm/acknowledged /dev/shm/stored |
         awk -v start=$((EPOCHSECONDS - SECONDS)) 'NR == FNR { lacks[$1]; next } $1 in lacks { printf "%.1f ", $2 - start }' - /dev/shm/meter.times
+}
+
+# The windows in which a broker's acknowledged messages can be lost, in milliseconds.
+# A power cut: commit_window, and the commit itself.
+commit_window=1500
+# A broker without its database: until the gateway has connected again and subscribed.
+session_window=2500
+
+# sent_within MILLISECONDS…: prints the most messages that the sensor sends in these windows.
+sent_within() {
+    printf '%s\n' "$@" | awk -v pause="$sensor_pause" '{ count += int($1 / 1000 / pause) + 1 } END { print count }'
 }
 
 missing=0

@@ -32,17 +32,17 @@ set_sensor sensor "$(on north 'covey site password sensor')"
 start_sensor 0.5
 report_losses north "the start"
 
-# with_zeros FILE
+# with_zeros FILE [COUNT]
 with_zeros() {
     on north "systemctl stop mosquitto && head -c 4096 /dev/zero | dd of=$1 conv=notrunc status=none && sync"
     cut_power north
     start north
-    # Without its database the broker has no session of the gateway, which connects within 2 s.
-    report_losses north "zeros in $1" 5
+    report_losses north "zeros in $1" "${2:-0}"
 }
-with_zeros /var/lib/mosquitto/mosquitto.db
+with_zeros /var/lib/mosquitto/mosquitto.db "$(sent_within "$commit_window" "$session_window")"
 has_condition north broker-repaired || fail "the lost database is not reported"
 typed north 'covey status' | head -n 4
+# mosquitto has saved its queue at the stop, and the repair keeps the session.
 with_zeros /etc/mosquitto/covey-sensors.passwd
 
 typed north 'covey site password sensor --renew' | sed 's/^[a-z0-9]\{24\}$/(the password)/'
@@ -62,7 +62,7 @@ typed north 'covey init --site site.toml'
 address=10.80.0.50
 set_sensor sensor2 "$(on north 'covey site password sensor 2>/dev/null')"
 air -4
-report_losses north "the beginning of a site" 5
+report_losses north "the beginning of a site"
 grep -o '"text":"[^"]*"' "$folder/phone"
 ! grep -q 'cleared frost' "$folder/phone" || fail "the alarm was cleared during the frost"
 
@@ -76,5 +76,5 @@ started() {
 }
 say "the gateway has started after $(started covey) s, and the network after $(started network-online.target) s"
 [ "$(started covey)" -lt "$(started network-online.target)" ] || fail "the gateway has waited for the router"
-report_losses north "the late router" 5
+report_losses north "the late router" "$(sent_within "$commit_window")"
 stop_sensor

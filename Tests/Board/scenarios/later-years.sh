@@ -3,9 +3,17 @@
 
 . "$here/sites.sh"
 
+# cut_all [SURVIVOR]: the boards halt at the same moment, as a cut in turn has a longer window.
 cut_all() {
-    local board
-    for board in "${boards[@]}"; do ! is_running "$board" || cut_power "$board"; done
+    local board victims=() groups=()
+    for board in "${boards[@]}"; do
+        if [ "$board" != "${1:-}" ] && is_running "$board"; then
+            victims+=("$board")
+            groups+=("-$(cat "/dev/shm/$board.process")")
+        fi
+    done
+    kill -s STOP -- "${groups[@]}"
+    for board in "${victims[@]}"; do cut_power "$board"; done
 }
 is_holder() {
     [ "$(holders)" = "$1" ]
@@ -22,6 +30,9 @@ start_all() {
 
 new_site
 start_sensor 0.5
+one_cut=$(sent_within "$commit_window")
+# With acks = 1, the last commit of a board may be only on its card, which is dead or replaced at the count.
+cut_without_card=$(sent_within "$commit_window" "$commit_window")
 all_are_well
 typed south 'covey doctor' | grep 'survival.*takes over'
 
@@ -31,6 +42,7 @@ cut_power east
 cp --sparse=always /dev/shm/east.disk /dev/shm/east.image
 start east
 all_are_well
+# The peers have all but the message that the broker is passing on.
 report_losses north "the power cut for the image" 1
 read -r _ _ old </dev/shm/login
 mosquitto_sub -h "$address" -u sensor -P "$old" -t nothing &
@@ -55,7 +67,7 @@ eventually 20 has_condition east clients-refused
 { typed east 'covey doctor' || true; } | grep 'problem.*refuses the login'
 start north
 start south
-report_losses north "the old image, first to boot" 3
+report_losses north "the old image, first to boot" "$cut_without_card"
 all_are_well
 
 say "== another network interface"
@@ -64,16 +76,16 @@ standby=$(printf '%s\n' "${boards[@]}" | grep -vx "$holder" | sed -n 1p)
 on "$standby" 'ip link set vec0 down && ip link set vec0 name usb0 && ip link set usb0 up'
 eventually 10 on "$standby" 'grep -q "interface usb0" /etc/keepalived/keepalived.conf'
 all_are_well
-for board in "${boards[@]}"; do [ "$board" = "$standby" ] || cut_power "$board"; done
+cut_all "$standby"
 eventually 20 is_holder "$standby"
-report_losses "$standby" "the takeover with another interface" 1
+report_losses "$standby" "the takeover with another interface" "$one_cut"
 
 say "== new addresses from the router"
 cut_all
 start_all 10.80.0 11
 eventually 20 has_peers north 2
 all_are_well
-report_losses north "a power cut, and new addresses" 3
+report_losses north "a power cut, and new addresses" "$one_cut"
 
 say "== a router with another network"
 cut_all
@@ -87,7 +99,7 @@ typed south "covey site address $address"
 read -r _ user password </dev/shm/login
 set_sensor "$user" "$password"
 all_are_well
-report_losses north "the new network" 3
+report_losses north "the new network" "$one_cut"
 
 say "== a site file with which the broker does not start"
 on north 'systemd-run --quiet socat TCP-LISTEN:1884,fork /dev/null && covey site show | sed "/^address/a port = 1884" >/root/site.toml'
@@ -108,7 +120,7 @@ for _ in {1..30}; do
     sleep 1
 done
 ! on north 'covey status --json' | grep -o 'site@east' || fail "north still dials the broker of east"
-report_losses north "the removal" 1
+report_losses north "the removal"
 
 say "== a board is purged without leaving, and stays plugged in"
 typed south 'apt purge --yes covey' | sed -n 1p
@@ -116,5 +128,5 @@ cut_all
 start south board.address=10.81.0.2/24
 start north board.address=10.81.0.1/24
 eventually 20 is_holder north
-report_losses north "the purge and a power cut" 3
+report_losses north "the purge and a power cut" "$one_cut"
 stop_sensor
