@@ -25,7 +25,7 @@ extension Gateway {
 
     func runSite() async throws {
         try await withThrowingTaskGroup(of: Void.self) { [parts] group in
-            group.addTask { try await parts.site.run() }
+            group.addTask { try await parts.site.run { await parts.ingestLinks.siteIntake } }
             group.addTask { try await self.follow(parts.site.files.arrivals, self.applySiteFile) }
             group.addTask { try await self.follow(parts.site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(parts.site.address.moves, self.reconnectToAddress) }
