@@ -18,6 +18,8 @@ import TOMLConfiguration
 /// to the core at once. A batch ends when it is durable, and the link then acknowledges its messages.
 actor BrokerFeed {
     private let broker: String
+    /// The name under which the core keeps the marks of the session.
+    private let session: String
     private var routes: [BrokerRoute]
     private var router: TopicRouter
     private let roster: DeviceRegistry
@@ -45,14 +47,18 @@ actor BrokerFeed {
     private static let announcementWait = Duration.seconds(2)
     private var waitingForEnd: [CheckedContinuation<Void, Never>] = []
 
+    /// - Parameter formerClient: The client id, if the link reads a ``FormerSession``.
     init(
-        broker: String, routes: [BrokerRoute], roster: DeviceRegistry, directory: DeviceDirectory,
+        broker: String, formerClient: String? = nil, routes: [BrokerRoute], roster: DeviceRegistry,
+        directory: DeviceDirectory,
         gateway: GatewayActor,
         clock: any Environment.Clock, ownTopics: String, log: LimitedLog, reader: SharedReader,
         discoveryLinks: DiscoveryLinks? = nil, site: SiteFeed? = nil,
         discovered: @escaping @Sendable (Discovery.Find) -> Void
     ) {
         self.broker = broker
+        // A former session has message ids of its own.
+        session = formerClient.map { "\(reader.key)/\($0)" } ?? reader.key
         self.routes = routes
         router = TopicRouter(routes: routes.map(\.topic), roster: roster)
         self.roster = roster
@@ -63,7 +69,7 @@ actor BrokerFeed {
         self.log = log
         self.reader = reader
         // No other gateway has the reports about a former session.
-        sharesGuesses = reader.isShared && broker == reader.name
+        sharesGuesses = reader.isShared && formerClient == nil
         self.discoveryLinks = discoveryLinks
         self.site = site
         self.discovered = discovered
@@ -72,7 +78,7 @@ actor BrokerFeed {
     /// The broker has lost the session, so its message ids begin anew. Takes effect before the next batch, and is
     /// stored even if none follows, as the next process will find the new session present.
     nonisolated func sessionLost() {
-        sessionLoss.withLock { $0 = Task { [gateway, broker] in await gateway.handle(.sessionLost(broker)) } }
+        sessionLoss.withLock { $0 = Task { [gateway, session] in await gateway.handle(.sessionLost(session)) } }
     }
 
     /// Messages may have been missed. Takes effect before the next batch.
@@ -100,8 +106,10 @@ actor BrokerFeed {
         let usesStamps = batch.messages.contains { $0.stamp != nil } ? await reader.usesStamps : false
         let stored = await findStored(batch, usesStamps: usesStamps)
         var work = BatchWork(messages: batch.messages.count)
-        let found = await route(batch, stored: stored, usesStamps: usesStamps, &work)
+        let times = await times(of: batch)
+        let found = route(batch, times: times, stored: stored, usesStamps: usesStamps, &work)
         let share = await share(found.claims, usesStamps: usesStamps, &work)
+        await reader.received(times)
         for (place, rejection) in found.rejections where !share.repeated.contains(place) {
             reject(rejection, of: Ledger.unrouted, &work)
             directory.noteUnrouted(batch.messages[place].message, rejection, clock: clock)
@@ -113,19 +121,22 @@ actor BrokerFeed {
         return true
     }
 
-    /// Finds the routes and devices of the messages.
-    private func route(_ batch: LinkBatch, stored: Set<Int>, usesStamps: Bool, _ work: inout BatchWork) async -> (
-        claims: [Claim], rejections: [(place: Int, rejection: Rejection)]
-    ) {
+    private func times(of batch: LinkBatch) async -> [MessageTime] {
         let needsAnchors = batch.messages.contains { $0.stamp.map { $0.age == nil } ?? false }
         let anchors = needsAnchors ? await gateway.read { $0.ring.clock.anchors } : []
-        let times = MessageTime.all(of: batch, now: clock.now, stamp: clock.stamp, anchors: anchors)
+        return MessageTime.all(of: batch, now: clock.now, stamp: clock.stamp, anchors: anchors)
+    }
+
+    /// Finds the routes and devices of the messages.
+    private func route(
+        _ batch: LinkBatch, times: [MessageTime], stored: Set<Int>, usesStamps: Bool, _ work: inout BatchWork
+    ) -> (claims: [Claim], rejections: [(place: Int, rejection: Rejection)]) {
         var claims: [Claim] = []
         claims.reserveCapacity(batch.messages.count)
         var rejections: [(place: Int, rejection: Rejection)] = []
         let hasLostAddress = site?.holders.isFormer(broker) ?? false
         for (index, inbound) in batch.messages.enumerated() {
-            if inbound.isFurtherCopy || isAnnouncement(inbound.message.topic) { continue }
+            if isAnnouncement(inbound.message.topic) { continue }
             let isStamped = usesStamps && inbound.stamp != nil
             func claim(_ route: Int, for device: DeviceID?) -> Claim {
                 Claim(inbound: inbound, place: index, time: times[index], route: routes[route], device: device)
@@ -133,6 +144,7 @@ actor BrokerFeed {
             func claimStamp(on routes: [Int]) {
                 if isStamped { claims += routes.map { claim($0, for: nil) } }
             }
+            if inbound.isFurtherCopy, !isStamped || !mayRepeat(inbound.message) { continue }
             // Routes and Sparkplug's births read the payload before any device does.
             if directory.crashGuard.isSetAside(inbound.message) {
                 reject(.setAside(inbound.message), of: Ledger.unrouted, &work)
@@ -149,7 +161,7 @@ actor BrokerFeed {
                 claimStamp(on: routing.targets.map(\.route))
                 continue
             }
-            for rejection in routing.rejections { rejections.append((index, rejection)) }
+            for rejection in routing.rejections where !inbound.isFurtherCopy { rejections.append((index, rejection)) }
             for target in routing.targets {
                 claims.append(claim(target.route, for: target.device))
                 guard routes[target.route].kind == .sparkplug else { continue }
@@ -168,6 +180,13 @@ actor BrokerFeed {
             }
         }
         return (claims, rejections)
+    }
+
+    /// A copy for an overlapping filter is the only one if the first filter was added later, so its stamp decides.
+    /// That is not possible for messages whose routing has effects.
+    private func mayRepeat(_ message: Message) -> Bool {
+        !directory.crashGuard.isSetAside(message)
+            && !router.routes(matching: message.topic).contains { routes[$0].kind == .sparkplug }
     }
 
     /// The devices that have died with a Sparkplug node. After a restart they are known only by their names.
@@ -190,7 +209,7 @@ actor BrokerFeed {
         // A reload may have removed the route, but the message has arrived when it existed.
         for (index, message) in messages.enumerated() { add(message.payload, at: index, &work) }
         await decode(&work)
-        let entries = work.entries(of: reader.name) { _ in nil }
+        let entries = work.entries(of: reader.key) { _ in nil }
         if !entries.isEmpty || !work.counts.isEmpty {
             await gateway.commit(Submission(entries: entries, counts: work.counts, window: .zero))
         }
@@ -255,6 +274,7 @@ actor BrokerFeed {
         for (index, decision) in zip(offered, admission.decisions) where decision != .process {
             let claim = claims[index]
             others.insert(index)
+            if claim.inbound.isFurtherCopy { continue }
             if decision == .duplicate, claim.inbound.stamp != nil, claim.inbound.isRedelivery || !reader.isShared {
                 if share.repeated.insert(claim.place).inserted { work.countDuplicate(claim.device ?? Ledger.unrouted) }
             } else if reader.isShared {
@@ -298,7 +318,7 @@ actor BrokerFeed {
                 hash: { inbound.message.deliveryHash })
         }
         guard !suspects.isEmpty else { return [] }
-        let (broker, found) = (broker, suspects)
+        let (broker, found) = (session, suspects)
         let answer = await gateway.read { core in
             found.find(
                 redeliveries: { core.redeliveries(broker: broker, $0, areLast: $1) },
@@ -329,7 +349,7 @@ actor BrokerFeed {
             guard inbound.qos > 0, !others.contains(index), !usesStamps || inbound.stamp == nil else { return nil }
             return (inbound.messageID, inbound.message.deliveryHash)
         }
-        await gateway.commit { [broker, name = reader.name] core in
+        await gateway.commit { [broker = session, name = reader.key] core in
             let session = core.session(of: broker)
             let entries = work.entries(of: name) {
                 marks[$0].map { DeliveryMark(session: session, message: $0.id, hash: $0.hash) }

@@ -70,6 +70,7 @@ package final class IngestLinks: Sendable {
         let reader: SharedReader
         /// As configured. A gateway without a cluster shares nothing all the same.
         let isShared: Bool
+        let formerSession: FormerSession?
     }
 
     /// The present routes of a broker. A reload may replace them on the same connection.
@@ -102,8 +103,6 @@ package final class IngestLinks: Sendable {
     private let context: Context
     private let memory: SubscriptionMemory
     private let entries: Mutex<[String: Entry]>
-    /// Sessions under earlier client ids, whose messages are read once.
-    package let formerSessions: [FormerSession]
 
     package init(
         _ configuration: GatewayConfiguration, _ memory: SubscriptionMemory, _ context: Context
@@ -111,25 +110,19 @@ package final class IngestLinks: Sendable {
         self.context = context
         self.memory = memory
         var entries: [String: Entry] = [:]
-        var formerSessions: [FormerSession] = []
         for broker in configuration.brokers {
             let routes = try context.routes(from: broker.name, in: configuration)
             guard configuration.reads(from: broker.name) else { continue }
-            let held = await memory.exchange(broker.name, for: routes.subscriptions)
-            let entry = await Self.entry(broker, routes, held: held, configuration, context)
-            entries[broker.name] = entry
-            let place = CardPlace.of(dataDirectory: configuration.gateway.dataDirectory)
-            guard let client = await memory.formerClient(of: broker, at: place) else { continue }
-            formerSessions.append(
-                await Self.formerSession(
-                    broker, client, routes, held: held, reader: entry.reader, configuration, context
-                ) {
-                    await memory.storeClient(of: broker, at: place)
-                })
+            let key = await memory.key(of: broker, among: configuration.brokers)
+            entries[broker.name] = await Self.entry(broker, key: key, routes, memory, configuration, context)
         }
         self.entries = Mutex(entries)
-        self.formerSessions = formerSessions
     }
+
+    /// Sessions under earlier client ids, whose messages are read once.
+    package var formerSessions: [FormerSession] { all.compactMap { formerSession(of: $0.name) } }
+
+    package func formerSession(of broker: String) -> FormerSession? { entries.withLock { $0[broker]?.formerSession } }
 
     /// Sorted by the broker's name.
     package var all: [(name: String, link: IngestLink)] {
@@ -187,12 +180,13 @@ package final class IngestLinks: Sendable {
         let old = entries.withLock { $0[broker.name] }
         let isSameBroker = old?.isShared == broker.shared && !hasMoved(broker)
         guard let old, isSameBroker, old.link.settings == configuration.ingestSettings(of: broker) else {
-            let held = await memory.exchange(broker.name, for: routes.subscriptions)
+            let key = await memory.key(of: broker, among: configuration.brokers)
             // With the same reader, peers notice no more than a short loss of the connection.
-            let reader = isSameBroker ? old?.reader : nil
+            let reader = isSameBroker && old?.reader.key == key ? old?.reader : nil
             return .link {
                 if reader == nil { await self.remove(broker.name) }
-                let new = await Self.entry(broker, routes, held: held, reader: reader, configuration, self.context)
+                let new = await Self.entry(
+                    broker, key: key, routes, reader: reader, self.memory, configuration, self.context)
                 self.entries.withLock { $0[broker.name] = new }
             }
         }
@@ -201,7 +195,7 @@ package final class IngestLinks: Sendable {
             old.link.resubscribe()
             return .nothing
         }
-        if !isUrgent { _ = await memory.exchange(broker.name, for: routes.subscriptions) }
+        if !isUrgent { _ = await memory.exchange(old.reader.key, for: routes.subscriptions) }
         // In this order, no part gets a message of a route that it does not know.
         await old.reader.setRoutes(routes.map(\.shared))
         await old.feed.setRoutes(routes)
@@ -213,8 +207,8 @@ package final class IngestLinks: Sendable {
 
     /// Saves the present filters of all brokers. Waits for the disk.
     package func saveFilters() async {
-        for (name, entry) in entries.withLock(\.self) {
-            _ = await memory.exchange(name, for: entry.routes.value.subscriptions)
+        for entry in entries.withLock(\.values) {
+            _ = await memory.exchange(entry.reader.key, for: entry.routes.value.subscriptions)
         }
     }
 
@@ -227,18 +221,25 @@ package final class IngestLinks: Sendable {
 
     /// - Parameter former: The reader of the link that this one replaces, if it stays in use.
     private static func entry(
-        _ broker: BrokerConfiguration, _ routes: [BrokerRoute], held: [String], reader former: SharedReader? = nil,
-        _ configuration: GatewayConfiguration, _ shared: Context
+        _ broker: BrokerConfiguration, key: String, _ routes: [BrokerRoute], reader former: SharedReader? = nil,
+        _ memory: SubscriptionMemory, _ configuration: GatewayConfiguration, _ shared: Context
     ) async -> Entry {
+        let held = await memory.exchange(key, for: routes.subscriptions)
         await former?.setRoutes(routes.map(\.shared))
-        let reader = if let former { former } else { await shared.makeReader(of: broker, routes: routes.map(\.shared)) }
+        let reader =
+            if let former { former } else {
+                await shared.makeReader(of: broker, key: key, routes: routes.map(\.shared))
+            }
         let settings = configuration.ingestSettings(of: broker)
         await reader.setCommitWindow(settings.effectiveCommitWindow)
+        let client = "\(broker.address) \(broker.clientID)".stableHash
+        await reader.setClient(BrokerClient(id: client, isOnPeer: broker.isOfPeer))
         let feed = BrokerFeed(
             broker: broker.name, routes: routes, roster: shared.roster, directory: shared.directory,
             gateway: shared.gateway, clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log,
             reader: reader, discoveryLinks: shared.discoveryLinks, site: shared.site, discovered: shared.discovered)
-        await reader.begin { await feed.takeOver($0, $1) }
+        await reader.begin(
+            takeover: { await feed.takeOver($0, $1) }, logLostSession: { shared.log.lostSession(at: broker.name) })
         let current = CurrentRoutes(routes)
         let tell = shared.events(broker.name) { feed.sessionLost() }
         let link = IngestLink(
@@ -261,19 +262,22 @@ package final class IngestLinks: Sendable {
                 }
             },
             deliver: { await feed.deliver($0) })
-        return Entry(feed: feed, link: link, routes: current, reader: reader, isShared: broker.shared)
+        return Entry(
+            feed: feed, link: link, routes: current, reader: reader, isShared: broker.shared,
+            formerSession: await formerSession(
+                broker, routes, held: held, reader: reader, memory, configuration, shared))
     }
 
     private static func formerSession(
-        _ broker: BrokerConfiguration, _ client: SubscriptionMemory.FormerClient, _ routes: [BrokerRoute],
-        held: [String],
-        reader: SharedReader, _ configuration: GatewayConfiguration, _ shared: Context,
-        finished: @escaping @Sendable () async -> Void
-    ) async -> FormerSession {
+        _ broker: BrokerConfiguration, _ routes: [BrokerRoute], held: [String], reader: SharedReader,
+        _ memory: SubscriptionMemory, _ configuration: GatewayConfiguration, _ shared: Context
+    ) async -> FormerSession? {
+        let place = CardPlace.of(dataDirectory: configuration.gateway.dataDirectory)
+        guard let client = await memory.formerClient(of: broker, key: reader.key, at: place) else { return nil }
         let name = "\(broker.name)/\(client.id)"
-        // The session has message ids of its own, so the core treats it as another broker.
         let feed = BrokerFeed(
-            broker: name, routes: routes, roster: shared.roster, directory: shared.directory, gateway: shared.gateway,
+            broker: name, formerClient: client.id, routes: routes, roster: shared.roster, directory: shared.directory,
+            gateway: shared.gateway,
             clock: shared.clock, ownTopics: shared.ownTopics, log: shared.log, reader: reader,
             discovered: shared.discovered)
         let present = configuration.ingestSettings(of: broker)
@@ -284,7 +288,8 @@ package final class IngestLinks: Sendable {
         let link = IngestLink(
             settings: settings, filters: [], held: held, seed: shared.seed &+ 2, away: shared.away, gate: reader.gate,
             events: { [log = shared.log] event in
-                guard case .connected(true, _) = event else { return }
+                guard case .connected(let hasSession, _) = event else { return }
+                guard hasSession else { return reader.link(.formerSessionLost) }
                 log.line(
                     .notice, source: name,
                     "broker \(broker.name): reading the messages that were kept for the former client id \(client.id)")
@@ -315,16 +320,19 @@ package final class IngestLinks: Sendable {
                         .notice, source: name,
                         "broker \(broker.name): skipping the session of the former client id \(client.id): \(reason)")
                 }
-                await finished()
+                await memory.storeClient(of: broker, key: reader.key, at: place)
             })
     }
 }
 
 extension IngestLinks.Context {
-    fileprivate func makeReader(of broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader {
-        if broker.shared, let reader = await sharing?.add(broker, routes: routes) { return reader }
+    fileprivate func makeReader(of broker: BrokerConfiguration, key: String, routes: [SharedRoute]) async
+        -> SharedReader
+    {
+        if broker.shared, let reader = await sharing?.add(broker, key: key, routes: routes) { return reader }
         return await SharedReader(
-            broker, node: NodeID(high: 0, low: 0), routes: routes, settings: SharedFeedSettings(), gateway: gateway,
+            broker, key: key, node: NodeID(high: 0, low: 0), routes: routes, settings: SharedFeedSettings(),
+            gateway: gateway,
             clock: clock,
             locate: nil)
     }

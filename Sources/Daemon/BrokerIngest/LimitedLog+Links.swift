@@ -5,6 +5,12 @@ package import MQTTLink
 import Model
 
 extension LimitedLog {
+    func lostSession(at broker: String) {
+        line(
+            .warning, source: "broker \(broker) session",
+            "broker \(broker): it has forgotten our session and what it kept for us: see its persistence")
+    }
+
     /// The handler for the events of a connection to a broker.
     package func linkEvents(
         _ name: String, _ contact: FirstSubscription? = nil, _ instruments: Instruments? = nil,
@@ -28,10 +34,6 @@ extension LimitedLog {
                     // Each reason is a source of its own, so that a new one is logged at once.
                     .warning, source: "broker \(name) \(failure.message)", burst: 2,
                     "broker \(name): \(failure.message); next try in \(retry.text)")
-            case .sessionForgotten:
-                self.line(
-                    .warning, source: "broker \(name) session",
-                    "broker \(name): it has forgotten our session and what it kept for us: see its persistence")
             case .sessionShortened(let granted):
                 self.line(
                     .notice, source: "broker \(name) expiry",

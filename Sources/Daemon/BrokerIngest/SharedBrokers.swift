@@ -54,11 +54,11 @@ package final class SharedBrokers: Sendable {
     }
 
     /// Adds a reader for that broker; `nil` if another element of the configuration has the same broker already.
-    package func add(_ broker: BrokerConfiguration, routes: [SharedRoute]) async -> SharedReader? {
+    package func add(_ broker: BrokerConfiguration, key: String, routes: [SharedRoute]) async -> SharedReader? {
         guard let node = await gateway.read({ $0.cluster?.node }) else { return nil }
         let id = id(of: broker, node: node)
         let reader = await SharedReader(
-            broker, node: node, routes: routes, settings: settings, gateway: gateway, clock: clock
+            broker, key: key, node: node, routes: routes, settings: settings, gateway: gateway, clock: clock
         ) {
             [host, interfaces] in
             Self.locate(broker, id: id, resolved: $0, machine: [host() ?? node.description] + interfaces())

@@ -17,8 +17,8 @@ package actor SharedReader {
     package typealias Takeover = @Sendable (BatchID, [Shared]) async -> Void
 
     nonisolated let id: BrokerID
-    /// That of the broker in the configuration.
-    nonisolated let name: String
+    /// See ``BrokerKeys``.
+    nonisolated let key: String
     /// The node id of this gateway when the reader was made.
     nonisolated let node: NodeID
     nonisolated let isShared: Bool
@@ -32,6 +32,7 @@ package actor SharedReader {
     /// Callers of ``admit(_:)`` that wait until the owners of their messages are known.
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var takeover: Takeover?
+    private var logLostSession: @Sendable () -> Void = {}
     private var toTake: [(id: BatchID, messages: [Shared])] = []
     private var taking: Task<Void, Never>?
     /// Events for the core, in order.
@@ -51,6 +52,7 @@ package actor SharedReader {
         case resolved([String])
         case up(hasSession: Bool)
         case down
+        case formerSessionLost
         case refused([RouteID])
         case granted([RouteID])
         case stamps(StampSupport)
@@ -59,14 +61,15 @@ package actor SharedReader {
     /// - Parameter locate: Returns the location of the broker if its host has these IP addresses; `nil` if it is not
     ///   shared.
     init(
-        _ configured: BrokerConfiguration, node: NodeID, routes: [SharedRoute], settings: SharedFeedSettings,
+        _ configured: BrokerConfiguration, key: String, node: NodeID, routes: [SharedRoute],
+        settings: SharedFeedSettings,
         gateway: GatewayActor,
         clock: any Environment.Clock, locate: (@Sendable ([String]) -> BrokerLocation)?
     ) async {
         self.node = node
         self.gateway = gateway
         self.clock = clock
-        name = configured.name
+        self.key = key
         isShared = locate != nil
         let nowhere = BrokerLocation(id: BrokerID(host: "", port: 0), text: "", port: 0, usesTLS: false)
         self.locate = locate ?? { _ in nowhere }
@@ -74,7 +77,7 @@ package actor SharedReader {
         settings.sessionExpiry = configured.sessionExpiry
         broker = SharedBroker(
             location: self.locate([]), node: node, reporter: Self.randomNumber(), isShared: isShared,
-            saved: await gateway.read { $0.savedStamps(of: configured.name) }, settings: settings)
+            saved: await gateway.read { $0.savedStamps(of: key) }, settings: settings)
         id = broker.id
         step(.routes(routes))
     }
@@ -82,7 +85,8 @@ package actor SharedReader {
     private static func randomNumber() -> UInt64 { .random(in: .min ... .max) }
 
     /// - Parameter takeover: Processes messages that other gateways did not.
-    func begin(takeover: @escaping Takeover) async {
+    func begin(takeover: @escaping Takeover, logLostSession: @escaping @Sendable () -> Void = {}) async {
+        self.logLostSession = logLostSession
         self.takeover = takeover
         guard isShared, let view = await gateway.read({ $0.cluster?.brokerView }) else { return }
         step(.located(broker.location))
@@ -108,6 +112,7 @@ package actor SharedReader {
                 step(.located(locate(addresses)))
             case .up(let hasSession): step(.linkUp(epoch: Self.randomNumber(), hasSession: hasSession))
             case .down: step(.linkDown)
+            case .formerSessionLost: step(.formerSessionLost)
             case .refused(let routes): step(.refused(routes))
             case .granted(let routes): step(.granted(routes))
             case .stamps(let support): step(.canReadStamps(support != .unverified && support != .oldProtocol))
@@ -146,6 +151,15 @@ package actor SharedReader {
         }
     }
 
+    /// Call it between the admission of a batch and its commit, which then saves the gaps that it has shown.
+    func received(_ times: [MessageTime]) async {
+        applyLinkEvents()
+        let oldest = times.first.flatMap { $0.stamp.isTrusted ? $0.stamp.wall : nil }
+        await perform(.batch(oldest: oldest, hasBacklog: times.contains { $0.isQueued }))
+    }
+
+    func setClient(_ client: BrokerClient) async { await perform(.client(client)) }
+
     func finished(_ id: BatchID) async { await perform(.durable(id)) }
 
     func setRoutes(_ routes: [SharedRoute]) async { await perform(.routes(routes)) }
@@ -175,7 +189,7 @@ package actor SharedReader {
         waker?.cancel()
         wakeWaiters()
         await taking?.value
-        outgoing += broker.withdrawal.compactMap { $0.coreEvent(broker: name) }
+        outgoing += broker.withdrawal.compactMap { $0.coreEvent(broker: key) }
         await flush()
     }
 
@@ -193,7 +207,10 @@ package actor SharedReader {
 
     package var status: SharedFeedStatus { broker.status }
 
-    package var stampStatus: StampStatus { broker.stampStatus }
+    package var stampStatus: StampStatus {
+        broker.setClock(clock.stamp, now: clock.now)
+        return broker.stampStatus
+    }
 
     /// The other gateways that process messages which arrived here too, by device.
     package var owners: [DeviceID: NodeID] {
@@ -209,9 +226,11 @@ package actor SharedReader {
 
     private func step(_ event: SharedBrokerEvent) {
         guard !isRetired else { return }
+        broker.setClock(clock.stamp, now: clock.now)
         for directive in broker.step(event, now: clock.now) {
+            if case .sessionLost = directive { logLostSession() }
             if case .process(let id, let messages) = directive { toTake.append((id, messages)) }
-            if let event = directive.coreEvent(broker: name) { outgoing.append(event) }
+            if let event = directive.coreEvent(broker: key) { outgoing.append(event) }
         }
         gate.isOpen = broker.mayAcknowledge
         scheduleWake()

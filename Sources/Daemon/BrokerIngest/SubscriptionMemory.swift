@@ -1,3 +1,4 @@
+import GatewaySetup
 package import KeyValue
 package import Logging
 import TOMLConfiguration
@@ -15,6 +16,28 @@ package struct SubscriptionMemory: Sendable {
 
     /// Earlier filters that are saved, beside as many as there are present ones.
     private static let spare = 64
+
+    /// More than a gateway has brokers in its life.
+    private static let brokerLimit = 1024
+
+    /// The key of the broker, for the other functions; see ``BrokerKeys``.
+    func key(of broker: BrokerConfiguration, among configured: [BrokerConfiguration]) async -> String {
+        let addresses = await texts(below: "client/").mapValues { String($0.prefix { $0 != " " }) }
+        let keys = BrokerKeys(addresses: addresses, renamed: await texts(below: "broker-key/"))
+        let key = keys.key(of: broker, among: configured)
+        guard key != keys.lastKey(of: broker.name) else { return key }
+        do { try await store.put(text: key, for: "broker-key/" + broker.name, in: .identity) } catch {
+            logger.warning("broker \(broker.name): its new name could not be saved: \(error.message)")
+        }
+        return key
+    }
+
+    private func texts(below prefix: String) async -> [String: String] {
+        let entries = (try? await store.scan(.identity, prefix: prefix, after: nil, limit: Self.brokerLimit)) ?? []
+        return entries.reduce(into: [:]) { texts, entry in
+            texts[String(entry.key.dropFirst(prefix.count))] = String(decoding: entry.value, as: UTF8.self)
+        }
+    }
 
     /// Saves the present filters, and returns those that may be subscribed to already.
     package func exchange(_ broker: String, for filters: [String]) async -> [String] {
@@ -41,23 +64,25 @@ package struct SubscriptionMemory: Sendable {
     }
 
     /// - Parameter place: See ``CardPlace``.
-    func formerClient(of broker: BrokerConfiguration, at place: String) async -> FormerClient? {
-        let known = try? await store.text(for: "client/" + broker.name, in: .identity)
-        let knownPlace = try? await store.text(for: "client-place/" + broker.name, in: .identity)
+    func formerClient(of broker: BrokerConfiguration, key: String, at place: String) async -> FormerClient? {
+        let known = try? await store.text(for: "client/" + key, in: .identity)
+        let knownPlace = try? await store.text(for: "client-place/" + key, in: .identity)
         let parts = known?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
         if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID {
             return FormerClient(id: parts[1], isOfOtherPlace: knownPlace != nil && knownPlace != place)
         }
-        if parts.first != "\(broker.address)" || knownPlace != place { await storeClient(of: broker, at: place) }
+        if parts.first != "\(broker.address)" || knownPlace != place {
+            await storeClient(of: broker, key: key, at: place)
+        }
         return nil
     }
 
     /// Saves the present client id.
-    func storeClient(of broker: BrokerConfiguration, at place: String) async {
+    func storeClient(of broker: BrokerConfiguration, key: String, at place: String) async {
         do {
             try await store.put(
-                text: "\(broker.address) \(broker.clientID)", for: "client/" + broker.name, in: .identity)
-            try await store.put(text: place, for: "client-place/" + broker.name, in: .identity)
+                text: "\(broker.address) \(broker.clientID)", for: "client/" + key, in: .identity)
+            try await store.put(text: place, for: "client-place/" + key, in: .identity)
         } catch {
             logger.warning("broker \(broker.name): the client id could not be saved: \(error.message)")
         }

@@ -305,6 +305,9 @@ extension Gateway {
                     await stopLink(broker.name, &report)
                     await take()
                     try await supervisor.add(ingestChild(broker.name), under: ["brokers"])
+                    if let session = parts.ingestLinks.formerSession(of: broker.name) {
+                        try await supervisor.add(formerSessionChild(session), under: ["brokers"])
+                    }
                     report.done.append("broker \(broker.name) is connected to anew")
                 }
             } catch {
@@ -315,6 +318,10 @@ extension Gateway {
 
     private func stopLink(_ name: String, _ report: inout ReloadReport) async {
         guard parts.ingestLinks[name] != nil else { return }
+        if let session = parts.ingestLinks.formerSession(of: name) {
+            // It has usually ended long ago.
+            try? await supervisor.remove(session.broker, under: ["brokers"])
+        }
         do {
             try await supervisor.remove(Self.ingestChildName(name), under: ["brokers"])
         } catch {

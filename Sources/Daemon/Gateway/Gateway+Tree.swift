@@ -145,13 +145,14 @@ extension Gateway {
         parts.ingestLinks.all.map { ingestChild($0.name) }
             + parts.context.publishers.all.sorted { $0.key < $1.key }.map(publishChild)
             + parts.live.current.discoveryPlans.map(discoveryChild)
-            + parts.ingestLinks.formerSessions.map { session in
-                ChildSpec(
-                    session.broker, restart: .transient, heartbeat: Heartbeat(deadline: .seconds(120)),
-                    backoff: Self.backoff,
-                    exceeded: Self.coolDown, intensity: Self.tries
-                ) { try await session.run($0) }
-            }
+            + parts.ingestLinks.formerSessions.map(formerSessionChild)
+    }
+
+    func formerSessionChild(_ session: FormerSession) -> ChildSpec {
+        ChildSpec(
+            session.broker, restart: .transient, heartbeat: Heartbeat(deadline: .seconds(120)), backoff: Self.backoff,
+            exceeded: Self.coolDown, intensity: Self.tries
+        ) { try await session.run($0) }
     }
 
     func discoveryChild(_ plan: DiscoveryPlan) -> ChildSpec {

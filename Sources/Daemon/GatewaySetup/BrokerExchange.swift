@@ -22,13 +22,13 @@ extension SharedBrokerEvent {
 extension SharedBrokerDirective {
     /// `nil` for a directive that is not for the core.
     ///
-    /// - Parameter broker: Its name in the configuration.
+    /// - Parameter broker: Its key; see ``BrokerKeys``.
     package func coreEvent(broker: String) -> GatewayEvent? {
         switch self {
         case .publish(let key, let pages): .served(broker: key, pages: pages)
         case .send(let bytes, let node): .brokerMessage(bytes, to: node)
         case .save(let update): .stamps(update, broker: broker)
-        case .process: nil
+        case .process, .sessionLost: nil
         }
     }
 }

@@ -118,7 +118,7 @@ package final class SiteService: Sendable {
     }
 
     /// Does the site's work until the task is cancelled. Then peers take over at once.
-    package func run(intake: @escaping @Sendable () async -> BrokerIntake = { BrokerIntake() }) async throws {
+    package func run(intake: @escaping @Sendable () async -> BrokerIntake) async throws {
         surroundings.link.receiver = { [self] in receive($0, on: $1, from: $2) }
         state.withLock { $0.isRunning = true }
         reconfigure()

@@ -2,6 +2,7 @@ import APIDocuments
 import Environment
 package import MQTTLink
 import Model
+import SharedFeeds
 
 /// A broker in ``StatusSnapshot``.
 package struct BrokerSnapshot: Sendable {
@@ -61,7 +62,7 @@ package struct BrokerSnapshot: Sendable {
         broker.batches = Int(clamping: link.batches)
         broker.connects = Int(clamping: link.connects)
         broker.failures = Int(clamping: link.failures)
-        broker.sessionsForgotten = Int(clamping: link.sessionsForgotten)
+        broker.sessionsForgotten = Int(clamping: stamps.losses.lostSessions)
         broker.possibleDuplicates = possibleDuplicates
         broker.silence = silence(now: now).map { Int($0.components.seconds) }
         broker.sessionExpiry = link.grantedExpiry.map { Int($0.components.seconds) }

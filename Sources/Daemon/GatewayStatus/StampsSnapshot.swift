@@ -21,7 +21,10 @@ package struct StampsSnapshot: Sendable {
     let state: State
     /// The names of those gateways.
     private let others: [String]
-    let missing: UInt64
+    private let differingPeers: [String]
+    let losses: BrokerLosses
+
+    var missing: UInt64 { losses.missing }
 
     package init(_ support: StampSupport, _ status: StampStatus, core: GatewayCore) {
         state =
@@ -32,16 +35,25 @@ package struct StampsSnapshot: Sendable {
             case .verified: status.blockingPeers.isEmpty ? .used : .waiting
             }
         others = state == .waiting ? status.blockingPeers.map { core.name(of: $0) }.sorted() : []
-        missing = status.missing
+        differingPeers = status.differingPeers.map { core.name(of: $0) }.sorted()
+        losses = status.losses
     }
 
     func conditions(broker: String) -> [Condition] {
-        guard state == .unverified else { return [] }
-        return [
-            Condition(
-                .stampsUnverified, broker,
-                "broker \(broker): its stamps are not used, as $SYS/covey/stamps cannot be read")
-        ]
+        var conditions: [Condition] = []
+        if state == .unverified {
+            let text = "broker \(broker): its stamps are not used, as $SYS/covey/stamps cannot be read"
+            conditions.append(Condition(.stampsUnverified, broker, text))
+        }
+        if !differingPeers.isEmpty {
+            let names = differingPeers.joined(separator: ", ")
+            conditions.append(
+                Condition(
+                    .configurationDiffers, broker,
+                    "broker \(broker): an edited device has another id or topic on \(names); each message is stored once, with either version",
+                    remedy: "make the edit on all gateways; to store both versions, configure both devices on each"))
+        }
+        return conditions
     }
 
     var document: BrokerDocument.Stamps {

@@ -61,8 +61,6 @@ package enum LinkEvent: Hashable, Sendable {
     /// A new connection has taken over the session without a gap; see `ConnectionRenewal`.
     case renewed
     case disconnected(LinkFailure, retryIn: Duration)
-    /// The broker lost the session of the previous connection, and with it the messages queued since then.
-    case sessionForgotten
     /// The broker keeps the session and its queued messages for a shorter time than requested.
     case sessionShortened(Duration)
     /// Reported when it changes, before the messages that it concerns are delivered.
@@ -93,8 +91,6 @@ package struct LinkStatus: Sendable {
     package internal(set) var connects: UInt64 = 0
     /// Failed attempts and lost connections.
     package internal(set) var failures: UInt64 = 0
-    /// Connections on which the broker had lost a session that it should have kept.
-    package internal(set) var sessionsForgotten: UInt64 = 0
     package internal(set) var lastFailure: LinkFailure?
     /// `true` from a failure until the next connection, also while an attempt is under way.
     package internal(set) var isRecovering = false

@@ -10,6 +10,9 @@ package struct RouteID: Hashable, Comparable, Sendable {
         self.rawValue = rawValue
     }
 
+    /// Its form in a ``StampStream``.
+    var short: UInt32 { StampStream.route(of: rawValue) }
+
     package static func < (left: RouteID, right: RouteID) -> Bool { left.rawValue < right.rawValue }
 }
 

@@ -23,6 +23,20 @@ struct BrokerIdentityTests {
         #expect(id("127.0.0.1", from: nil, node: 1) != id("127.0.0.1", from: nil, node: 2))
     }
 
+    @Test(arguments: [
+        (["cellar": "a:1883"], ["local"]), (["local": "b:1884"], ["local"]), (["cellar": "b:1883"], ["local"]),
+        (["cloud": "b:1883", "local": "a:1883"], ["cloud", "local"]),
+        (["local": "b:1883", "old": "a:1883"], ["local+", "local"]),
+    ])
+    func `a broker keeps its key through edits, and shares it with no other`(urls: [String: String], expected: [String])
+        throws
+    {
+        let text = urls.sorted(by: <).map { "[[broker]]\nname = \"\($0)\"\nurl = \"mqtt://\($1)\"\n" }.joined()
+        let brokers = try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get().brokers
+        let keys = BrokerKeys(addresses: ["local": "a:1883"], renamed: [:])
+        #expect(brokers.map { keys.key(of: $0, among: brokers) } == expected)
+    }
+
     @Test("Host names are compared without regard to case, and ports exactly")
     func names() {
         #expect(id("Broker.Example", from: "10.0.0.5") == id("broker.example", from: "10.0.0.6"))

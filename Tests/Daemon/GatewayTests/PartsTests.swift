@@ -127,7 +127,8 @@ struct PartsTests {
 
     private func loneReader(of gateway: Gateway) async -> SharedReader {
         await SharedReader(
-            gateway.configuration.brokers[0], node: gateway.parts.node, routes: [], settings: SharedFeedSettings(),
+            gateway.configuration.brokers[0], key: "site", node: gateway.parts.node, routes: [],
+            settings: SharedFeedSettings(),
             gateway: gateway.parts.gateway, clock: gateway.parts.clock, locate: nil)
     }
 

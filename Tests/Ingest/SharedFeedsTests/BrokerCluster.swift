@@ -18,6 +18,8 @@ struct BrokerCluster {
     private var pages: [[UInt64: [[UInt8]]]]
     private var heardPages: [[UInt64: [[UInt8]]]]
     private var events: [(to: Int, event: SharedBrokerEvent)] = []
+    /// What each gateway has in its ring.
+    private var rings: [Int: StampUpdate] = [:]
     private var dead: Set<Int> = []
     private var strangers: Set<Int>
     /// These gateways get no event, as if their process were suspended. What others send them is lost.
@@ -62,6 +64,15 @@ struct BrokerCluster {
         run(15_000)
     }
 
+    /// Each gateway has had the first stamped message of each topic.
+    static func stamped(_ count: Int) -> BrokerCluster {
+        var cluster = BrokerCluster(count)
+        for index in 0..<count { cluster.step(index, .granted([plugs.id])) }
+        for index in 0..<count { cluster.receiveStamped([1], at: index) }
+        cluster.run(1000)
+        return cluster
+    }
+
     /// The number of times that each message was processed.
     var copies: [Int: Int] { Dictionary(processed.joined().map { ($0, 1) }, uniquingKeysWith: +) }
 
@@ -81,6 +92,35 @@ struct BrokerCluster {
         dead.insert(index)
         sendViews()
         deliver()
+    }
+
+    /// Starts a new process, and returns when it has found its peers.
+    mutating func restart(_ index: Int, routes: [SharedRoute] = [plugs], hasSession: Bool = true) {
+        kill(index)
+        let number = UInt64(now.nanoseconds) + UInt64(index)
+        brokers[index] = SharedBroker(
+            location: brokers[index].location, node: Self.node(index), reporter: number,
+            saved: rings[index] ?? StampUpdate())
+        pages[index] = [:]
+        dead.remove(index)
+        step(index, .routes(routes))
+        step(index, .located(brokers[index].location))
+        step(index, .linkUp(epoch: number, hasSession: hasSession))
+        run(15_000)
+    }
+
+    private mutating func save(_ update: StampUpdate, at index: Int) {
+        var ring = rings[index] ?? StampUpdate()
+        ring.merged.formUnion(update.merged)
+        ring.subscription = update.subscription ?? ring.subscription
+        ring.losses = update.losses ?? ring.losses
+        ring.routes = update.routes ?? ring.routes
+        rings[index] = ring
+    }
+
+    private mutating func store(_ messages: [SharedMessage<Int>], at index: Int) {
+        processed[index] += messages.map(\.payload)
+        rings[index, default: StampUpdate()].merged.formUnion(StampSet(messages.compactMap(\.mark)))
     }
 
     /// The gateways find each other only from now on.
@@ -113,12 +153,12 @@ struct BrokerCluster {
     mutating func receiveStamped(
         _ numbers: some Sequence<Int>, topics: Range<Int> = 0..<12, on route: SharedRoute = plugs, at index: Int,
         qos: UInt8 = 1,
-        isQueued: Bool = false, birth: UInt64 = 0
+        isQueued: Bool = false, birth: UInt64 = 0, run: UInt64 = 1, time: UnixTime = UnixTime(0)
     ) {
         let messages = numbers.flatMap { number in
             topics.map { topic in
                 let stamp = BrokerStamp(
-                    run: 1, birth: birth + UInt64(topic), number: UInt64(number), time: UnixTime(0),
+                    run: run, birth: birth + UInt64(topic), number: UInt64(number), time: time,
                     uptime: now.nanoseconds / 1_000_000, boot: 1)
                 return SharedMessage(
                     route: route, topic: UInt64(topic), hash: 1, bytes: 9, arrival: now, messageID: UInt16(qos),
@@ -132,7 +172,7 @@ struct BrokerCluster {
         else {
             preconditionFailure("the messages must wait")
         }
-        processed[index] += zip(messages, decisions).filter { $1 == .process }.map(\.0.payload)
+        store(zip(messages, decisions).filter { $1 == .process }.map(\.0), at: index)
         if let batch, !hungDisks.contains(index) { step(index, .durable(batch)) }
     }
 
@@ -144,9 +184,10 @@ struct BrokerCluster {
                 pages[index][key] = new
                 sendViews()
             case .send(let bytes, let node): events.append((Int(node.low), .message(bytes, from: Self.node(index))))
-            case .save: break
+            case .save(let update): save(update, at: index)
+            case .sessionLost: break
             case .process(let batch, let messages):
-                processed[index] += messages.map(\.payload)
+                store(messages, at: index)
                 takenOver[index] += messages
                 if !hungDisks.contains(index) { events.append((index, .durable(batch))) }
             }

@@ -4,14 +4,7 @@ import Testing
 
 /// All payloads are equal, so only their stamps tell these messages apart.
 @Suite struct StampedFeedTests {
-    /// Each gateway has had the first message of each topic.
-    private func running(_ count: Int) -> BrokerCluster {
-        var cluster = BrokerCluster(count)
-        for index in 0..<count { cluster.step(index, .granted([BrokerCluster.plugs.id])) }
-        for index in 0..<count { cluster.receiveStamped([1], at: index) }
-        cluster.run(1000)
-        return cluster
-    }
+    private func running(_ count: Int) -> BrokerCluster { .stamped(count) }
 
     private func expectOnce(
         _ cluster: BrokerCluster, upTo number: Int, sourceLocation: SourceLocation = #_sourceLocation
@@ -188,7 +181,7 @@ import Testing
         var cluster = running(gateways)
         events(&cluster)
         cluster.run(20_000)
-        return cluster.brokers[0].stampStatus.missing
+        return cluster.brokers[0].stampStatus.losses.missing
     }
 
     @Test func `a gap counts, unless a backlog or a peer fills it`() {
@@ -223,8 +216,9 @@ import Testing
     @Test func `numbers from before a subscription are no gap`() {
         #expect(missing { $0.receiveStamped([50], topics: 20..<21, at: 0) } == 0)
         #expect(missing { $0.receiveStamped([50], topics: 20..<21, at: 0, birth: 1 << 40) } == 49)
-        let newSession = missing {
+        let newClient = missing {
             $0.step(0, .linkDown)
+            $0.step(0, .client(BrokerClient(id: 2)))
             $0.step(0, .linkUp(epoch: 7, hasSession: false))
             $0.receiveStamped([50], at: 0)
         }
@@ -233,6 +227,6 @@ import Testing
             $0.step(0, .routes([BrokerCluster.plugs]))
             $0.receiveStamped([50], at: 0)
         }
-        #expect(newSession == 0 && newRoute == 0)
+        #expect(newClient == 0 && newRoute == 0)
     }
 }

@@ -9,7 +9,7 @@ import signal
 import threading
 import time
 
-from gateways import Gateway, free_port, until
+from gateways import Gateway, free_port, program, until
 from mosquitto import STAMPS, Client, Mosquitto
 
 # Those of `covey init --site`.
@@ -38,7 +38,7 @@ class Receiver(http.server.ThreadingHTTPServer):
 class Site:
     """Six meters send rising numbers, and six rain gauges always send 1."""
 
-    def __init__(self, count=3, settings=SITE_SETTINGS, window="1 s"):
+    def __init__(self, count=3, settings=SITE_SETTINGS, window="1 s", path=program):
         self.broker, self.receiver = Mosquitto(*settings), Receiver()
         self.sent, self.doubtful, self.counter = collections.Counter(), collections.Counter(), 0
         self.ports = [free_port() for _ in range(count)]
@@ -55,7 +55,7 @@ class Site:
             sink = "http"
             url = "http://127.0.0.1:{self.receiver.server_port}"
             linger = "200 ms"
-            """ + (f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = {seeds}\n' if count > 1 else "")) for port in self.ports]
+            """ + (f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = {seeds}\n' if count > 1 else ""), path=path) for port in self.ports]
         until("all have subscribed", lambda: self.broker.log.read_text().count("sensors/+") >= count)
         if count > 1:
             self.wait_until_shared()

@@ -11,7 +11,7 @@ struct PlantedTests {
         .oldMemory, .hastyClock, .oneDiskThread, .unconfirmedReceipt,
         .uncountedRefusal, .wrongWindow, .hastyExpiry, .staleConfiguration, .overtakingReport, .ownerByDecoder,
         .brokerByName,
-        .forgottenStandby,
+        .forgottenStandby, .forgottenSession,
     ]
 
     @Test("Each planted bug breaks the property that must detect it", arguments: quick)

@@ -53,7 +53,8 @@ package struct ConditionKind: Hashable, Sendable {
         "messages-doubled", .degraded, "Two gateways store each message of one broker.",
         remedy: "give both gateways the same url in [[broker]]")
     package static let messagesLost = ConditionKind(
-        "messages-lost", .degraded, "The numbers in a broker's stamps show that some messages are missing.",
+        "messages-lost", .degraded,
+        "A broker's stamps show that messages are missing, or the broker has lost the gateway's session.",
         remedy:
             "unless a gateway has crashed: raise max_queued_messages at the broker, and set queue_qos0_messages true")
     package static let stampsUnverified = ConditionKind(
@@ -72,7 +73,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let backlogGrowing = ConditionKind(
         "backlog-growing", .degraded, "An upload works, but its backlog has not shrunk for five minutes.",
         remedy:
-            "send less with `gzip`, `format`, `every` or `only` in its [[upload]], or check its `max_rate` and the link"
+            "send less with `gzip`, `format`, `every` or `only` in its [[upload]], or check its `max_rate` and the link; `since` gives up the backlog"
     )
     package static let uploadBudgetLow = ConditionKind(
         "upload-budget-low", .degraded, "An upload has used four fifths of its `monthly_budget`. It goes on.",

@@ -8,7 +8,7 @@ struct FaultMachine: Sendable {
     private static let commonKinds: [ConditionKind] = [
         .peerMissing, .sinkUnavailable, .brokerUnavailable, .siteAddressUnheld, .notifierFailing, .deviceUnreadable,
         .alarmUnable, .inputMissing, .messageSetAside, .backlogGrowing, .certificateExpiring, .notifierBudgetUsed,
-        .loopFailed,
+        .loopFailed, .messagesLost,
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,

@@ -38,4 +38,8 @@ enum StateKind {
     static let subscription: UInt8 = 19
     /// Name: empty. The last log that a version with stamps has written.
     static let stampedLog: UInt8 = 20
+    /// Name: broker. ``StampUpdate/losses``.
+    static let brokerLosses: UInt8 = 21
+    /// Name: `NUMBER/BROKER`. One of ``StampUpdate/routes``.
+    static let routes: UInt8 = 22
 }

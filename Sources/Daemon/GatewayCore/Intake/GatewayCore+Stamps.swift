@@ -4,12 +4,18 @@ import Model
 import RingLog
 
 extension GatewayCore {
-    /// The stamps of a broker that this ring has, and the last ``StampUpdate/subscription``.
+    /// The stamps of a broker that this ring has, and its records.
     package func savedStamps(of broker: String) -> StampUpdate {
         var saved = StampUpdate()
         saved.merged = ring.stamps(of: broker)
         saved.subscription = ring.state(StateKey(StateKind.subscription, broker))
+        saved.losses = ring.state(StateKey(StateKind.brokerLosses, broker))
+        saved.routes = Self.routeKeys(of: broker).compactMap { ring.state($0) }
         return saved
+    }
+
+    private static func routeKeys(of broker: String) -> [StateKey] {
+        (0..<StampUpdate.routePageLimit).map { StateKey(StateKind.routes, "\($0)/\(broker)") }
     }
 
     /// An older version stores messages without their stamps. After it, their numbers must not count as missing.
@@ -43,6 +49,14 @@ extension GatewayCore {
             intake.hasSubscriptions = true
             putStampedLog()
         }
+        if let record = update.losses { putState(StateKey(StateKind.brokerLosses, broker), record) }
+        if var pages = update.routes?[...] {
+            for key in Self.routeKeys(of: broker) {
+                let page = pages.popFirst()
+                if page != ring.state(key) { putState(key, page ?? []) }
+            }
+        }
+        if update.isUrgent { commits.schedule(by: now) }
         // The copies of the readings usually bring a block before that.
         if ring.hasUnplannedRecords { commits.scheduleState(now: now) }
     }

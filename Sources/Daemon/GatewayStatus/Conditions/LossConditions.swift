@@ -3,6 +3,7 @@ import Devices
 import Environment
 import GatewayCore
 import Model
+import SharedFeeds
 import Uploads
 
 // Conditions that follow from counters. They last for some time after the last increase.
@@ -22,11 +23,7 @@ extension ConditionHistory {
             }
             conditions.append(Condition(.backlogGrowing, sink.name, "upload \(sink.name) does not catch up: \(text)"))
         }
-        for broker in brokers {
-            conditions += lasting(.messagesLost, broker.name, broker.stamps.missing, savedWithRing: false, now: now) {
-                "broker \(broker.name): \(counted($0, "message")) lost on the way to a gateway's disk"
-            }
-        }
+        for broker in brokers { conditions += losses(at: broker.name, broker.stamps.losses, now: now) }
         let dropped = core.ledger.total.dropped
         let causes =
             [DropReason.lowPriority, .mailboxFull].map(\.rawValue) + GatewayCore.IntakeLoss.allCases.map(\.rawValue)
@@ -71,6 +68,21 @@ extension ConditionHistory {
         return conditions
     }
 
+    /// One condition for the counted messages and the periods.
+    private mutating func losses(at broker: String, _ losses: BrokerLosses, now: MonotonicInstant) -> [Condition] {
+        let missing = growth(
+            of: "missing \(broker)", value: losses.missing, within: Self.pastLoss, savedWithRing: false, now: now)
+        let periods = growth(
+            of: "periods \(broker)", value: losses.periods, within: Self.pastLoss, savedWithRing: false, now: now)
+        guard let age = [missing?.age, periods?.age].compactMap(\.self).min() else { return [] }
+        let period = periods == nil ? nil : losses.lastPeriod
+        let count = missing.map { "\(counted($0.amount, "message")) lost on the way to a gateway's disk" }
+        let text = [count, period?.text].compactMap(\.self).joined(separator: "; ")
+        var condition = Condition(.messagesLost, broker, "broker \(broker): \(text)", remedy: period?.remedy)
+        if age >= Self.currentLoss { condition.severity = .warning }
+        return [condition]
+    }
+
     private mutating func losses(of sink: SinkState, now: MonotonicInstant) -> [Condition] {
         let name = sink.name
         let counts = sink.machine.counts
@@ -109,14 +121,10 @@ extension ConditionHistory {
 
     /// A loss of readings: of its kind's severity while it is current, and then a warning.
     private mutating func lasting(
-        _ kind: ConditionKind, _ subject: String, _ value: UInt64, savedWithRing: Bool = true, now: MonotonicInstant,
+        _ kind: ConditionKind, _ subject: String, _ value: UInt64, now: MonotonicInstant,
         text: (UInt64) -> String
     ) -> [Condition] {
-        guard
-            let growth = growth(
-                of: "\(kind.code) \(subject)", value: value, within: Self.pastLoss, savedWithRing: savedWithRing,
-                now: now)
-        else {
+        guard let growth = growth(of: "\(kind.code) \(subject)", value: value, within: Self.pastLoss, now: now) else {
             return []
         }
         var condition = Condition(kind, subject, text(growth.amount))
@@ -128,6 +136,26 @@ extension ConditionHistory {
         _ name: String, _ value: UInt64, within limit: Duration = currentLoss, now: MonotonicInstant
     ) -> UInt64? {
         growth(of: name, value: value, within: limit, now: now)?.amount
+    }
+}
+
+extension LossPeriod {
+    fileprivate var text: String {
+        func text(_ time: UnixTime) -> String {
+            "\(time.iso8601.prefix(10)) \(time.iso8601.dropFirst(11).prefix(8)) UTC"
+        }
+        let span = "from \(start.map(text) ?? "the previous connection") to \(end.map(text) ?? "the next connection")"
+        return switch cause {
+        case .sessionLost: "the gateway's session was lost or has expired, so messages \(span) may be missing"
+        case .queueEndsEarly: "it restarted while no gateway read it, and messages \(span) may be missing"
+        }
+    }
+
+    fileprivate var remedy: String {
+        switch cause {
+        case .sessionLost: "set persistence true at the broker, and keep outages shorter than session_expiry"
+        case .queueEndsEarly: "keep the gateway running: the broker's queue is limited, and is saved only at intervals"
+        }
     }
 }
 

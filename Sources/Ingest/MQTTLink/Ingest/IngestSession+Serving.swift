@@ -96,21 +96,17 @@ extension IngestSession {
         let granted = answer.sessionExpiry.map { Duration.seconds(Int64($0)) }.flatMap {
             $0 < settings.sessionExpiry ? $0 : nil
         }
-        var isForgotten = false
         link.update {
-            isForgotten = $0.connects > 0 && !answer.isSessionPresent
             $0.state = .connected
             $0.isRecovering = false
             $0.since = now
             $0.version = connection.version
             $0.isSessionPresent = answer.isSessionPresent
             $0.connects += 1
-            if isForgotten { $0.sessionsForgotten += 1 }
             $0.grantedExpiry = granted
         }
         if let granted { link.events(.sessionShortened(granted)) }
         link.events(.connected(sessionPresent: answer.isSessionPresent, version: connection.version))
-        if isForgotten { link.events(.sessionForgotten) }
     }
 
     /// A broker must answer an UNSUBSCRIBE even for a filter that the session does not have.

@@ -39,6 +39,8 @@ package struct BrokerLocation: Hashable, Sendable {
     private(set) var machineAddresses: [BrokerID] = []
 
     var stamps = StampAbility.olderVersion
+    /// See ``SessionWatch``.
+    var session: UInt64 = 0
 
     /// What the gateway does with stamps. Raw values are part of the page.
     enum StampAbility: UInt64, Sendable {
@@ -134,6 +136,7 @@ package struct BrokerLocation: Hashable, Sendable {
     /// | port, flags | varint each; bit 0: TLS; bits 1 and 2: ``StampAbility`` |
     /// | addresses, machine addresses | each: varint count; 8 bytes of hash of address and port |
     /// | text | varint count; UTF-8 |
+    /// | session | 8 bytes; may be missing |
     /// | more | ignored: fields of later versions |
     var page: [UInt8] {
         var bytes: [UInt8] = []
@@ -146,7 +149,9 @@ package struct BrokerLocation: Hashable, Sendable {
         }
         let text = text.utf8.prefix(Self.textBytes)
         bytes.append(varint: UInt64(text.count))
-        return bytes + text
+        bytes += text
+        if session != 0 { bytes.append(fixed: session) }
+        return bytes
     }
 
     /// `nil` unless the page is a location, and was published under its ``BrokerID/locationKey``.
@@ -172,6 +177,7 @@ package struct BrokerLocation: Hashable, Sendable {
         var location = BrokerLocation(
             id: id, text: String(decoding: text, as: UTF8.self), port: Int(clamping: port), usesTLS: flags & 1 != 0)
         location.stamps = StampAbility(rawValue: flags >> 1 & 3) ?? .unable
+        location.session = (try? reader.fixed(UInt64.self)) ?? 0
         location.addresses = lists[0]
         location.machineAddresses = lists[1]
         return location

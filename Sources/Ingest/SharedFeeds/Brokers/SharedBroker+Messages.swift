@@ -7,8 +7,9 @@ package import Model
 package struct StampStatus: Hashable, Sendable {
     /// The gateways that cannot use stamps. Because of them, all gateways guess.
     package var blockingPeers: [NodeID] = []
-    /// Messages that the broker has numbered and no gateway has stored, since this process started.
-    package var missing: UInt64 = 0
+    /// The gateways that store messages of this one under another `id` or `topic`, as only one side has an edit.
+    package var differingPeers: [NodeID] = []
+    package var losses = BrokerLosses()
 
     package init() {}
 }
@@ -34,7 +35,7 @@ extension SharedBroker {
     package var isFinishing: Bool { stamped.isFinishing }
 
     /// `true` if this gateway knows that the message is durable.
-    package func isStored(_ mark: StampMark) -> Bool { stamped.stored.set.contains(mark) }
+    package func isStored(_ mark: StampMark) -> Bool { stamped.isStored(mark) }
 
     /// The messages of a ``SharedBrokerDirective/process(_:_:)`` that are still to be stored. Call it when their turn
     /// has come: while they waited behind a commit that hung, peers may have stored them.
@@ -45,7 +46,8 @@ extension SharedBroker {
     package var stampStatus: StampStatus {
         var status = StampStatus()
         status.blockingPeers = withoutStamps
-        status.missing = stamped.missing.total
+        status.differingPeers = Set(stamped.disputed.flatMap { stamped.rivals[$0] ?? [] }).sorted()
+        status.losses = lossWatch.losses
         return status
     }
 
@@ -73,8 +75,9 @@ extension SharedBroker {
         let owners = owners
         let decisions = messages.map { message in
             let decision: SharedDecision
-            if usesStamps, let mark = message.mark {
+            if usesStamps, let stamp = message.stamp, let mark = message.mark {
                 decision = stamped.admit(message, mark, owners: owners, taken: &taken, now: now)
+                lossWatch.received(stamp, isUnread: message.isQueued && decision != .duplicate)
             } else {
                 decision = checked(remaining.removeFirst(), of: message, taken: &taken)
             }
@@ -118,8 +121,8 @@ extension SharedBroker {
     mutating func tellStamped(_ event: SharedFeedEvent, now: MonotonicInstant) {
         switch event {
         case .members(let own, _): stamped.node = own
-        case .routes(let routes): stamped.missing.setRoutes(routes.map(\.id), now: now)
-        case .linkUp(_, let hasSession): stamped.connected(hasSession: hasSession, now: now)
+        case .routes(let routes): stamped.missing.setRoutes(Set(routes.map(\.id.short)), now: now)
+        case .linkUp: stamped.connected(now: now)
         case .linkDown: stamped.disconnected(now: now)
         case .durable(let batch): stamped.finish(batch)
         case .commitWindow(let window): stamped.commitWindow = window
@@ -133,6 +136,12 @@ extension SharedBroker {
         if exchange(&ownersRevision, with: feed.ownersRevision) != feed.ownersRevision, !stamped.held.isEmpty {
             stamped.ownersChanged(owners, now: now)
         }
+        if exchange(&rivalsRevision, with: stamped.identity.revision) != stamped.identity.revision {
+            stamped.findRivals(
+                among: feed.peers.filter { feed.isPresent($0.node) }.map { peer in
+                    (peer.node, peer.entry.routes.map { $0.primary + $0.backup } ?? [])
+                })
+        }
         var nextBatch = feed.nextTaken
         let batches = stamped.proceed(now: now) {
             defer { nextBatch += 1 }
@@ -141,10 +150,6 @@ extension SharedBroker {
         feed.notePause(!stamped.mayAcknowledge, now: now)
         // The feed's hand-over waits for them too.
         for _ in batches { _ = feed.begin([]) }
-        var out: [SharedBrokerDirective<Payload>] = batches.map { .process($0.id, $0.messages) }
-        var update = exchange(&stamped.stored.unsaved, with: StampUpdate())
-        update.subscription = stamped.missing.unsaved.take()
-        if !update.isEmpty { out.append(.save(update)) }
-        return out
+        return batches.map { .process($0.id, $0.messages) }
     }
 }

@@ -29,9 +29,15 @@ package enum SharedBrokerEvent: Sendable {
     case routes([SharedRoute])
     /// The broker's name was resolved. The id must stay the same.
     case located(BrokerLocation)
+    /// The session of the next connections.
+    case client(BrokerClient)
     /// See ``SharedFeedEvent/linkUp(epoch:hasSession:)``.
     case linkUp(epoch: UInt64, hasSession: Bool)
     case linkDown
+    /// The broker has no session under the client id that this gateway had before.
+    case formerSessionLost
+    /// A batch was admitted, and will be committed next. `oldest` is `nil` if the clock is not trusted.
+    case batch(oldest: UnixTime?, hasBacklog: Bool)
     /// The broker refuses the subscription of these routes, until it grants it or the connection ends.
     case refused([RouteID])
     case granted([RouteID])
@@ -53,6 +59,8 @@ package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
     case process(BatchID, [SharedMessage<Payload>])
     /// Pass it to the ring.
     case save(StampUpdate)
+    /// Log that the broker has lost the session.
+    case sessionLost
 }
 
 /// A broker that other gateways of the cluster may read too. It finds those that do, under whichever name, and connects
@@ -64,12 +72,15 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     package let isShared: Bool
     var feed: SharedFeed<Payload>
     var stamped: StampedFeed<Payload>
+    var lossWatch: LossWatch
+    /// That of the identity when the rivals were last found; `nil` if the peers have changed since.
+    var rivalsRevision: UInt64?
     /// That of the feed when the owners of held messages were last checked.
     var ownersRevision: UInt64 = 0
     /// The gateways because of which stamps do not decide, ascending.
     var withoutStamps: [NodeID] = []
     private(set) var canReadStamps = true
-    private var wanted: [SharedRoute] = []
+    private(set) var wanted: [SharedRoute] = []
     private var refused: Set<RouteID> = []
     /// The last state of the cluster.
     private var present: [NodeID] = []
@@ -96,12 +107,15 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         self.isShared = isShared
         feed = SharedFeed(node: node, reporter: reporter, settings: settings)
         stamped = StampedFeed(node: node, sender: reporter, saved: saved, sessionExpiry: settings.sessionExpiry)
+        lossWatch = LossWatch(record: saved.losses ?? [])
     }
 
     package var id: BrokerID { location.id }
 
     /// The time of the next tick; `nil` if only an event can change anything.
-    package var wake: MonotonicInstant? { feed.wake.orEarlier(comparison.wake).orEarlier(stamped.wake) }
+    package var wake: MonotonicInstant? {
+        feed.wake.orEarlier(comparison.wake).orEarlier(stamped.wake).orEarlier(lossWatch.wake)
+    }
 
     package var stage: SharedFeedStatus.Stage { feed.stage }
 
@@ -147,6 +161,11 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             }
         }
         out += proceedWithStamps(now: now)
+        var update = exchange(&stamped.stored.unsaved, with: StampUpdate())
+        update.subscription = stamped.missing.takeUnsaved()
+        update.routes = stamped.identity.unsaved.take()
+        proceedWithLosses(now: now, &update)
+        if !update.isEmpty { out.append(.save(update)) }
         // A peer must have the stamps of a batch before it learns that this gateway has handed over.
         for (bytes, node) in stamped.frames(now: now) {
             out.append(.send(Self.seal(bytes, key: (peerIDs[node] ?? id).stampsKey), to: node))
@@ -163,7 +182,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     ) -> [SharedFeedEvent] {
         switch event {
         case .cluster(let own, let present, let pages, let twins, let wasChallenged):
-            self.present = present
+            if exchange(&self.present, with: present) != present { rivalsRevision = nil }
             self.pages = pages
             self.twins = twins
             var events = findPeers(now: now) + [.members(own: own, present: present)]
@@ -174,6 +193,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         case .lost(let node): return [.lost(node)]
         case .routes(let routes):
             wanted = routes
+            stamped.setRoutes(Set(routes.map(\.id.short)), now: now)
             return [readableRoutes] + findPeers(now: now)
         case .located(let new):
             location = new
@@ -185,8 +205,22 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             return []
         case .linkUp(let epoch, let hasSession):
             refused = []
+            watchSession(hasSession: hasSession, newID: epoch, now: now, &out)
             return [readableRoutes, .linkUp(epoch: epoch, hasSession: hasSession)]
-        case .linkDown: return [.linkDown]
+        case .linkDown:
+            lossWatch.sessions.disconnected()
+            return [.linkDown]
+        case .client(let client):
+            lossWatch.sessions.client = client
+            return []
+        case .formerSessionLost:
+            lossWatch.sessions.formerSessionLost()
+            return []
+        case .batch(let oldest, let hasBacklog):
+            // Held messages may be older, and would be lost with the session.
+            let held = stamped.held.first?.message.stamp?.time
+            lossWatch.receivedBatch(oldest: oldest.map { min($0, held ?? $0) }, hasBacklog: hasBacklog, now: now)
+            return []
         case .refused(let routes):
             refused.formUnion(routes)
             return [readableRoutes]
@@ -202,9 +236,10 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         }
     }
 
-    private func publishLocation(_ out: inout [SharedBrokerDirective<Payload>]) {
+    func publishLocation(_ out: inout [SharedBrokerDirective<Payload>]) {
         var published = location
         published.stamps = canReadStamps ? .able : .unable
+        published.session = lossWatch.sessions.id
         if isShared { out.append(.publish(key: id.locationKey, pages: [published.page])) }
     }
 
@@ -253,7 +288,13 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             if entry != entries[node] { events.append(.entry(entry, of: node)) }
             entries[node] = entry
         }
-        findStampedPeers(among: matches.map { located[$0] })
+        let readers = matches.map { located[$0] }
+        findStampedPeers(among: readers)
+        lossWatch.sessions.setPeers(
+            present.filter { entries[$0] != nil }.map { node in
+                (node, readers.first { $0.node == node }?.location.session ?? 0)
+            })
+        if !events.isEmpty { rivalsRevision = nil }
         findDoubts(among: located.filter { peerIDs[$0.node] == nil && present.contains($0.node) }, now: now)
         return events
     }

@@ -10,7 +10,7 @@ import Model
 /// | sender | 8 bytes: random for each process and broker |
 /// | sequence | varint: counts the frames to this recipient |
 /// | flags | bit 0: begins the whole set; bit 1: asks for the whole set; bit 2: ends a statement |
-/// | count, pages | varint; each a byte for its ``Content``, and a blob with a page of a `StampSet` |
+/// | count, pages | varint; each a byte for its ``Content``, and a blob with the page |
 /// | request, answer | only with bit 2: varint each, 0 for none |
 /// | work age, commit window | only with bit 2: varint each, in milliseconds |
 /// | more | ignored: fields of later versions |
@@ -22,6 +22,8 @@ struct StampFrame: Sendable {
         case open
         /// The sender has asked whether it may process them.
         case wanted
+        /// A page of the sender's ``RouteHistory/families``. All of them are in the first frame of a statement.
+        case routes
     }
 
     struct End: Sendable {
@@ -84,6 +86,17 @@ extension StampFrame {
         let workAge = try Self.duration(&reader)
         let commitWindow = try Self.duration(&reader)
         end = End(request: request, answer: answer, workAge: workAge, commitWindow: commitWindow)
+    }
+
+    func sets() throws(FormatError) -> [(content: Content, set: StampSet)] {
+        try pages.filter { $0.content != .routes }.map { page throws(FormatError) in
+            (page.content, try StampSet(page: page.bytes))
+        }
+    }
+
+    /// Empty if the frame has none.
+    func history() throws(FormatError) -> RouteHistory {
+        try RouteHistory(pages: pages.filter { $0.content == .routes }.map(\.bytes))
     }
 
     private static func requestNumber(_ reader: inout ByteReader) throws(FormatError) -> UInt64? {

@@ -22,6 +22,7 @@ extension StampedFeed {
         // To the peer
         var sentFrames: UInt64 = 0
         var needsWholeSet = true
+        var needsRoutes = false
         var news = StampSet()
         var isStatementDue = true
         var requestToAnswer: UInt64?
@@ -48,7 +49,9 @@ extension StampedFeed {
     /// Until when a peer works on the message; `nil` if none does.
     func claimEnd(of mark: StampMark, now: MonotonicInstant) -> MonotonicInstant? {
         // A key path in a generic type would be built anew for each message.
-        peers.first { $0.work.end > now && ($0.work.open.contains(mark) || $0.work.wanted.contains(mark)) }?.work.end
+        peers.first {
+            $0.work.end > now && (identity.finds(mark, in: $0.work.open) || identity.finds(mark, in: $0.work.wanted))
+        }?.work.end
     }
 
     /// - Parameter nodes: Ascending.
@@ -65,13 +68,15 @@ extension StampedFeed {
 
     mutating func receive(_ bytes: [UInt8], from node: NodeID, now: MonotonicInstant) {
         guard let index = peers.firstIndex(where: { $0.node == node }) else { return }
-        guard let frame = try? StampFrame(bytes),
-            let sets = try? frame.pages.map({ page throws(FormatError) in try StampSet(page: page.bytes) })
+        guard let frame = try? StampFrame(bytes), let sets = try? frame.sets(), let history = try? frame.history()
         else { return counts.malformed += 1 }
         isInUse = true
         follow(frame, ofPeerAt: index)
-        for (page, set) in zip(frame.pages, sets) {
-            switch page.content {
+        if history != RouteHistory() { identity.setHistory(history, of: node) }
+        for (content, set) in sets {
+            identity.note(set)
+            switch content {
+            case .routes: break
             case .stored: stored.merge(set)
             case .open: peers[index].comingWork.open.formUnion(set)
             case .wanted: peers[index].comingWork.wanted.formUnion(set)
@@ -107,6 +112,7 @@ extension StampedFeed {
             peers[index].isStatementDue = true
             // Others may have told this gateway what they could not tell the peer.
             peers[index].news.formUnion(work.wanted.intersection(stored.set))
+            peers[index].news.formUnion(stored.set.filter(streams: work.wanted.parts.keys.flatMap(identity.aliases)))
         }
         if let answer = end.answer {
             peers[index].answered = answer
@@ -152,8 +158,12 @@ extension StampedFeed {
     ) -> [StampFrame] {
         let isWhole = exchange(&peers[index].needsWholeSet, with: false)
         let news = exchange(&peers[index].news, with: StampSet())
-        var pages =
-            ((isWhole ? stored.set : news).pages.map { (content: StampFrame.Content.stored, bytes: $0) } + work)[...]
+        var pages: ArraySlice<(content: StampFrame.Content, bytes: [UInt8])> = []
+        if exchange(&peers[index].needsRoutes, with: false) || isWhole {
+            pages += identity.history.families.pages.map { (.routes, $0) }
+        }
+        pages += (isWhole ? stored.set : news).pages.map { (.stored, $0) }
+        pages += work
         var frames: [StampFrame] = []
         repeat {
             frames.append(

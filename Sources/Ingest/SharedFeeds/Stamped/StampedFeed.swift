@@ -13,6 +13,7 @@ import Model
 /// | its topic is this gateway's, and no peer works on it | at once |
 /// | the same, but this gateway has just started or hung, or the members have changed | after a request |
 /// | its topic has no owner, or has become this gateway's | after a request |
+/// | a peer reads it on another version of its route (``MessageIdentity``) | after a request |
 /// | its owner has not stored it in time | after a request |
 ///
 /// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear
@@ -68,6 +69,11 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     var node: NodeID
     var commitWindow = Duration.seconds(1)
     var stored: StoredStamps
+    var identity: MessageIdentity
+    /// For each route, the present peers that read another version of it.
+    private(set) var rivals: [UInt32: [NodeID]] = [:]
+    /// The part of those routes on which both versions have had the same topic.
+    private(set) var disputed: Set<UInt32> = []
     var missing: MissingMessages
     var counts = SharedFeedCounts()
     var peers: [Peer] = []
@@ -86,6 +92,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private var isUpToDate = false
     /// `false` while neither this gateway nor a peer has seen a stamp. It sends nothing then.
     var isInUse: Bool
+    private var hasRoutes = false
+    private var isConnected = false
     private var steppedAt: MonotonicInstant?
     private var rescuedAt: MonotonicInstant?
     private var disconnectedAt: MonotonicInstant?
@@ -101,6 +109,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         // Numbers of requests differ from those of an earlier process, whose answers may still arrive.
         requests = (sender >> 40) << 16
         stored = StoredStamps(saved.merged, sessionExpiry: sessionExpiry)
+        identity = MessageIdentity(saved: saved)
         missing = MissingMessages(saved: saved)
         isInUse = !saved.merged.isEmpty
     }
@@ -124,14 +133,16 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         _ message: Message, _ mark: StampMark, owners: Owners, taken: inout StampSet, now: MonotonicInstant
     ) -> SharedDecision {
         isInUse = true
-        if let stamp = message.stamp { missing.received(stamp, mark, isQueued: message.isQueued, now: now) }
-        if stored.set.contains(mark) {
+        if isDuplicate(message, mark, now: now) {
             counts.known += 1
             return .duplicate
         }
         // It comes again, and this gateway has it already.
-        if heldMarks.contains(mark) || isOpen(mark) || taken.contains(mark) { return .standBy }
-        let owner = owners(message)
+        if isPending(mark) || taken.contains(mark) { return .standBy }
+        var owner = owners(message)
+        // Each version of a route has an owner of its own.
+        let hasRival = rivals[mark.stream.route] != nil || identity.history.isReplaced(mark.stream.route)
+        if owner == .thisGateway, hasRival { owner = .nobody }
         let isBehindOthers =
             heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
         if owner == .thisGateway, isUpToDate || peers.isEmpty, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
@@ -145,25 +156,42 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         return .standBy
     }
 
+    /// Records the arrival, and returns `true` if the message is stored already.
+    private mutating func isDuplicate(_ message: Message, _ mark: StampMark, now: MonotonicInstant) -> Bool {
+        guard let stamp = message.stamp else { return false }
+        if !message.isQueued, !message.wasInFlight { identity.receivedLive(stamp) }
+        if rivals[mark.stream.route] != nil, !identity.aliases(of: mark.stream).isEmpty {
+            disputed.insert(mark.stream.route)
+        }
+        let isKnown = isStored(mark)
+        if !isKnown, identity.predatesRoute(mark, stamp, stored: stored.set) { return true }
+        missing.received(stamp, mark, isQueued: message.isQueued, identity, now: now)
+        return isKnown
+    }
+
     private mutating func hold(_ entry: Held) {
         held.append(entry)
         heldMarks.insert(entry.mark)
+        identity.note(entry.mark.stream)
         heldBytes += entry.message.bytes
         if entry.message.messageID > 0 { heldAcknowledgeable += 1 }
         nextDue = nextDue.orEarlier(entry.dueAt)
         counts.stoodBy += 1
     }
 
-    private func isOpen(_ mark: StampMark) -> Bool { open.contains { $0.marks.contains(mark) } }
+    func isStored(_ mark: StampMark) -> Bool { identity.finds(mark, in: stored.set) }
+
+    private func isPending(_ mark: StampMark) -> Bool {
+        identity.finds(mark, in: heldMarks) || open.contains { identity.finds(mark, in: $0.marks) }
+    }
 
     /// `true` if the message is durable, or about to be by this gateway.
-    func hasProcessed(_ mark: StampMark) -> Bool {
-        stored.set.contains(mark) || isOpen(mark) || heldMarks.contains(mark)
-    }
+    func hasProcessed(_ mark: StampMark) -> Bool { isStored(mark) || isPending(mark) }
 
     mutating func begin(_ id: BatchID, _ marks: StampSet, needsAcknowledgement: Bool, now: MonotonicInstant) {
         guard !marks.isEmpty else { return }
         isInUse = true
+        identity.note(marks)
         open.append(Batch(id: id, marks: marks, needsAcknowledgement: needsAcknowledgement, wasHeld: false, since: now))
     }
 
@@ -182,7 +210,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Forgets the held messages that are in the set by now.
     mutating func releaseStored() {
         guard !held.isEmpty else { return }
-        counts.confirmed += UInt64(removeHeld(heldMarks.intersection(stored.set)).count)
+        counts.confirmed += UInt64(removeHeld(identity.part(of: heldMarks, in: stored.set)).count)
     }
 
     private mutating func removeHeld(_ marks: StampSet) -> [Held] {
@@ -214,6 +242,34 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         nextDue = held.lazy.map(\.dueAt).min()
     }
 
+    /// The configured routes, also those that the broker refuses.
+    mutating func setRoutes(_ routes: Set<UInt32>, now: MonotonicInstant) {
+        if !exchange(&hasRoutes, with: true) {
+            identity.resume(with: routes)
+            missing.resume(identity.history, now: now)
+        }
+        guard identity.setRoutes(routes) else { return }
+        for index in peers.indices { peers[index].needsRoutes = true }
+        doubt()
+    }
+
+    /// - Parameter readers: The present peers with their routes.
+    mutating func findRivals(among readers: [(node: NodeID, routes: [RouteID])]) {
+        let own = identity.history.current
+        let edited = own.filter(identity.hasVersions).sorted()
+        var found: [UInt32: [NodeID]] = [:]
+        for (node, routes) in readers where !edited.isEmpty {
+            let others = routes.map(\.short).filter { !own.contains($0) && identity.hasVersions($0) }
+            for route in edited where others.contains(where: { identity.areVersions($0, route) }) {
+                found[route, default: []].append(node)
+            }
+        }
+        guard exchange(&rivals, with: found) != found else { return }
+        disputed.formIntersection(found.keys)
+        // A peer that has just made the same edit may still be storing messages on the old route.
+        doubt()
+    }
+
     mutating func ownersChanged(_ owners: Owners, now: MonotonicInstant) {
         for index in held.indices where held[index].dueAt > now && owners(held[index].message) != .peer {
             held[index].dueAt = now
@@ -221,15 +277,17 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         }
     }
 
-    mutating func connected(hasSession: Bool, now: MonotonicInstant) {
+    mutating func connected(now: MonotonicInstant) {
+        isConnected = true
         disconnectedAt = nil
         stopDeadline = nil
         commitDeadline = nil
-        missing.connected(hasSession: hasSession, now: now)
+        missing.connected(now: now)
     }
 
     mutating func disconnected(now: MonotonicInstant) {
         disconnectedAt = disconnectedAt ?? now
+        if exchange(&isConnected, with: false) { identity.disconnected() }
         missing.disconnected()
     }
 
@@ -326,8 +384,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         let isCommitOverdue = commitDeadline.map { $0 <= now } ?? false
         // A gateway that stops cannot wait to see whether a peer without an answer is dead.
         for peer in peers where peer.work.end > now && (stopDeadline == nil || peer.answered == request.number) {
-            if !isCommitOverdue { marks = marks.subtracting(peer.work.open) }
-            if peer.node > node { marks = marks.subtracting(peer.work.wanted) }
+            if !isCommitOverdue { marks = marks.subtracting(identity.part(of: marks, in: peer.work.open)) }
+            if peer.node > node { marks = marks.subtracting(identity.part(of: marks, in: peer.work.wanted)) }
         }
         for index in peers.indices where !requested.isEmpty { peers[index].isStatementDue = true }
         let taken = removeHeld(marks)
@@ -356,8 +414,10 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         guard isUpToDate || peers.isEmpty else { return missing.postponeCount(now: now) }
         if peers.contains(where: { !$0.isSilent }) { missing.heardFromPeers() }
         let pending = [heldMarks] + open.map(\.marks) + peers.flatMap { [$0.work.open, $0.work.wanted] }
-        for stream in missing.count(in: [stored.set] + pending, now: now) { stored.limitRanges(of: stream) }
-        missing.forget(stored.trim())
+        for stream in missing.count(in: [stored.set] + pending, identity, now: now) { stored.limitRanges(of: stream) }
+        let forgotten = stored.trim()
+        missing.forget(forgotten)
+        identity.forget(forgotten)
     }
 
     // MARK: Time

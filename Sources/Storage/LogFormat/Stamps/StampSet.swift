@@ -1,5 +1,11 @@
 package import Model
 
+/// The messages that a broker numbers in one sequence. They have one topic.
+package struct StampEpoch: Hashable, Sendable {
+    let run: UInt64
+    let birth: UInt64
+}
+
 /// The messages of one epoch, and so of one topic, on one route.
 package struct StampStream: Hashable, Comparable, Sendable {
     package let run: UInt64
@@ -11,6 +17,8 @@ package struct StampStream: Hashable, Comparable, Sendable {
         self.route = route
         self.birth = birth
     }
+
+    package var epoch: StampEpoch { StampEpoch(run: run, birth: birth) }
 
     /// Half of a route's id is enough, as only the routes of one topic must differ.
     package static func route(of id: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: id ^ id >> 32) }
@@ -76,6 +84,15 @@ package struct StampSet: Hashable, Sendable {
     @discardableResult
     package mutating func insert(_ mark: StampMark) -> Int { parts[mark.stream, default: Part()].insert(mark) }
 
+    package mutating func insert(_ numbers: Range<UInt64>, of stream: StampStream) {
+        parts[stream, default: Part()].numbers.insert(Offset(numbers.lowerBound)..<Offset(numbers.upperBound))
+    }
+
+    /// The part that belongs to these streams.
+    package func filter(streams: [StampStream]) -> StampSet {
+        streams.reduce(into: StampSet()) { $0.parts[$1] = parts[$1] }
+    }
+
     package mutating func formUnion(_ other: StampSet) {
         parts.merge(other.parts) { own, other in
             var union = own
@@ -89,7 +106,8 @@ package struct StampSet: Hashable, Sendable {
 
     package func intersection(_ other: StampSet) -> StampSet { mapNumbers { $1.intersection(other[$0]) } }
 
-    private func mapNumbers(_ transform: (StampStream, OffsetRanges) -> OffsetRanges) -> StampSet {
+    /// Leaves out the streams for which `transform` returns no numbers.
+    package func mapNumbers(_ transform: (StampStream, OffsetRanges) -> OffsetRanges) -> StampSet {
         parts.reduce(into: StampSet()) { result, entry in
             let numbers = transform(entry.key, entry.value.numbers)
             if !numbers.isEmpty { result.parts[entry.key] = Part(numbers: numbers, hour: entry.value.hour) }
@@ -148,16 +166,25 @@ package struct EntryStamps: Hashable, Sendable {
     }
 }
 
-/// What a ring must learn about the stamps of a broker, besides those of its own entries.
+/// What a ring must learn about a broker, besides the stamps of its own entries. A record is `nil` if it is as before.
 package struct StampUpdate: Sendable {
     /// Stored by other gateways.
     package var merged = StampSet()
     package var forgotten: [StampStream] = []
-    /// A small record, from which the next process knows that its subscriptions have not changed; `nil` if it is as
-    /// before.
+    /// A small record, from which the next process knows which numbers it must have.
     package var subscription: [UInt8]?
+    /// A small record of the session, and of recent losses.
+    package var losses: [UInt8]?
+    /// Small records of the present and former routes.
+    package var routes: [[UInt8]]?
+    /// `true` if a crash before the next commit would hide a loss.
+    package var isUrgent = false
+
+    package static let routePageLimit = 8
 
     package init() {}
 
-    package var isEmpty: Bool { merged.isEmpty && forgotten.isEmpty && subscription == nil }
+    package var isEmpty: Bool {
+        merged.isEmpty && forgotten.isEmpty && subscription == nil && losses == nil && routes == nil
+    }
 }

@@ -83,7 +83,7 @@ enum FaultAtlas {
         case .datagramReplay: 1...10
         case .brokenConnection: 2...30
         case .routeChange, .announcement: 1...12
-        case .lostSharedBroker, .sharedBrokerRestart, .longAbsence: 5...60
+        case .lostSharedBroker, .sharedBrokerRestart, .longAbsence, .lostSharedSession, .renamedDevice: 5...60
         case .brokerCrash, .brokerSetBack: 5...60
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,

@@ -28,6 +28,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case stamps, sharedBrokerRestart, sharedQueueLimit, longAbsence
     // The way to all sinks has little bandwidth, or its router forgets idle connections.
     case slowUplink, forgottenConnection
+    // The broker with the plugin loses sessions. A device on it is renamed, also while gateways are away.
+    case lostSharedSession, renamedDevice
 
     /// The name on the command line and in the coverage table.
     package var name: String { "\(self)" }
@@ -49,7 +51,7 @@ package struct FaultSet: Hashable, Sendable {
     /// All kinds that concern the shared broker.
     package static let sharing = FaultSet([
         .sharedBroker, .routeChange, .announcement, .lostSharedBroker, .stamps, .sharedBrokerRestart, .sharedQueueLimit,
-        .longAbsence,
+        .longAbsence, .lostSharedSession, .renamedDevice,
     ])
     /// In the order of their declaration.
     package var kinds: [FaultKind] { FaultKind.allCases.filter { contains($0) } }

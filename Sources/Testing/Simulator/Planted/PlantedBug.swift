@@ -100,6 +100,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case hastyStandby
     /// A gateway starts without the stamps of its ring.
     case forgottenStamps
+    /// A gateway that starts does not know that it had a session, and so takes its loss for the first connection.
+    case forgottenSession
     /// A refusal with status 500 counts as an outage.
     case refusalAsOutage
     /// Fresh readings are sent first to a receiver that needs order.
@@ -150,6 +152,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .missingAcknowledgement: .answersOnce
         case .overtakingReport, .ownerByDecoder, .brokerByName, .forgottenStamps: .sharedOnce
         case .forgottenStandby, .hastyStandby: .sharedComplete
+        case .forgottenSession: .lossesAreReported
         case .refusalAsOutage, .freshFirst: .arrivesInTime
         }
     }
@@ -209,6 +212,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
                 .sharedBroker, .stamps, .massRestart, .crash, .sharedBrokerRestart, .sharedQueueLimit,
             ])
             scenario.ending = .plain
+        case .forgottenSession: scenario.faults = FaultSet([.stamps, .longAbsence, .lostSharedSession])
         case .staleMarks, .unknownReplay:
             // They need a connection that ends at one particular moment.
             scenario.faults = brokerFaults ?? FaultSet()

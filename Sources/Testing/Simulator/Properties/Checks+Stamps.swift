@@ -16,24 +16,25 @@ extension World {
         if let lost = required.filter({ copies[$0].isEmpty && (!isCounted || plugin.copies[$0] == nil) }).min() {
             return fail(.sharedComplete, nil, describe(lost, of: 1, [], site))
         }
+        checkReportedLosses(copies, site, plugin)
         let isDamaged = gateways.contains { !hasSoundDisk($0) }
         guard plugin.hasDeliveredAll, site.sensors.allSatisfy({ $0.qos > 0 }), !isDamaged, plugin.splitAt == nil,
-            let missing = links.map(\.broker.stampStatus.missing).max(), missing > 0
+            let missing = links.map(\.broker.stampStatus.losses.missing).max(), missing > 0
         else { return }
         fail(.sharedComplete, nil, "\(missing) messages count as missing, although the broker has delivered all")
     }
 
     /// Call it before a gateway stores a message. It may be a copy only if no gateway within reach knows of the first.
     func checkCopy(_ claim: SiteLink.Claim, at gateway: SimulatedGateway, _ site: SharedSite) {
-        guard let plugin = site.plugin, plugin.decides, let mark = claim.mark else { return }
+        guard let plugin = site.plugin, plugin.decides, claim.mark != nil else { return }
         noteSplit(site)
         let earlier = plugin.copies[claim.message, default: []].map { site.copies[$0] }
         plugin.copies[claim.message, default: []].append(site.copies.count)
-        guard let copy = earlier.first(where: { isKnown($0, mark, to: gateway, plugin) }) else { return }
+        guard let copy = earlier.first(where: { isKnown($0, to: gateway, plugin) }) else { return }
         fail(.sharedOnce, gateway, describe(claim.message, of: 1, [copy], site) + ", and now again")
     }
 
-    private func isKnown(_ copy: SharedSite.Copy, _ mark: StampMark, to gateway: SimulatedGateway, _ plugin: SitePlugin)
+    private func isKnown(_ copy: SharedSite.Copy, to gateway: SimulatedGateway, _ plugin: SitePlugin)
         -> Bool
     {
         if copy.gateway == gateway.index {
@@ -48,11 +49,11 @@ extension World {
             let isStoring =
                 other.index == copy.gateway && copy.admittedAt >= link.startedAt
                 && time - copy.admittedAt < Self.hungCommit
-            return isStoring || link.broker.isStored(mark)
+            return isStoring || copy.mark.map(link.broker.isStored) == true
         }
     }
 
-    private func hasSoundDisk(_ gateway: SimulatedGateway) -> Bool {
+    func hasSoundDisk(_ gateway: SimulatedGateway) -> Bool {
         !gateway.history.isRotten && !gateway.history.wasRolledBack && !gateway.history.wasMemoryOnly
     }
 

@@ -35,6 +35,7 @@ package struct Property: Hashable, Sendable {
     static let reloadsApply = Property("reload", "a reload applies limits at once, and uploads at the next start")
     static let sharedOnce = Property("once", "a message of a shared broker is stored twice only as documented")
     static let sharedComplete = Property("shared", "a message of a shared broker is lost only as documented")
+    static let lossesAreReported = Property("loss", "a missing message lies in a reported loss or a stated window")
     static let answersOnce = Property("ticket", "every batch is acknowledged once")
 
     static let allUploaded = Property("L1", "after the repairs, all surviving readings are uploaded")
@@ -56,6 +57,7 @@ package struct Property: Hashable, Sendable {
         logsAreNew, ownIncarnation, nothingGoesBack, strangersChangeNothing, replicasAgree, isBounded,
         boundedDuplicates, noRottenReading, startsAlways, syncedFirst, countsBalance, waitsForClock, answersOnce,
         hangsDelayNoUpload, windowsAreTrue, nothingLeaves, keysAgree, reloadsApply, sharedOnce, sharedComplete,
+        lossesAreReported,
         allUploaded, membersAgree, fullyReplicated, oneUploader, trafficRests, loneSurvivor, allHeard, arrivesInTime,
     ]
 }

@@ -1,6 +1,7 @@
 import Decoders
 import Devices
 import Environment
+import LogFormat
 
 /// The broker that all gateways of a history read, its sensors, and the record of each message.
 final class SharedSite {
@@ -28,6 +29,7 @@ final class SharedSite {
         /// The number of its reading in ``ReferenceModel``.
         let value: Int
         let admittedAt: Int64
+        let mark: StampMark?
         var durableAt: Int64?
         /// Its gateway was about to stop, and had no report of the message.
         var isOverdue = false
@@ -50,6 +52,8 @@ final class SharedSite {
     var files: [SiteFile]
     /// The announcements that each gateway has saved.
     var catalogs: [DeviceCatalog]
+    /// The newest ``SiteFile/plugName``. Gateways get it one by one.
+    var plugName = 0
     var isSilent = false
 
     var messages: [SiteMessage] = []

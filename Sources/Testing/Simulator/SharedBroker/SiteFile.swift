@@ -13,6 +13,8 @@ struct SiteFile {
 
     /// `false` beside legacy gateways, which share a route only if they decode it alike.
     private let changesDecoding: Bool
+    /// Selects the id of the plugs.
+    var plugName = 0
     private var scale = 1
     private var unit = "V"
     private var readsPumps = true
@@ -37,7 +39,8 @@ struct SiteFile {
             lines += ["[[device]]", "id = \"\(id)\"", "driver = \"mqtt\""] + settings
         }
         let number = "decoder = \"number\""
-        device("{device}", "topic = \"tele/{device}/SENSOR\"", number, "rules.value = { scale = \(scale) }")
+        let plug = ["", "socket-", "outlet-"][plugName % 3]
+        device(plug + "{device}", "topic = \"tele/{device}/SENSOR\"", number, "rules.value = { scale = \(scale) }")
         device("found-{device}", "discover = \"home-assistant\"")
         if readsPumps { device("pump-{device}", "topic = \"pump/{device}\"", number, "unit = \"\(unit)\"") }
         if readsBoiler { device("boiler", "topic = \"plant/boiler\"", number) }

@@ -67,6 +67,8 @@ final class SiteLink {
     var takeover: Commit?
     var wakesAt: MonotonicInstant?
     var wakeNumber = 0
+    /// As of the last step.
+    var losses = BrokerLosses()
     /// The members that it last heard to be present.
     var present: [NodeID] = []
 
@@ -77,7 +79,7 @@ final class SiteLink {
 
     var isIdle: Bool {
         isConnected && socket.isEmpty && batch.isEmpty && owed.isEmpty && toTake.isEmpty && takeover == nil
-            && broker.status.waiting == 0
+            && broker.status.waiting == 0 && !broker.isLookingForLosses
     }
 }
 
@@ -91,6 +93,8 @@ enum SiteEvent {
     case tick(Int)
     /// The retained announcements arrive.
     case announced
+    /// The gateway gets the newest ``SharedSite/plugName``.
+    case renamed
     indirect case news(BrokerNews)
     case durable(Ticket)
     /// The gateway looks again whether its link has stopped.

@@ -12,6 +12,7 @@ final class SitePlugin {
     let queueLimit: Int?
     /// The sessions at the last autosave.
     var snapshot: [SiteSession]
+    var savedAt: Int64 = 0
 
     private var run: UInt64 = 1
     private var counters: [String: (birth: UInt64, number: UInt64)] = [:]
@@ -26,13 +27,22 @@ final class SitePlugin {
     var wakeTimes: [Int: Int64] = [:]
     /// `false` once the broker may have lost a message for a session.
     var hasDeliveredAll = true
+    var hasLostSession = false
+    /// The times between a save and a crash.
+    var rollbacks: [ClosedRange<Int64>] = []
+    /// Messages that were queued when the broker lost all sessions, or were published before it had one again.
+    var lostWithSession: Set<Int> = []
+    /// What the gateways have shown in their status.
+    var reportedCounts: [(count: UInt64, at: Int64)] = []
+    var reportedPeriods: [ClosedRange<Int64>] = []
 
     init(gateways: Int, faults: FaultSet) {
         decides = !faults.contains(.mixedVersions)
         hasHardFaults =
             decides
             && (gateways == 1
-                || [.sharedBrokerRestart, .sharedQueueLimit, .longAbsence].contains(where: faults.contains))
+                || [.sharedBrokerRestart, .sharedQueueLimit, .longAbsence, .lostSharedSession].contains(
+                    where: faults.contains))
         queueLimit = hasHardFaults && faults.contains(.sharedQueueLimit) ? 40 : nil
         snapshot = Array(repeating: SiteSession(), count: gateways)
     }

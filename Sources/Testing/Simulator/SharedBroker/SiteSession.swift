@@ -33,6 +33,8 @@ struct SiteSession {
 
     var isEmpty: Bool { inFlight.isEmpty && queue.isEmpty }
 
+    var messages: [Int] { (inFlight + queue).map(\.message) }
+
     var queued: Int { queue.count }
 
     /// Returns `false` if the session does not get the message.

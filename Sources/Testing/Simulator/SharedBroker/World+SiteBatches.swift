@@ -97,6 +97,10 @@ extension World {
         )
         let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
         if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.payload.message)) }
+        let age = Microseconds((time - site.messages[claims[0].payload.message].publishedAt) / 1000)
+        let oldest = gateway.clock.isTrusted ? gateway.clock.stamp(time, jitter: 0).earlier(by: age).wall : nil
+        step(.batch(oldest: oldest, hasBacklog: claims.contains { $0.isQueued }), link, of: gateway)
+        guard gateway.process?.site === link else { return }
         guard !own.isEmpty else {
             if let batch { step(.durable(batch), link, of: gateway) }
             return endBatch(of: gateway, link, site)
@@ -130,7 +134,8 @@ extension World {
             let value = reference.newValue(at: time)
             checkCopy(claim, at: gateway, site)
             site.copies.append(
-                SharedSite.Copy(message: claim.message, gateway: gateway.index, value: value, admittedAt: time))
+                SharedSite.Copy(
+                    message: claim.message, gateway: gateway.index, value: value, admittedAt: time, mark: claim.mark))
             // The checks of sinks count by device, and expect each device at one gateway.
             let series = Series(device: DeviceID("g\(gateway.index)-\(claim.device)"), metric: "value")
             return Entry(

@@ -17,9 +17,14 @@ extension World {
         let broker = SharedBroker<SiteLink.Claim>(
             location: location, node: view?.own ?? NodeID(high: 0, low: 0), reporter: site.random.next(),
             isShared: view != nil,
-            saved: has(.forgottenStamps) ? StampUpdate() : saved)
+            saved: tamper(saved))
         let link = SiteLink(broker, startedAt: time)
         gateway.process?.site = link
+        if site.files[gateway.index].plugName != site.plugName {
+            // Its own file was edited while it was away, or it gets the site file after its start.
+            if site.random.isOne(in: 2) { site.files[gateway.index].plugName = site.plugName }
+            schedule(site.random.draw(0, 15_000) * SimulatedTime.millisecond, gateway, .site(.renamed))
+        }
         applyRoutes(of: gateway, link, site)
         step(.located(location), link, of: gateway)
         step(.commitWindow(.milliseconds(site.commitWindows[gateway.index])), link, of: gateway)
@@ -75,6 +80,9 @@ extension World {
         case .announced:
             for message in site.announcements { _ = site.catalogs[gateway.index].receive(message) }
             applyRoutes(of: gateway, link, site)
+        case .renamed:
+            site.files[gateway.index].plugName = site.plugName
+            applyRoutes(of: gateway, link, site)
         case .news(let news):
             if case .view(let view) = news { link.present = view.present }
             if case .lost(let node) = news, gateways.contains(where: { $0.lastNode == node && $0.process != nil }) {
@@ -88,12 +96,14 @@ extension World {
 
     func step(_ event: SharedBrokerEvent, _ link: SiteLink, of gateway: SimulatedGateway) {
         guard let site, gateway.process?.site === link else { return }
+        link.broker.setClock(gateway.clock.stamp(time, jitter: 0), now: now(gateway))
         for directive in link.broker.step(event, now: now(gateway)) {
             if case .process(let batch, let messages) = directive, !has(.forgottenStandby) {
                 link.toTake.append((batch, messages))
             }
             if let event = asSent(directive, by: gateway)?.coreEvent(broker: SharedSite.name) { step(gateway, event) }
         }
+        noteLosses(link, site)
         if link.isConnected, link.broker.stage == .reads { site.record.noteReading(of: gateway.index, at: time) }
         takeOver(gateway, link, site)
         if link.awaitsPeers, gateway.process?.site === link { offerBatch(of: gateway, link, site) }
@@ -119,7 +129,7 @@ extension World {
     private func applyRoutes(of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
         let routes = site.files[gateway.index].routes(site.catalogs[gateway.index])
         guard routes != link.routes else { return }
-        traceLine("gateway \(gateway.index) reads \(routes.subscriptions)")
+        traceLine("gateway \(gateway.index) reads \(routes.subscriptions) as \(routes[0].topic.id)")
         let removed = link.routes.filter { !routes.subscriptions.contains($0.topic.filter.subscription) }
         site.record.noteRouteChange(
             of: gateway.index, removed: removed.map(\.topic.filter),

@@ -46,6 +46,7 @@ extension World {
                 isInAllSessions = false
             }
         }
+        if !site.sessions.contains(where: \.isPresent) { site.plugin?.lostWithSession.insert(site.messages.count) }
         site.messages.append(message)
         site.record.published(message, isInAllSessions: isInAllSessions)
     }

@@ -7,23 +7,72 @@ extension World {
     /// already.
     func restartSharedBroker() {
         guard let site, let plugin = site.plugin, plugin.hasHardFaults else { return }
-        guard !site.random.isOne(in: 3) else { return plugin.snapshot = site.sessions }
+        guard !site.random.isOne(in: 3) else { return save(site, plugin) }
         // A paused gateway would notice the end of its connection only later.
         guard gateways.allSatisfy({ $0.parked == nil }) else { return }
         countFault(.sharedBrokerRestart)
         let isClean = site.random.isOne(in: 3)
         traceLine("the shared broker \(isClean ? "restarts" : "crashes")")
+        disconnectAll(site)
+        if isClean {
+            save(site, plugin)
+        } else {
+            plugin.hasDeliveredAll = false
+            plugin.rollbacks.append(plugin.savedAt...time)
+        }
+        site.sessions = plugin.snapshot
+        for index in site.sessions.indices { site.sessions[index].disconnect() }
+        plugin.savedAt = time
+        plugin.restart()
+        // The broker's board has a gateway too.
+        if !isClean, site.random.isOne(in: 2) { crash(gateways[0], powerCut: true) }
+    }
+
+    private func save(_ site: SharedSite, _ plugin: SitePlugin) {
+        plugin.snapshot = site.sessions
+        plugin.savedAt = time
+    }
+
+    private func disconnectAll(_ site: SharedSite) {
         for gateway in gateways {
             guard let link = gateway.process?.site, link.isConnected else { continue }
             disconnect(gateway, link, site)
             schedule(site.random.draw(0, 5000) * SimulatedTime.millisecond, gateway, .site(.connect))
         }
-        if isClean { plugin.snapshot = site.sessions } else { plugin.hasDeliveredAll = false }
-        site.sessions = plugin.snapshot
-        for index in site.sessions.indices { site.sessions[index].disconnect() }
-        plugin.restart()
-        // The broker's board has a gateway too.
-        if !isClean, site.random.isOne(in: 2) { crash(gateways[0], powerCut: true) }
+    }
+
+    /// The sessions of absent gateways expire, or the broker restarts without its database.
+    func loseSharedSessions() {
+        guard let site, let plugin = site.plugin, plugin.hasHardFaults, gateways.allSatisfy({ $0.parked == nil })
+        else { return }
+        if site.random.isOne(in: 2) {
+            disconnectAll(site)
+            plugin.restart()
+        }
+        let lost = site.sessions.indices.filter { !site.sessions[$0].isConnected }
+        guard !lost.isEmpty else { return }
+        countFault(.lostSharedSession)
+        traceLine("the shared broker loses the sessions of \(lost)")
+        if lost.count == gateways.count { plugin.lostWithSession.formUnion(site.sessions.flatMap(\.messages)) }
+        for index in lost { site.sessions[index] = SiteSession() }
+        plugin.hasLostSession = true
+        plugin.hasDeliveredAll = false
+        save(site, plugin)
+    }
+
+    /// The edit is made on a gateway that has the previous one. The others get it within seconds, or when they return.
+    func renameDevice() {
+        guard let site, site.plugin?.decides == true else { return }
+        let first = gateways.first {
+            $0.process != nil && $0.parked == nil && site.files[$0.index].plugName == site.plugName
+        }
+        guard first != nil || gateways.count == 1 else { return }
+        countFault(.renamedDevice)
+        site.plugName += 1
+        if let first { perform(.renamed, of: first) }
+        for gateway in gateways {
+            schedule(site.random.draw(0, 3000) * SimulatedTime.millisecond, gateway, .site(.renamed))
+        }
     }
 
     func sendAway(_ gateway: SimulatedGateway) {

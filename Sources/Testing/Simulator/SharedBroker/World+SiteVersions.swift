@@ -1,4 +1,5 @@
 import GatewaySetup
+import LogFormat
 import Model
 import SharedFeeds
 
@@ -14,6 +15,13 @@ extension World {
         return has(.ownerByDecoder) ? SharedRoute(id: fingerprint, fingerprint: fingerprint) : route.shared
     }
 
+    /// What a gateway with the planted bug reads from its ring.
+    func tamper(_ saved: StampUpdate) -> StampUpdate {
+        var read = has(.forgottenStamps) ? StampUpdate() : saved
+        if has(.forgottenSession) { read.losses = nil }
+        return read
+    }
+
     /// `nil` if the gateway's version has no such directive.
     func asSent(
         _ directive: SharedBrokerDirective<SiteLink.Claim>, by gateway: SimulatedGateway
@@ -23,7 +31,7 @@ extension World {
         case .publish(let key, let pages):
             return key == id.rawValue ? .publish(key: key, pages: pages.map(Self.legacy(page:))) : nil
         case .send(let bytes, let node): return .send(Self.legacy(message: bytes), to: node)
-        case .process, .save: return directive
+        case .process, .save, .sessionLost: return directive
         }
     }
 

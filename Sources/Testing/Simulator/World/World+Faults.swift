@@ -57,6 +57,8 @@ extension World {
         case .routeChange: changeRoutes(of: victim)
         case .announcement: announceDevice()
         case .lostSharedBroker: breakSiteConnection(of: victim)
+        case .lostSharedSession: loseSharedSessions()
+        case .renamedDevice: renameDevice()
         case .sharedBrokerRestart: restartSharedBroker()
         case .longAbsence: sendAway(victim)
         }
