@@ -21,6 +21,19 @@ struct ScenarioTests {
         #expect(bench.core.ledger[DeviceID("d")].stored == 8)
     }
 
+    @Test("A subscription outlasts a process that has committed only once")
+    func shortProcess() throws {
+        let bench = try Bench(sinks: [])
+        var update = StampUpdate()
+        update.subscription = [1]
+        bench.step(.stamps(update, broker: "local"))
+        bench.advance(by: .seconds(60))
+        bench.submit(bench.readings(1), ticket: 1)
+        #expect(bench.acknowledged == [Ticket(1)])
+        try bench.restart(on: bench.disk.afterPowerCut { _ in false })
+        #expect(bench.core.savedStamps(of: "local").subscription == [1])
+    }
+
     @Test("An idle gateway writes at most three more commits, and wakes only to scrub")
     func rests() throws {
         var settings = GatewayCore.Settings()

@@ -16,6 +16,8 @@ extension GatewayCore {
         let isBlockFull = ring.waitingBytes >= Self.blockFillBytes
         guard isBlockFull || (isStopping && isUnwritten) || nextCut.map({ $0 <= now }) ?? false else { return }
         putChangedState(now: now)
+        ring.beginLogIfNeeded(using: &random)
+        putStampedLog()
         let plan = ring.makeWritePlan(now: now, using: &random)
         commits.clearDeadlines()
         if let plan {
@@ -41,7 +43,6 @@ extension GatewayCore {
     mutating func written(_ id: WritePlan.ID, _ result: Result<Void, DiskError>, now: MonotonicInstant) {
         commits.endWrite()
         handle(ring.finished(id, result, now: now), now: now)
-        putStampedLog()
         drainBacklog(now: now)
         downsampleIfNeeded(now: now)
         maintenance.measurePending(in: &ring, now: now)

@@ -47,7 +47,6 @@ extension GatewayCore {
         if let record = update.subscription {
             putState(StateKey(StateKind.subscription, broker), record)
             intake.hasSubscriptions = true
-            putStampedLog()
         }
         if let record = update.losses { putState(StateKey(StateKind.brokerLosses, broker), record) }
         if var pages = update.routes?[...] {

@@ -35,7 +35,7 @@ extension RingLog {
         now: MonotonicInstant, using random: inout some RandomNumberGenerator
     ) -> WritePlan? {
         guard hasWork, health.retryAt.map({ now >= $0 }) ?? true else { return nil }
-        if !waiting.isEmpty, currentLog == nil { mintLog(using: &random) }
+        beginLogIfNeeded(using: &random)
         if health.needsProbe, let segment = probed { return probe(segment) }
         makeRoom()
         let before = (hot: hot, segments: segments)
@@ -62,7 +62,9 @@ extension RingLog {
         var hasRolled = false
     }
 
-    private mutating func mintLog(using random: inout some RandomNumberGenerator) {
+    /// The next write plan does this too. Call it first to put a record that names the log into its first block.
+    package mutating func beginLogIfNeeded(using random: inout some RandomNumberGenerator) {
+        guard currentLog == nil, hasWork, !waiting.isEmpty else { return }
         var log = LogID(using: &random)
         while indexes[log] != nil { log = LogID(using: &random) }
         currentLog = log

@@ -59,7 +59,10 @@ extension World {
         if plugin.lostWithSession.contains(number) { return false }
         // A gateway that returns alone cannot know which of these an absent peer has stored.
         let commit = message.publishedAt...message.publishedAt + Self.longestCommit
-        let hasNoReader = !gateways.contains { site.record.wasConnected($0.index, throughout: commit) }
+        let hasNoReader = !gateways.contains {
+            site.record.wasConnected($0.index, throughout: commit)
+                && !site.record.wasStuck($0.index, at: commit.upperBound)
+        }
         if message.qos == 0, gateways.count > 1, hasNoReader { return true }
         // Other losses show only as gaps between stored numbers.
         func isStoredNeighbour(_ other: Int) -> Bool {
