@@ -37,6 +37,9 @@ struct SeedTests {
         var restarts = rollback
         restarts.only = FaultSet([.sharedBroker, .stamps, .sharedBrokerRestart])
         tally.add(expectPass(3, restarts))
+        var sessions = overflow
+        sessions.only = FaultSet([.sharedBroker, .stamps, .lostSharedSession, .renamedDevice, .longAbsence])
+        tally.add(expectPass(5, sessions))
         #expect(FaultKind.allCases.filter { tally.coverage[$0.rawValue] == 0 } == [])
     }
 
