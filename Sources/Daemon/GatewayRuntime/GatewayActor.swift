@@ -147,7 +147,12 @@ package actor GatewayActor {
 
     /// Performs the directives that the core returned when it was made.
     package func begin(_ directives: [GatewayDirective]) {
-        for directive in directives { perform(directive) }
+        let hasNewerTimer = waker != nil
+        for directive in directives {
+            // Parts may have sent events while they were made. The core does not ask for the same tick twice.
+            if case .wake = directive, hasNewerTimer { continue }
+            perform(directive)
+        }
     }
 
     // MARK: Sinks, by their keys. Those of the start have their indexes as keys.
