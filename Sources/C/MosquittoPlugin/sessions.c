@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "../CCovey/include/stamp_check.h"
+#include "loss_mark.h"
 #include "save_schedule.h"
 
 enum {
@@ -60,13 +61,16 @@ struct sessions {
     mosquitto_plugin_id_t *identifier;
     struct options options;
     struct save_schedule schedule;
+    struct loss_mark loss;
     // 0 unless a save is under way.
     uint64_t save_requested_at;
     uint64_t next_settings_check;
     // The length of a restored queue is unknown. Without this, each start would add as much again.
     bool was_database_full;
     // What has become of the last message.
-    enum { UNWANTED, ONLY_QUEUED, DELIVERED } delivery;
+    enum { UNWANTED, DROPPED, ONLY_QUEUED, DELIVERED } delivery;
+    // Its Unix time in milliseconds, unless it was delivered.
+    uint64_t arrival;
     struct gateway gateways[GATEWAY_LIMIT];
     // For a client and a filter, the hash of both plus the kind of its last request.
     uint64_t subscriptions[SUBSCRIPTION_PLACES];
@@ -79,10 +83,21 @@ static uint64_t hash_text(uint64_t seed, const char *text) { return covey_siphas
 // Every client that has connected since the start has an address.
 static bool is_restored(const struct mosquitto *client) { return !mosquitto_client_address(client); }
 
+static bool is_gateway(const struct mosquitto *client) {
+    const char *user = mosquitto_client_username(client);
+    return user && strcmp(user, "gateway") == 0;
+}
+
+static bool is_any_reading(const struct sessions *sessions) {
+    for (const struct gateway *gateway = sessions->gateways; gateway < sessions->gateways + GATEWAY_LIMIT; gateway++) {
+        if (gateway->state == CONNECTED) return true;
+    }
+    return false;
+}
+
 // Returns NULL for other clients. A new session replaces the one that was used least recently.
 static struct gateway *find_gateway(struct sessions *sessions, const struct mosquitto_evt_acl_check *check) {
-    const char *user = mosquitto_client_username(check->client);
-    if (!user || strcmp(user, "gateway") != 0) return NULL;
+    if (!is_gateway(check->client)) return NULL;
     const uint64_t id_hash = hash_text(0, mosquitto_client_id(check->client));
     struct gateway *found = sessions->gateways;
     for (struct gateway *gateway = found; gateway < sessions->gateways + GATEWAY_LIMIT && found->id_hash != id_hash; gateway++) {
@@ -113,10 +128,11 @@ static int queue_message(struct sessions *sessions, struct gateway *gateway, con
     const bool is_full = reaches(gateway->queued_messages, sessions->options.queue_messages) ||
                          reaches(gateway->queued_bytes, sessions->options.queue_bytes) ||
                          (sessions->was_database_full && is_restored(check->client));
+    sessions->arrival = microseconds(CLOCK_REALTIME) / 1000;
+    if (sessions->delivery < ONLY_QUEUED) sessions->delivery = is_full ? DROPPED : ONLY_QUEUED;
     if (is_full && check->qos == 0) return MOSQ_ERR_ACL_DENIED;
     gateway->queued_messages += 1;
     gateway->queued_bytes += check->payloadlen;
-    if (sessions->delivery == UNWANTED) sessions->delivery = ONLY_QUEUED;
     return MOSQ_ERR_SUCCESS;
 }
 
@@ -124,11 +140,19 @@ static int on_access(int event, void *event_data, void *user_data) {
     (void)event;
     const struct mosquitto_evt_acl_check *check = event_data;
     struct sessions *sessions = user_data;
+    if (check->access == MOSQ_ACL_READ && strcmp(check->topic, "$SYS/covey/stamps") == 0 && is_gateway(check->client)) {
+        sessions->loss.since[LOSS_UNREPORTED] = 0;
+    }
     if (check->access == MOSQ_ACL_WRITE || check->topic[0] == '$' || mosquitto_client_clean_session(check->client)) {
         return MOSQ_ERR_PLUGIN_DEFER;
     }
     if (check->access != MOSQ_ACL_READ) record_subscription(sessions, check);
     struct gateway *gateway = check->access == MOSQ_ACL_UNSUBSCRIBE ? NULL : find_gateway(sessions, check);
+    if (gateway && check->access == MOSQ_ACL_SUBSCRIBE) {
+        // It reads the queue now, and finds dropped messages by their numbers.
+        sessions->loss.since[LOSS_UNSAVED] = 0;
+        sessions->loss.since[LOSS_DROPPED] = 0;
+    }
     if (!gateway || check->access != MOSQ_ACL_READ) return MOSQ_ERR_PLUGIN_DEFER;
     if (gateway->state == ABSENT) return queue_message(sessions, gateway, check);
     sessions->delivery = DELIVERED;
@@ -148,18 +172,14 @@ static int on_disconnect(int event, void *event_data, void *user_data) {
     (void)event;
     const struct mosquitto *client = ((struct mosquitto_evt_disconnect *)event_data)->client;
     struct sessions *sessions = user_data;
-    bool was_reading = false, is_another_reading = false;
+    bool was_reading = false;
     for (struct gateway *gateway = sessions->gateways; gateway < sessions->gateways + GATEWAY_LIMIT; gateway++) {
-        if (gateway->state != CONNECTED) continue;
-        if (gateway->client == client) {
-            gateway->state = ABSENT;
-            was_reading = true;
-        } else {
-            is_another_reading = true;
-        }
+        if (gateway->state != CONNECTED || gateway->client != client) continue;
+        gateway->state = ABSENT;
+        was_reading = true;
     }
     // The messages that it has not acknowledged are in its queue again.
-    if (was_reading && !is_another_reading) schedule_queue(&sessions->schedule, sessions->options.save_interval, uptime_milliseconds());
+    if (was_reading && !is_any_reading(sessions)) schedule_queue(&sessions->schedule, sessions->options.save_interval, uptime_milliseconds());
     return MOSQ_ERR_SUCCESS;
 }
 
@@ -197,20 +217,31 @@ static bool lacks_access_files(const char *settings) {
     return was_read && !(has_passwords && has_access_list);
 }
 
+// All subscribers have had the last message.
+static void finish_message(struct sessions *sessions, uint64_t now) {
+    if (sessions->delivery == ONLY_QUEUED) schedule_queue(&sessions->schedule, sessions->options.save_interval, now);
+    if ((sessions->delivery == ONLY_QUEUED || sessions->delivery == DROPPED) && !is_any_reading(sessions)) {
+        uint64_t *since = &sessions->loss.since[sessions->delivery == DROPPED ? LOSS_DROPPED : LOSS_UNSAVED];
+        if (*since == 0) *since = sessions->arrival;
+    }
+    sessions->delivery = UNWANTED;
+}
+
 // Runs at each tick, and before each message is delivered.
 static int on_progress(int event, void *event_data, void *user_data) {
     (void)event;
     (void)event_data;
     struct sessions *sessions = user_data;
     const uint64_t now = uptime_milliseconds();
-    if (sessions->delivery == ONLY_QUEUED) schedule_queue(&sessions->schedule, sessions->options.save_interval, now);
-    sessions->delivery = UNWANTED;
+    finish_message(sessions, now);
     if (sessions->save_requested_at != 0 && now >= sessions->save_requested_at + SAVE_LATENCY) {
         sessions->save_requested_at = 0;
         sync_folder(&sessions->options);
         charge_save(&sessions->schedule, file_size(sessions->options.database), now);
     }
+    if (sessions->save_requested_at == 0 && write_loss_mark(&sessions->loss)) sync_folder(&sessions->options);
     if (begin_save(&sessions->schedule, now)) {
+        sessions->loss.since[LOSS_UNSAVED] = 0;
         sessions->save_requested_at = now;
         raise(SIGUSR1);
     }
@@ -253,6 +284,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     if (!sessions) return NULL;
     sessions->identifier = identifier;
     sessions->options = options;
+    read_loss_mark(&sessions->loss, options.database);
     sessions->was_database_full = reaches(file_size(options.database), options.queue_bytes + options.queue_messages * STORED_MESSAGE_BYTES);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_register(identifier, callbacks[index].event, callbacks[index].function, NULL, sessions);
@@ -260,8 +292,14 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     return sessions;
 }
 
+uint64_t covey_sessions_lost_since(const struct sessions *sessions) { return sessions ? sessions->loss.inherited : 0; }
+
 void covey_sessions_stop(struct sessions *sessions) {
     if (!sessions) return;
+    finish_message(sessions, uptime_milliseconds());
+    // mosquitto saves when it stops.
+    sessions->loss.since[LOSS_UNSAVED] = 0;
+    if (write_loss_mark(&sessions->loss)) sync_folder(&sessions->options);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);
     }

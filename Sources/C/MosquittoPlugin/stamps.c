@@ -106,8 +106,8 @@ static int publish_notice(int event, void *event_data, void *user_data) {
     plugin->next_notice = uptime + NOTICE_INTERVAL;
     char text[128];
     const int length = snprintf(
-        text, sizeof text, "%" PRIx64 ":%" PRIx64 ":%" PRIu64 ":%" PRIu64 ":%" PRIx64, plugin->key.low, plugin->key.high,
-        microseconds(CLOCK_REALTIME) / 1000, uptime, plugin->boot);
+        text, sizeof text, "%" PRIx64 ":%" PRIx64 ":%" PRIu64 ":%" PRIu64 ":%" PRIx64 ":%" PRIu64, plugin->key.low, plugin->key.high,
+        microseconds(CLOCK_REALTIME) / 1000, uptime, plugin->boot, covey_sessions_lost_since(plugin->sessions));
     mosquitto_broker_publish_copy(NULL, "$SYS/covey/stamps", length, text, 0, true, NULL);
     return MOSQ_ERR_SUCCESS;
 }

@@ -257,6 +257,7 @@ package final class IngestLinks: Sendable {
                 case .disconnected: reader.link(.down)
                 case .refused(let filter, _): reader.link(.refused(current.subscribed(by: filter)))
                 case .subscribed(let filter, _): reader.link(.granted(current.subscribed(by: filter)))
+                case .queueLost(let time): reader.link(.queueLost(since: time))
                 case .stamps(let support): reader.link(.stamps(support))
                 default: break
                 }

@@ -18,7 +18,7 @@ extension LimitedLog {
     ) -> @Sendable (LinkEvent) -> Void {
         { event in
             switch event {
-            case .connecting, .resolved: break
+            case .connecting, .queueLost, .resolved: break
             case .batch(let count, _, let window, _): instruments?.acknowledged(count, of: name, window: window)
             case .connected(let sessionPresent, let version):
                 self.line(

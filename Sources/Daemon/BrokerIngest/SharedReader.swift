@@ -53,6 +53,7 @@ package actor SharedReader {
         case up(hasSession: Bool)
         case down
         case formerSessionLost
+        case queueLost(since: UnixTime)
         case refused([RouteID])
         case granted([RouteID])
         case stamps(StampSupport)
@@ -113,6 +114,7 @@ package actor SharedReader {
             case .up(let hasSession): step(.linkUp(epoch: Self.randomNumber(), hasSession: hasSession))
             case .down: step(.linkDown)
             case .formerSessionLost: step(.formerSessionLost)
+            case .queueLost(let time): step(.queueLost(since: time))
             case .refused(let routes): step(.refused(routes))
             case .granted(let routes): step(.granted(routes))
             case .stamps(let support): step(.canReadStamps(support != .unverified && support != .oldProtocol))

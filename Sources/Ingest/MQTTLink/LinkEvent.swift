@@ -65,6 +65,8 @@ package enum LinkEvent: Hashable, Sendable {
     case sessionShortened(Duration)
     /// Reported when it changes, before the messages that it concerns are delivered.
     case stamps(StampSupport)
+    /// The plugin says that the broker has lost messages before its start. It says so again on each connection.
+    case queueLost(since: UnixTime)
     case subscribed(filter: String, qos: Int)
     case refused(filter: String, reason: String)
     /// Connected, but without a message for this long. Reported once per silence.

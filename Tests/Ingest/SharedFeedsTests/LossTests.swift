@@ -75,6 +75,16 @@ import Testing
         #expect(losses(&cluster)[0].missing == 3 * 12)
     }
 
+    @Test func `a loss that the plugin states is reported once, and not by a new gateway`() {
+        var cluster = BrokerCluster.stamped(1)
+        for (time, periods) in [(1000, 0), (2000, 1), (2000, 0)] as [(Int64, UInt64)] {
+            cluster.step(0, .queueLost(since: UnixTime(time)))
+            #expect(losses(&cluster)[0].periods == periods)
+            cluster.run(900_000)
+            cluster.restart(0)
+        }
+    }
+
     @Test(arguments: [(100, 3600, true), (100, 60, false), (2, 3600, false)])
     func `a long queue that ends long before the broker's restart is reported`(last: Int, pause: Int, isLoss: Bool) {
         var cluster = BrokerCluster.stamped(1)

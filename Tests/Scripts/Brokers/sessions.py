@@ -3,7 +3,8 @@
 import signal
 import subprocess
 
-from gateways import checkout, folder, free_port, start, until
+from devices import device, readings
+from gateways import Gateway, checkout, folder, free_port, start, until
 from mosquitto import QUEUES, STAMPS, Client
 
 PASSWORD = "password"
@@ -108,6 +109,35 @@ def queues_of_qos_0_have_a_limit(broker):
         gateway.close()
 
 
+def messages_that_end_with_the_broker_are_reported(broker):
+    broker.settings.write_text(broker.settings.read_text().replace("save_interval 1", "save_interval 600").replace("bytes 200", "bytes 200000"))
+    with (folder / f"{broker.port}.acl").open("a") as topics:
+        topics.write("user gateway\ntopic read $SYS/covey/stamps\n")
+    (folder / "login").write_text(PASSWORD)
+    for count, ending, is_lost in [(3, signal.SIGTERM, False), (3, signal.SIGKILL, True), (15, signal.SIGTERM, True)]:
+        broker.restart(signal.SIGTERM)
+        name = f"meter-{count}-{ending.value}"
+        gateway = Gateway(name, f"""[[broker]]
+            name = "local"
+            url = "mqtt://{broker.host}:{broker.port}"
+            username = "gateway"
+            password_file = "login"
+            {device("meter", "mqtt", f'topic = "{name}/value"', 'decoder = "number"')}""")
+        broker.wait_until_saved(f"{name}/value")
+        gateway.stop()
+        broker.restart(signal.SIGTERM)
+        for _ in range(count):
+            broker.sensor.publish(f"{name}/value", 1)
+        broker.sensor.sync()
+        broker.restart(ending)
+        gateway.start()
+        broker.sensor.publish(f"{name}/value", 2, qos=1)
+        until("it has stored the new message", lambda gateway=gateway: 2 in [found["value"] for found in readings(gateway, "meter")])
+        conditions = gateway.get("/v1/status")["conditions"]
+        assert any("restarted while no gateway read it" in found["text"] for found in conditions) == is_lost, (name, conditions)
+        gateway.stop()
+
+
 def an_owner_may_remove_the_access_list(broker):
     def is_open():
         words = ["mosquitto_pub", "-L", f"mqtt://sensor:{PASSWORD}@{broker.host}:{broker.port}/closed", "-V", "5", "-q", "1", "-n"]
@@ -123,7 +153,7 @@ def an_owner_may_remove_the_access_list(broker):
 
 for check in [
     restored_sessions_keep_their_rights_through_a_reload, a_new_password_loses_nothing, queues_of_qos_0_have_a_limit,
-    power_cuts_keep_subscriptions_and_queues, an_owner_may_remove_the_access_list,
+    power_cuts_keep_subscriptions_and_queues, messages_that_end_with_the_broker_are_reported, an_owner_may_remove_the_access_list,
 ]:
     check(Broker())
     print(check.__name__.replace("_", " "))

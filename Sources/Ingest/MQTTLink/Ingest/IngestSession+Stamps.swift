@@ -12,6 +12,7 @@ extension IngestSession {
             return batch.messages
         }
         verifier.prepare(settings, on: thread)
+        if let time = verifier.lostSince.take() { link.events(.queueLost(since: time)) }
         var messages = batch.messages
         if verifier.verify(&messages) > 0 {
             hasSeenStamp = true

@@ -14,6 +14,9 @@ struct StampVerifier {
     /// speed.
     private var isDoubtful = true
 
+    /// The time from which earlier runs of the broker have lost messages, until the link has passed it on.
+    var lostSince: UnixTime?
+
     private static let retryInterval = Duration.seconds(5)
     private static let readingInterval = Duration.seconds(60)
     /// A live message that seems to be older has waited, or shows that the estimate of the broker's clock is off.
@@ -31,7 +34,7 @@ struct StampVerifier {
     mutating func prepare(_ settings: BrokerSettings, on thread: LinkThread) {
         guard isDoubtful, nextReading.map({ $0 <= monotonicNow() }) ?? true else { return }
         do {
-            let notice = try Self.readNotice(settings, on: thread)
+            let notice = try readNotice(settings, on: thread)
             let now = monotonicNow()
             plugin = notice.map {
                 ($0, BrokerClock(time: $0.time, uptime: $0.uptime, boot: $0.boot, now: now))
@@ -45,13 +48,27 @@ struct StampVerifier {
 
     /// In some brokers the plugin can renew its notice only when a client disconnects, so one that seems old is read
     /// twice.
-    private static func readNotice(_ settings: BrokerSettings, on thread: LinkThread) throws(LinkEnd) -> StampNotice? {
+    private mutating func readNotice(_ settings: BrokerSettings, on thread: LinkThread) throws(LinkEnd) -> StampNotice?
+    {
         func read() throws(LinkEnd) -> StampNotice? {
-            try RetainedMessage.read(StampNotice.topic, from: settings, on: thread)?.withUnsafeBytes { StampNotice($0) }
+            guard let payload = try RetainedMessage.read(StampNotice.topic, from: settings, on: thread) else {
+                return nil
+            }
+            lostSince = Self.lossTime(in: payload)
+            return payload.withUnsafeBytes { StampNotice($0) }
         }
         guard let notice = try read() else { return nil }
         let seemsCurrent = abs(Int64(time(nil)) - notice.time.rawValue / 1000) <= 1
         return seemsCurrent ? notice : try read()
+    }
+
+    /// The sixth field of a notice, which older plugins lack.
+    private static func lossTime(in notice: [UInt8]) -> UnixTime? {
+        guard let field = notice.split(separator: UInt8(ascii: ":")).dropFirst(5).first,
+            let milliseconds = Int64(String(decoding: field, as: UTF8.self)),
+            (1..<Int64(1) << 43).contains(milliseconds)
+        else { return nil }
+        return UnixTime(milliseconds)
     }
 
     /// Gives the messages with genuine stamps their ``InboundMessage/stamp``, and returns how many those are.

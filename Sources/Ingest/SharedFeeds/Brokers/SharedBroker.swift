@@ -36,6 +36,8 @@ package enum SharedBrokerEvent: Sendable {
     case linkDown
     /// The broker has no session under the client id that this gateway had before.
     case formerSessionLost
+    /// The broker's plugin says that messages from this time on have ended with an earlier run.
+    case queueLost(since: UnixTime)
     /// A batch was admitted, and will be committed next. `oldest` is `nil` if the clock is not trusted.
     case batch(oldest: UnixTime?, hasBacklog: Bool)
     /// The broker refuses the subscription of these routes, until it grants it or the connection ends.
@@ -215,6 +217,9 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             return []
         case .formerSessionLost:
             lossWatch.sessions.formerSessionLost()
+            return []
+        case .queueLost(let time):
+            lossWatch.queueLost(since: time)
             return []
         case .batch(let oldest, let hasBacklog):
             // Held messages may be older, and would be lost with the session.

@@ -7,7 +7,7 @@ package struct LossPeriod: Hashable, Sendable {
     /// Raw values are part of the stored format.
     package enum Cause: UInt8, Sendable {
         case sessionLost = 1
-        /// See ``QueueEnds``.
+        /// The broker's plugin says so, or ``QueueEnds`` has found it.
         case queueEndsEarly
     }
 

@@ -41,9 +41,12 @@ struct LossWatch: Sendable {
     private var retentionEnd: MonotonicInstant?
     private var connectedAt: MonotonicInstant?
     private var backlogEnd: MonotonicInstant?
+    /// The last one that the plugin has stated.
+    private var queueLoss: UnixTime?
+    private var isFirstConnection = false
     private var change = RecordChange.none
 
-    /// The record is that of the ``SessionWatch``, followed by a varint of missing messages and a period.
+    /// The record is that of the ``SessionWatch``, followed by a varint of missing messages, a period and a time.
     init(record: [UInt8]) {
         var reader = ByteReader(record, 0..<record.count)
         guard let saved = try? SessionWatch(&reader), let missing = try? reader.count(limit: 1 << 56, "missing")
@@ -51,6 +54,7 @@ struct LossWatch: Sendable {
         sessions = saved
         add(missing: UInt64(missing))
         if let period = try? reader.period() { add(period) }
+        queueLoss = try? reader.time()
         change = .none
     }
 
@@ -69,7 +73,15 @@ struct LossWatch: Sendable {
 
     mutating func connected(hasSession: Bool, newID: UInt64, now: MonotonicInstant) -> SessionWatch.Outcome {
         connectedAt = now
+        isFirstConnection = sessions.id == 0 && !hasSession
         return sessions.connected(hasSession: hasSession, newID: newID, clock: clock, now: now)
+    }
+
+    mutating func queueLost(since time: UnixTime) {
+        guard exchange(&queueLoss, with: time) != time else { return }
+        change = .urgent
+        // A new gateway may hear of a loss that is months old.
+        if !isFirstConnection { add(LossPeriod(.queueEndsEarly, start: time, endedAt: connectedAt)) }
     }
 
     /// See ``SharedBrokerEvent/batch(oldest:hasBacklog:)``.
@@ -119,6 +131,7 @@ struct LossWatch: Sendable {
         var record = sessions.makeRecord(clock)
         record.append(varint: recentMissing)
         record.append(period: recentPeriod?.dated(by: clock))
+        record.append(time: queueLoss)
         update.losses = record
         if due == .urgent { update.isUrgent = true }
     }

@@ -3,7 +3,8 @@ import LogFormat
 import Model
 
 /// Finds a queue that ends long before the next run of its broker. The queue was full then, or the broker has returned
-/// to its last save. Numbers show neither, as each run counts from 1.
+/// to its last save. Numbers show neither, as each run counts from 1. It is needed where the plugin does not see the
+/// queues, as at a broker that Covey has not set up.
 struct QueueEnds: Sendable {
     /// The messages of one run that have arrived on this connection.
     private struct Run: Sendable {
