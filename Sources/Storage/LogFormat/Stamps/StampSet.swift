@@ -152,7 +152,7 @@ extension StampSet.Part {
 
 /// The stamps of the messages that an entry of the ring is made of.
 package struct EntryStamps: Hashable, Sendable {
-    /// Its name in the configuration.
+    /// Its first name in the configuration, which stays when it is renamed.
     package let broker: String
     package let marks: [StampMark]
 
