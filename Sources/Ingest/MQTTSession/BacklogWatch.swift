@@ -9,7 +9,8 @@ struct BacklogWatch: Sendable {
     private static let pause = Duration.milliseconds(200)
     /// Messages with a longer average distance come live from devices and not from a queue.
     private static let spacing = Duration.milliseconds(2)
-    private static let sample = 8
+    /// So many distances must be that long. A busy machine causes single ones in the midst of a queue.
+    private static let sample = 7
     /// Longest time that the queue is expected to take. Used as it is if the time offline is unknown.
     private static let longest = Duration.seconds(300)
 
@@ -19,6 +20,8 @@ struct BacklogWatch: Sendable {
     /// First message and number of messages since the last acknowledgement.
     private var first = MonotonicInstant(nanoseconds: 0)
     private var count = 0
+    /// How many of those came more than ``spacing`` after the one before.
+    private var spacedCount = 0
     /// The time of the last acknowledgement, until the next message with QoS 1 arrives.
     private var acknowledgedAt: MonotonicInstant?
 
@@ -39,11 +42,16 @@ struct BacklogWatch: Sendable {
             acknowledgedAt = nil
             count = 0
         }
-        if count == 0 { first = now }
+        if count == 0 {
+            first = now
+            spacedCount = 0
+        } else if last.duration(to: now) > Self.spacing {
+            spacedCount += 1
+        }
         count += 1
         let isLate = last.duration(to: now) > Self.pause && last.duration(to: now) > Self.pause + roundTrip() * 2
         let isSpaced =
-            count >= Self.sample && first.duration(to: now) > Self.spacing * (count - 1)
+            spacedCount >= Self.sample && first.duration(to: now) > Self.spacing * (count - 1)
             && acknowledgedAt.map { $0.duration(to: now) > roundTrip() * 2 } ?? true
         last = now
         guard now < end, !isLate, !isSpaced else {
@@ -51,6 +59,12 @@ struct BacklogWatch: Sendable {
             return false
         }
         return true
+    }
+
+    /// The next message was in the socket already, so the time since the last one is the gateway's own delay.
+    mutating func foundWaiting(now: MonotonicInstant) {
+        first = first.advanced(by: last.duration(to: now))
+        last = now
     }
 
     /// Records an acknowledgement, after which the broker may send more. It may have been waiting for this, so the time

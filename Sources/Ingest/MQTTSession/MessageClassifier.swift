@@ -137,6 +137,9 @@ package struct MessageClassifier: Sendable {
             hasRestartedID: hasRestartedIDs)
     }
 
+    /// Call it before ``classify(_:now:roundTrip:)`` if the link did not have to wait for the message.
+    package mutating func foundWaiting(now: MonotonicInstant) { backlog.foundWaiting(now: now) }
+
     /// A message with QoS 1 was passed on for storage, and may be durable from now on.
     package mutating func handedOver(messageID: UInt16) { unstored[messageID] = false }
 

@@ -36,5 +36,7 @@ struct OverlapTests {
         #expect(queued([1, 2], present: false) == [false, false])
         #expect(queued([1, 1, 250, 251], away: .milliseconds(200)) == [true, true, false, false])
         #expect(queued((1...10).map { $0 * 5 }).last == false, "evenly spaced, as devices send")
+        let interrupted = [1, 1, 1] + Array(repeating: 60 as Int64, count: 20)
+        #expect(!queued(interrupted).contains(false), "the gateway or the broker has waited for a processor")
     }
 }

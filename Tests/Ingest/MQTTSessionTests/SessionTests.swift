@@ -76,6 +76,18 @@ struct SessionTests {
         #expect((first, next, new) == (true, true, false))
     }
 
+    @Test("A gateway that is slow to read a queue does not take the rest for live messages")
+    func slowReader() {
+        var watch = BacklogWatch()
+        watch.connected(sessionPresent: true, away: nil, now: MonotonicInstant(nanoseconds: 0))
+        let queued = (1...20).count { (number: Int64) in
+            let now = MonotonicInstant(nanoseconds: number * 300_000_000)
+            watch.foundWaiting(now: now)
+            return watch.isQueued(now: now) { .zero }
+        }
+        #expect(queued == 20)
+    }
+
     @Test("QoS 0 messages that arrive a round trip before the next part of the queue do not end it")
     func overtakenBacklog() {
         var classifier = MessageClassifier(clientID: "gate", receiveMaximum: 20)

@@ -176,7 +176,10 @@ extension IngestSession {
         repeat {
             let before = batch.messages.count
             try connection.read()
-            if batch.messages.count == before { return }
+            guard batch.messages.count > before else {
+                hasReadAll = true
+                return
+            }
         } while batch.messages.count - start < room && batch.bytes < policy.byteLimit
     }
 
@@ -244,6 +247,7 @@ extension IngestSession {
     /// Sends the acknowledgements of all messages that were read.
     func acknowledge(_ connection: Connection, sawOthers: Bool) throws(LinkEnd) {
         let moreWaited = connection.hasMoreToAcknowledge(sawOthers: sawOthers)
+        hasReadAll = !moreWaited
         try flush(connection, within: settings.keepAlive)
         let now = monotonicNow()
         policy.acknowledged(moreWaited: moreWaited, roundTrip: connection.roundTrip, now: now)

@@ -26,6 +26,8 @@ final class IngestSession: ConnectionOwner {
     var verifier = StampVerifier()
     /// `true` once a message of this connection has had a genuine stamp. Wills have none.
     var hasSeenStamp = false
+    /// `true` if the socket has been empty since the last message.
+    var hasReadAll = true
     /// Set once the thread has noticed a stop.
     var stopDeadline: MonotonicInstant?
 
@@ -95,6 +97,7 @@ final class IngestSession: ConnectionOwner {
         connection = opened
         policy.reset()
         owed.reset()
+        hasReadAll = true
         let now = monotonicNow()
         classifier.connecting(away: connectionEnded?.duration(to: now) ?? link.offlineDuration, now: now)
         return opened
@@ -128,6 +131,7 @@ final class IngestSession: ConnectionOwner {
         let packet = MessageClassifier.Packet(
             topic: topic, messageID: messageID, qos: UInt8(message.qos), isRetained: message.retain,
             identifiers: properties.subscriptionIdentifiers)
+        if !exchange(&hasReadAll, with: false) { classifier.foundWaiting(now: arrival) }
         let kind = classifier.classify(packet, now: arrival) { connection?.roundTrip ?? .zero }
         let inbound = InboundMessage(
             message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
