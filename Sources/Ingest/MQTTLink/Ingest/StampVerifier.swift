@@ -54,21 +54,13 @@ struct StampVerifier {
             guard let payload = try RetainedMessage.read(StampNotice.topic, from: settings, on: thread) else {
                 return nil
             }
-            lostSince = Self.lossTime(in: payload)
-            return payload.withUnsafeBytes { StampNotice($0) }
+            let notice = payload.withUnsafeBytes { StampNotice($0) }
+            lostSince = notice?.lostSince
+            return notice
         }
         guard let notice = try read() else { return nil }
         let seemsCurrent = abs(Int64(time(nil)) - notice.time.rawValue / 1000) <= 1
         return seemsCurrent ? notice : try read()
-    }
-
-    /// The sixth field of a notice, which older plugins lack.
-    private static func lossTime(in notice: [UInt8]) -> UnixTime? {
-        guard let field = notice.split(separator: UInt8(ascii: ":")).dropFirst(5).first,
-            let milliseconds = Int64(String(decoding: field, as: UTF8.self)),
-            (1..<Int64(1) << 43).contains(milliseconds)
-        else { return nil }
-        return UnixTime(milliseconds)
     }
 
     /// Gives the messages with genuine stamps their ``InboundMessage/stamp``, and returns how many those are.

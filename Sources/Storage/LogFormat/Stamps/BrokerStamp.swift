@@ -82,6 +82,8 @@ package struct StampNotice: Sendable {
     package let time: UnixTime
     package let uptime: Int64
     package let boot: UInt32
+    /// The time from which earlier runs of the broker have lost messages. Older plugins never give one.
+    package let lostSince: UnixTime?
 
     package init?(_ payload: UnsafeRawBufferPointer) {
         var fields = StampFields(payload)
@@ -92,6 +94,7 @@ package struct StampNotice: Sendable {
         self.time = UnixTime(time)
         self.uptime = uptime
         self.boot = boot
+        lostSince = fields.milliseconds().flatMap { $0 > 0 ? UnixTime($0) : nil }
     }
 }
 
