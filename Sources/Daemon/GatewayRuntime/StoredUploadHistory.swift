@@ -20,6 +20,12 @@ package final class StoredUploadHistory: Sendable {
         var writer: DeferredWriter?
         /// That of the configuration which was recorded last.
         var edition: Int?
+
+        mutating func edit(_ change: (inout UploadHistory) -> Void) {
+            let earlier = history
+            change(&history)
+            if history != earlier { writer?.write([.put(.identity, key: key, value: history.encoded)]) }
+        }
     }
 
     private let state = Mutex(State())
@@ -44,15 +50,17 @@ package final class StoredUploadHistory: Sendable {
         state.withLock { state in
             state.edition = context.live.edition
             // A sink that shows current values would announce a series that its owner has just removed.
-            let uploads = context.configuration.uploads.filter { $0.target.sessionBroker == nil }.map {
-                UploadHistory.Upload(name: $0.name, target: $0.target.place.stableHash, selection: $0.selection)
-            }
-            let earlier = state.history
-            state.history.update(uploads, at: now)
-            guard state.history != earlier else { return }
-            state.writer?.write([.put(.identity, key: Self.key, value: state.history.encoded)])
+            let uploads = context.configuration.uploads.filter { $0.target.sessionBroker == nil }.map(\.historyEntry)
+            state.edit { $0.update(uploads, at: now) }
         }
     }
+
+    /// `true` if the upload has got the receiver of another one, whose waiting readings it must send.
+    package func needsResend(_ upload: UploadConfiguration) -> Bool {
+        state.withLock { $0.history.needsResend(upload.historyEntry) }
+    }
+
+    package func resendBegan(to name: String) { state.withLock { $0.edit { $0.resendBegan(to: name) } } }
 
     /// After a boot, the clock may be behind the stored readings.
     private static func timeOfEdit(_ context: GatewayContext) async -> UnixTime {
@@ -68,5 +76,9 @@ package final class StoredUploadHistory: Sendable {
 extension UploadConfiguration {
     package var selection: UploadSelection {
         UploadSelection(filter: filter, windowLength: windows?.length, aggregates: windows?.aggregateNames ?? [])
+    }
+
+    fileprivate var historyEntry: UploadHistory.Upload {
+        UploadHistory.Upload(name: name, target: target.place.stableHash, selection: selection)
     }
 }

@@ -29,8 +29,8 @@ package struct ResendTask: Sendable {
     private var progress = ResendDocument()
     private var resolution = RefusalResolution([])
     private var window: SendWindow
-    /// `true` after a restart. Nobody waits for the result then, so only an outage of a day ends it.
-    private var isResumed = false
+    /// `true` if nobody waits for the result, as after a restart. Then only an outage of a day ends it.
+    private var isUnattended = false
     private var savedAt: MonotonicInstant?
     /// Requests that were refused since the last accepted one.
     private var refusalsInRow = 0
@@ -39,7 +39,7 @@ package struct ResendTask: Sendable {
     private static let maxRefusalsInRow = 64
     /// Attempts for one request. The pauses between them add up to half a minute.
     private static let attempts = 6
-    private static let resumedAttempts = 1350
+    private static let unattendedAttempts = 1350
     private static let saveInterval = Duration.seconds(10)
 
     package init(_ order: ResendOrder, to runner: SinkRunner, parts: GatewayParts) {
@@ -61,10 +61,27 @@ package struct ResendTask: Sendable {
             upload: name, since: json["since"]?.integer.map { UnixTime($0) },
             until: json["until"]?.integer.map { UnixTime($0) },
             globs: (json["globs"]?.elements ?? []).compactMap(\.string).map(Glob.init), discards: false)
+        var task = ResendTask(order, to: runner, parts: parts)
+        task.progress.sent = Int(clamping: max(json["sent"]?.integer ?? 0, 0))
+        task.startUnattended()
+    }
+
+    /// Sends all stored readings again. Returns `false` while another resend runs.
+    static func beginFull(to runner: SinkRunner, parts: GatewayParts) -> Bool {
+        let name = runner.upload.name
+        guard parts.context.uploads.beginResend(to: name, now: parts.clock.now) else { return false }
+        let until = UnixTime(parts.clock.stamp.wall.rawValue + 1)
+        let order = ResendOrder(upload: name, since: UnixTime(0), until: until, globs: [], discards: false)
+        var task = ResendTask(order, to: runner, parts: parts)
+        task.save(rest: order.since, until: until)
+        task.startUnattended()
+        return true
+    }
+
+    private func startUnattended() {
         Task {
-            var task = ResendTask(order, to: runner, parts: parts)
-            task.isResumed = true
-            task.progress.sent = Int(clamping: max(json["sent"]?.integer ?? 0, 0))
+            var task = self
+            task.isUnattended = true
             await task.run()
         }
     }
@@ -208,8 +225,8 @@ package struct ResendTask: Sendable {
             let outcome = await runner.destination.send(batch)
             window.record(outcome, of: mark, now: parts.clock.now)
             guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
-            guard attempt < (isResumed ? Self.resumedAttempts : Self.attempts),
-                isResumed || retryAfter ?? .zero <= .seconds(60)
+            guard attempt < (isUnattended ? Self.unattendedAttempts : Self.attempts),
+                isUnattended || retryAfter ?? .zero <= .seconds(60)
             else {
                 throw Failure(reason: reason)
             }

@@ -22,10 +22,19 @@ package struct UploadRecordTask: Sendable {
     package mutating func run() async throws {
         for runner in parts.sinks.all { try await ResendTask.resume(for: runner, parts: parts) }
         while true {
+            // A resend ends at the present time, which may be before the stored readings after a boot.
+            if parts.clock.stamp.isTrusted { beginDueResends() }
             for upload in parts.live.current.uploads {
                 if let budget = upload.monthlyBudget { try await count(upload.name, budget: budget) }
             }
             try await parts.clock.sleep(for: Self.interval)
+        }
+    }
+
+    private func beginDueResends() {
+        let history = parts.sinks.history
+        for runner in parts.sinks.all where history.needsResend(runner.upload) {
+            if ResendTask.beginFull(to: runner, parts: parts) { history.resendBegan(to: runner.upload.name) }
         }
     }
 

@@ -51,6 +51,8 @@ package struct UploadHistory: Hashable, Sendable {
         let selection: UploadSelection
         /// The oldest first.
         var former: [Former] = []
+        /// Progress is kept by name, and this name has got the receiver of another upload, which may be further behind.
+        var needsResend = false
 
         package init(name: String, target: UInt64, selection: UploadSelection) {
             self.name = name
@@ -68,22 +70,33 @@ package struct UploadHistory: Hashable, Sendable {
 
     package func former(of name: String) -> [Former] { uploads.first { $0.name == name }?.former ?? [] }
 
+    package func needsResend(_ upload: Upload) -> Bool {
+        uploads.contains { $0.needsResend && $0.name == upload.name && $0.target == upload.target }
+    }
+
+    package mutating func resendBegan(to name: String) {
+        for index in uploads.indices where uploads[index].name == name { uploads[index].needsResend = false }
+    }
+
     /// Records the present uploads, and forgets the others.
     package mutating func update(_ present: [Upload], at now: UnixTime) {
         uploads = present.map { upload in
             let named = uploads.first { $0.name == upload.name }
-            guard let earlier = named ?? uploads.first(where: { $0.target == upload.target }) else { return upload }
+            let renamed = named?.target == upload.target ? nil : uploads.first { $0.target == upload.target }
+            guard let earlier = renamed ?? named else { return upload }
             var former = earlier.former + [Former(selection: earlier.selection, until: now)]
             former.removeAll { $0.selection == upload.selection }
             // Under a new name the upload begins anew, so it would send all readings that it ever selected.
-            if named == nil { former.removeAll { $0.selection.windowLength == nil } }
+            if renamed != nil { former.removeAll { $0.selection.windowLength == nil } }
             var upload = upload
             upload.former = former.suffix(Self.formerLimit)
+            upload.needsResend = named != nil && (renamed != nil || earlier.needsResend)
             return upload
         }
     }
 
-    /// The byte 1 and a list of uploads, each with its name, target, selection, and a list of selections with times.
+    /// The byte 1 and a list of uploads, each with its name, target, selection, a list of selections with times, and a
+    /// byte that is 1 if it needs a resend.
     package var encoded: [UInt8] {
         var bytes: [UInt8] = [1]
         bytes.append(list: uploads) { bytes, upload in
@@ -94,6 +107,7 @@ package struct UploadHistory: Hashable, Sendable {
                 bytes += former.selection.encoded
                 bytes.append(signed: former.until.rawValue)
             }
+            bytes.append(upload.needsResend ? 1 : 0)
         }
         return bytes
     }
@@ -108,6 +122,7 @@ package struct UploadHistory: Hashable, Sendable {
             upload.former = try reader.list(limit: Self.formerLimit, "selections") {
                 Former(selection: try UploadSelection(from: &$0), until: UnixTime(try $0.signed()))
             }
+            upload.needsResend = try reader.byte() == 1
             return upload
         }
     }

@@ -29,4 +29,21 @@ import Uploads
         let steps = [[upload("a")], [upload("b", every: .seconds(5))], [upload("c", name: "new")]]
         #expect(try former(of: "new", after: steps) == ["b 2"])
     }
+
+    @Test func `an upload that gets the receiver of another needs one resend`() throws {
+        func upload(_ name: String, to target: UInt64) -> UploadHistory.Upload {
+            UploadHistory.Upload(name: name, target: target, selection: UploadSelection(filter: SeriesFilter()))
+        }
+        var history = UploadHistory()
+        history.update([upload("a", to: 1), upload("b", to: 2), upload("c", to: 3)], at: UnixTime(1))
+        let edited = [upload("a", to: 2), upload("c", to: 4), upload("new", to: 1)]
+        for _ in 0..<2 {
+            history.update(edited, at: UnixTime(2))
+            history = try UploadHistory(encoded: history.encoded)
+            #expect(edited.map(history.needsResend) == [true, false, false])
+        }
+        history.resendBegan(to: "a")
+        history.update(edited, at: UnixTime(3))
+        #expect(!history.needsResend(edited[0]))
+    }
 }
