@@ -100,7 +100,6 @@ extension UploadMachine {
     }
 
     mutating func closeBreaker(epoch: UInt64, _ out: inout [UploadDirective]) {
-        acceptedSends += 1
         if epoch == breaker.epoch { outage = Outage() }
         if breaker.accepted(epoch: epoch) { out.append(.recovered("the sink accepts again")) }
     }

@@ -28,8 +28,6 @@ package struct UploadMachine: Sendable {
     var skippedRanges: [SkippedRange] = []
     package internal(set) var breaker: Breaker
     var outage = Outage()
-    /// The number of sends of this process that have shown that the sink works.
-    package internal(set) var acceptedSends: UInt64 = 0
     /// Number of further refusals that are attributed to the readings alone, because the sink has recently accepted
     /// others.
     var toleratedRefusals = 0

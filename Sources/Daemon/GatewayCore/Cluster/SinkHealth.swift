@@ -11,11 +11,9 @@ struct PeerStall: Sendable {
 
     let sink: SinkID
     let reportedAt: MonotonicInstant
-    /// See ``UploadMachine/acceptedSends``. A later send of this gateway shows that the receiver works.
-    let acceptedSends: UInt64
 }
 
-/// Whether the cluster delivers to a sink. A gateway that has nothing to send goes by the reports of its peers.
+/// Whether the cluster delivers to a sink. A peer withdraws its report when any gateway has delivered its readings.
 package struct SinkHealth: Sendable {
     package let state: BreakerState
     package let error: String?
@@ -36,8 +34,7 @@ extension GatewayCore {
         guard let cluster, let index = sinks.firstIndex(where: { $0.name == sink.name }) else { return nil }
         return cluster.membership.presentNodes.filter { node in
             cluster.peerStalls[node, default: []].contains {
-                $0.sink == cluster.setup.sinks[index] && $0.acceptedSends == sink.machine.acceptedSends
-                    && $0.reportedAt.duration(to: now) >= PeerStall.takeoverTime
+                $0.sink == cluster.setup.sinks[index] && $0.reportedAt.duration(to: now) >= PeerStall.takeoverTime
             }
         }.map { name(of: $0) }.min()
     }
@@ -46,9 +43,7 @@ extension GatewayCore {
         guard peer != cluster?.node else { return }
         let known = cluster?.peerStalls[peer] ?? []
         let stalls = statuses.filter(\.isStalled).map { status in
-            let accepted = cluster?.setup.sinks.firstIndex(of: status.sink).map { sinks[$0].machine.acceptedSends }
-            return known.first { $0.sink == status.sink }
-                ?? PeerStall(sink: status.sink, reportedAt: now, acceptedSends: accepted ?? 0)
+            known.first { $0.sink == status.sink } ?? PeerStall(sink: status.sink, reportedAt: now)
         }
         cluster?.peerStalls[peer] = stalls.isEmpty ? nil : stalls
     }
