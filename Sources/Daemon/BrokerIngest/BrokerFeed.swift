@@ -44,7 +44,8 @@ actor BrokerFeed {
     private var deliveries = 0
     private var hasWaitedForAnnouncements = false
     /// Enough for a second connection to the broker, and its retained messages.
-    private static let announcementWait = Duration.seconds(2)
+    /// It is used up only if a queued message belongs to no device at all.
+    private static let announcementWait = Duration.seconds(10)
     private var waitingForEnd: [CheckedContinuation<Void, Never>] = []
 
     /// - Parameter formerClient: The client id, if the link reads a ``FormerSession``.
@@ -220,15 +221,21 @@ actor BrokerFeed {
     /// messages of devices that are unknown until the retained announcements have arrived again.
     private func waitForAnnouncements(_ batch: LinkBatch) async {
         guard !hasWaitedForAnnouncements, discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
-        let isUnknown = batch.messages.contains { inbound in
-            guard inbound.isQueued, !directory.crashGuard.isSetAside(inbound.message) else { return false }
-            let slot = directory.crashGuard.begin(inbound.message)
-            defer { directory.crashGuard.end(slot) }
-            return router.route(inbound.message).rejections.contains { $0.reason == .unknownTopic }
-        }
-        guard isUnknown else { return }
+        var unknown = batch.messages.filter { $0.isQueued && isUnknown($0.message) }.map(\.message)
+        guard !unknown.isEmpty else { return }
         hasWaitedForAnnouncements = true
-        try? await clock.sleep(for: Self.announcementWait)
+        let end = clock.now.advanced(by: Self.announcementWait)
+        while !unknown.isEmpty, clock.now < end {
+            do { try await clock.sleep(for: .milliseconds(200)) } catch { return }
+            unknown = unknown.filter(isUnknown)
+        }
+    }
+
+    private func isUnknown(_ message: Message) -> Bool {
+        guard !directory.crashGuard.isSetAside(message) else { return false }
+        let slot = directory.crashGuard.begin(message)
+        defer { directory.crashGuard.end(slot) }
+        return router.route(message).rejections.contains { $0.reason == .unknownTopic }
     }
 
     private func begin() { deliveries += 1 }
