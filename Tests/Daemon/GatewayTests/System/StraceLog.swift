@@ -48,7 +48,10 @@ struct StraceLog {
 
     /// The same for calls with `path` only, and without a log.
     static func command(path: String, injections: [String]) -> [String] {
-        ["/usr/bin/strace", "-D", "-f", "-o", "/dev/null", "-P", path] + injections.flatMap { ["-e", "inject=\($0)"] }
+        // Stopping at all other calls too makes the gateway very slow on a busy machine.
+        let calls = injections.map { $0.prefix { $0 != ":" } }.joined(separator: ",")
+        return ["/usr/bin/strace", "-D", "-f", "--seccomp-bpf", "-o", "/dev/null", "-P", path, "-e", "trace=\(calls)"]
+            + injections.flatMap { ["-e", "inject=\($0)"] }
     }
 
     init(contentsOf path: String) throws {
