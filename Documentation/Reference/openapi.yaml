@@ -938,13 +938,14 @@ components:
         waits_for: { type: array, items: { $ref: '#/components/schemas/KeyAwaitedGateway' } }
     Leave:
       type: object
-      required: [state, readings, reason, not_copied, not_uploaded]
+      required: [state, readings, reason, not_copied, not_uploaded, broker_unread]
       properties:
         state: { enum: ['staying', 'emptying', 'leaving', 'left'] }
         readings: { type: integer, description: 'Those that are on no other gateway yet' }
         reason: { type: [string, 'null'], description: 'Why it may never be able to leave' }
         not_copied: { type: integer }
         not_uploaded: { type: object, additionalProperties: { type: integer }, description: 'Readings by upload, for those that are not required' }
+        broker_unread: { type: boolean, description: 'The site''s broker on this board may have further messages' }
     Ledger:
       type: object
       required: [received, waiting, stored, duplicate, rejected, dropped, balanced, sinks, streams]

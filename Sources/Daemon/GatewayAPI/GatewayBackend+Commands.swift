@@ -72,6 +72,7 @@ extension GatewayBackend {
             $0.readings = Int(clamping: readings)
             $0.reason = state == .emptying && readings > 0 ? Self.reason(core) : nil
             $0.notCopied = Int(clamping: departure.notCopied)
+            $0.hasUnreadBroker = departure.hasUnreadBroker
             for backlog in state == .emptying ? core.optionalBacklogs : departure.notUploaded {
                 $0.notUploaded[backlog.upload] = Int(clamping: backlog.readings)
             }

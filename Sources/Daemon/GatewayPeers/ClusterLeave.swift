@@ -13,6 +13,7 @@ import Synchronization
 package final class ClusterLeave: Sendable {
     private let held = Mutex(Departure.staying)
     private let abandoned = Mutex<(uploads: [OptionalBacklog], copies: UInt64)>(([], 0))
+    private let isBrokerAbandoned = Mutex(false)
 
     package init() {}
 
@@ -20,6 +21,8 @@ package final class ClusterLeave: Sendable {
     package var notUploaded: [OptionalBacklog] { abandoned.withLock { $0.uploads } }
     /// Readings that had too few copies at that time.
     package var notCopied: UInt64 { abandoned.withLock { $0.copies } }
+    /// `true` if this board's broker may have messages that no gateway will read.
+    package var hasUnreadBroker: Bool { isBrokerAbandoned.withLock(\.self) }
     package var state: Departure { held.withLock(\.self) }
 
     /// Returns `false` if the gateway is leaving already.
@@ -36,6 +39,8 @@ package final class ClusterLeave: Sendable {
     package func abandon(_ backlogs: [OptionalBacklog], uncopied: UInt64) {
         abandoned.withLock { $0 = (backlogs, uncopied) }
     }
+
+    package func abandonBroker() { isBrokerAbandoned.withLock { $0 = true } }
 
     /// The cluster has the announcement.
     package func announced() { enter(.left) }

@@ -24,7 +24,8 @@ package struct LeaveTask: Sendable {
     }
 
     package func run() async throws {
-        try await parts.site.address.handOver { await parts.ingestLinks.siteIntake }
+        let isDrained = try await parts.site.address.handOver { await parts.ingestLinks.siteIntake }
+        if !isDrained { parts.departure.abandonBroker() }
         logger.notice("leaving the cluster: no more readings are accepted")
         for source in ["site", "discovery", "devices", "brokers"] { await stop(source) }
         await parts.ingestLinks.endSharing()

@@ -30,6 +30,12 @@ import Testing
         #expect(outcome.errors.hasPrefix("covey: 7 readings have too few copies"))
     }
 
+    @Test func `leave says that its broker was not read to the end`() async throws {
+        let orders = CommandAnswers([#"{"state":"left","broker_unread":true}"#])
+        let outcome = try await ask(FakeDaemon(commands: orders), ["leave"])
+        #expect(outcome.errors.hasPrefix("covey: this board's broker may have or get messages"))
+    }
+
     @Test func `forget prints the forgotten gateway, and a refusal exits with 2`() async throws {
         let orders = CommandAnswers([#"{"forgotten":"shed b","node":"00ff"}"#])
         let outcome = try await ask(FakeDaemon(commands: orders), ["forget", "shed b"])

@@ -34,6 +34,7 @@ package struct LeaveDocument: Document {
     package var reason: String?
     package var notCopied = 0
     package var notUploaded: [String: Int] = [:]
+    package var hasUnreadBroker = false
 
     package init() {}
 
@@ -43,6 +44,7 @@ package struct LeaveDocument: Document {
         member("reason", &reason, "Why it may never be able to leave")
         member("not_copied", &notCopied)
         member("not_uploaded", &notUploaded, "Readings by upload, for those that are not required")
+        member("broker_unread", &hasUnreadBroker, "The site's broker on this board may have further messages")
     }
 }
 

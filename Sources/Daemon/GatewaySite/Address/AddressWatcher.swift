@@ -144,10 +144,10 @@ package final class AddressWatcher: Sendable {
         return intake.isStoring ? .storing : .waiting
     }
 
-    /// Gives the address up for good. Returns when the messages of this board's broker are stored, or after
-    /// ``BrokerDrain/timeLimit``.
-    package func handOver(intake: () async -> BrokerIntake) async throws {
-        guard let address = site.context.configuration.site?.address?.host else { return }
+    /// Gives the address up for good. Returns `true` when the messages of this board's broker are stored, or `false`
+    /// after ``BrokerDrain/timeLimit``.
+    package func handOver(intake: () async -> BrokerIntake) async throws -> Bool {
+        guard let address = site.context.configuration.site?.address?.host else { return true }
         state.withLock { $0.isLeaving = true }
         var drain = BrokerDrain(now: site.clock.uptime)
         while true {
@@ -157,13 +157,13 @@ package final class AddressWatcher: Sendable {
                 isIdle: isBrokerRead() && intake.waiting == 0, messages: intake.messages, now: site.clock.uptime)
             switch outcome {
             case nil: try await site.clock.sleep(for: .milliseconds(250))
-            case .drained: return
+            case .drained: return true
             case .timedOut:
                 site.log.line(
                     .warning, source: "site drain",
                     "leaving although this board's broker may have or get messages: check that all sensors send to \(address), and restart this gateway to read the rest"
                 )
-                return
+                return false
             }
         }
     }

@@ -43,6 +43,12 @@ struct LeaveCommand: ParsableCommand {
                         "\(grouped(answer.notCopied)) readings have too few copies, as they have expired at other gateways or do not fit there. "
                             + "No upload requires them. To keep them, run covey ring export")
                 }
+                if answer.hasUnreadBroker {
+                    printMessage(
+                        "this board's broker may have or get messages that no gateway reads. "
+                            + "Check that mosquitto runs and that all sensors send to the site's address, then restart this gateway to read them"
+                    )
+                }
                 let output = Output()
                 for line in Self.instructions { try output.line(line) }
                 return try output.flush()
