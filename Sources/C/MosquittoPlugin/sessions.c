@@ -34,15 +34,22 @@ enum {
     STORED_MESSAGE_BYTES = 256,
 };
 
+struct queue_size {
+    uint64_t messages;
+    // Of the payloads.
+    uint64_t bytes;
+};
+
 struct options {
     // The file of mosquitto's configuration that names the password file and the access list.
     char settings[PATH_MAX];
     char database[PATH_MAX];
     // Milliseconds.
     uint64_t save_interval;
-    // For each absent gateway; 0 is no limit.
-    uint64_t queue_messages;
-    uint64_t queue_bytes;
+    // For each absent gateway; 0 is no limit. Beyond it, the plugin drops messages with QoS 0.
+    struct queue_size queue_limit;
+    // mosquitto drops the others beyond this one.
+    struct queue_size broker_limit;
 };
 
 // The session in which a gateway reads sensors.
@@ -52,9 +59,9 @@ struct gateway {
     const struct mosquitto *client;
     enum { UNUSED, CONNECTED, ABSENT } state;
     uint64_t used_at;
-    // Since it is absent.
-    uint64_t queued_messages;
-    uint64_t queued_bytes;
+    // Since it is absent: all messages, and those with QoS 1 or 2.
+    struct queue_size queued;
+    struct queue_size queued_with_qos;
 };
 
 struct sessions {
@@ -123,16 +130,26 @@ static void record_subscription(struct sessions *sessions, const struct mosquitt
 
 static bool reaches(uint64_t amount, uint64_t limit) { return limit != 0 && amount >= limit; }
 
+static bool is_full(struct queue_size size, struct queue_size limit) {
+    return reaches(size.messages, limit.messages) || reaches(size.bytes, limit.bytes);
+}
+
+static void add_message(struct queue_size *size, uint32_t bytes) {
+    size->messages += 1;
+    size->bytes += bytes;
+}
+
 // mosquitto checks the queue against its access list when the gateway has logged in again.
 static int queue_message(struct sessions *sessions, struct gateway *gateway, const struct mosquitto_evt_acl_check *check) {
-    const bool is_full = reaches(gateway->queued_messages, sessions->options.queue_messages) ||
-                         reaches(gateway->queued_bytes, sessions->options.queue_bytes) ||
-                         (sessions->was_database_full && is_restored(check->client));
+    const bool has_no_room = check->qos == 0 ? is_full(gateway->queued, sessions->options.queue_limit)
+                                             : is_full(gateway->queued_with_qos, sessions->options.broker_limit);
+    const bool is_dropped = has_no_room || (sessions->was_database_full && is_restored(check->client));
     sessions->arrival = microseconds(CLOCK_REALTIME) / 1000;
-    if (sessions->delivery < ONLY_QUEUED) sessions->delivery = is_full ? DROPPED : ONLY_QUEUED;
-    if (is_full && check->qos == 0) return MOSQ_ERR_ACL_DENIED;
-    gateway->queued_messages += 1;
-    gateway->queued_bytes += check->payloadlen;
+    if (sessions->delivery < ONLY_QUEUED) sessions->delivery = is_dropped ? DROPPED : ONLY_QUEUED;
+    if (is_dropped && check->qos == 0) return MOSQ_ERR_ACL_DENIED;
+    if (has_no_room) return MOSQ_ERR_SUCCESS;
+    add_message(&gateway->queued, check->payloadlen);
+    if (check->qos > 0) add_message(&gateway->queued_with_qos, check->payloadlen);
     return MOSQ_ERR_SUCCESS;
 }
 
@@ -270,8 +287,10 @@ static void read_option(struct options *options, const char *key, const char *va
     if (strcmp(key, "settings") == 0) snprintf(options->settings, sizeof options->settings, "%s", value);
     if (strcmp(key, "database") == 0) snprintf(options->database, sizeof options->database, "%s", value);
     if (strcmp(key, "save_interval") == 0) options->save_interval = strtoull(value, NULL, 10) * 1000;
-    if (strcmp(key, "queue_messages") == 0) options->queue_messages = strtoull(value, NULL, 10);
-    if (strcmp(key, "queue_bytes") == 0) options->queue_bytes = strtoull(value, NULL, 10);
+    if (strcmp(key, "queue_messages") == 0) options->queue_limit.messages = strtoull(value, NULL, 10);
+    if (strcmp(key, "queue_bytes") == 0) options->queue_limit.bytes = strtoull(value, NULL, 10);
+    if (strcmp(key, "max_queued_messages") == 0) options->broker_limit.messages = strtoull(value, NULL, 10);
+    if (strcmp(key, "max_queued_bytes") == 0) options->broker_limit.bytes = strtoull(value, NULL, 10);
 }
 
 struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const struct mosquitto_opt *given, int option_count) {
@@ -285,7 +304,8 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     sessions->identifier = identifier;
     sessions->options = options;
     read_loss_mark(&sessions->loss, options.database);
-    sessions->was_database_full = reaches(file_size(options.database), options.queue_bytes + options.queue_messages * STORED_MESSAGE_BYTES);
+    const struct queue_size limit = options.queue_limit;
+    sessions->was_database_full = reaches(file_size(options.database), limit.bytes + limit.messages * STORED_MESSAGE_BYTES);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_register(identifier, callbacks[index].event, callbacks[index].function, NULL, sessions);
     }

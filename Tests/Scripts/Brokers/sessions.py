@@ -114,7 +114,10 @@ def messages_that_end_with_the_broker_are_reported(broker):
     with (folder / f"{broker.port}.acl").open("a") as topics:
         topics.write("user gateway\ntopic read $SYS/covey/stamps\n")
     (folder / "login").write_text(PASSWORD)
-    for count, ending, is_lost in [(3, signal.SIGTERM, False), (3, signal.SIGKILL, True), (15, signal.SIGTERM, True)]:
+    with broker.settings.open("a") as settings:
+        settings.write("plugin_opt_max_queued_messages 5\nmax_queued_messages 5\n")
+    cases = [(3, 0, signal.SIGTERM, False), (3, 0, signal.SIGKILL, True), (15, 0, signal.SIGTERM, True)]
+    for count, qos, ending, is_lost in [*cases, (5, 1, signal.SIGTERM, False), (6, 1, signal.SIGTERM, True)]:
         broker.restart(signal.SIGTERM)
         name = f"meter-{count}-{ending.value}"
         gateway = Gateway(name, f"""[[broker]]
@@ -127,10 +130,11 @@ def messages_that_end_with_the_broker_are_reported(broker):
         gateway.stop()
         broker.restart(signal.SIGTERM)
         for _ in range(count):
-            broker.sensor.publish(f"{name}/value", 1)
+            broker.sensor.publish(f"{name}/value", 1, qos=qos)
         broker.sensor.sync()
         broker.restart(ending)
         gateway.start()
+        until("it has read the queue", lambda gateway=gateway, qos=qos: qos == 0 or readings(gateway, "meter"))
         broker.sensor.publish(f"{name}/value", 2, qos=1)
         until("it has stored the new message", lambda gateway=gateway: 2 in [found["value"] for found in readings(gateway, "meter")])
         conditions = gateway.get("/v1/status")["conditions"]

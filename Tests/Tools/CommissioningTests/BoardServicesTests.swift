@@ -138,6 +138,10 @@ import Testing
         _ = try services.follow(setup())
         #expect(limits(in: Self.settings).isEmpty)
         #expect(read(plugin)?.contains("save_interval 0\nplugin_opt_queue_messages 300000\n") == true)
+        try write("max_queued_messages 500\n", to: "/etc/mosquitto/conf.d/a.conf")
+        _ = try services.follow(setup())
+        #expect(read(plugin)?.contains("plugin_opt_queue_messages 100000\n") == true)
+        #expect(read(plugin)?.contains("plugin_opt_max_queued_messages 500\n") == true)
     }
 
     @Test func `an upload that an earlier version left open stays open through commands and repairs`() throws {

@@ -24,7 +24,8 @@ enum StampPlugin {
         // The plugin limits messages with QoS 0. An owner's limits can only raise that, as they never applied to those.
         let configured = broker["max_queued_messages"].flatMap { Int32($0) }.map(Int.init) ?? limit.messages
         let messages = configured == 0 ? 0 : max(configured, limit.messages)
-        let bytes = max(broker["max_queued_bytes"].flatMap { Int($0) } ?? 0, messages * (limit.bytes / limit.messages))
+        let configuredBytes = broker["max_queued_bytes"].flatMap { Int($0) } ?? 0
+        let bytes = max(configuredBytes, messages * (limit.bytes / limit.messages))
         let settings = """
             # Written by Covey, which replaces it.
             plugin \(file)
@@ -33,6 +34,8 @@ enum StampPlugin {
             plugin_opt_save_interval \(broker["autosave_interval"] == nil ? saveInterval : 0)
             plugin_opt_queue_messages \(messages)
             plugin_opt_queue_bytes \(bytes)
+            plugin_opt_max_queued_messages \(configured)
+            plugin_opt_max_queued_bytes \(configuredBytes)
 
             """
         return ServiceFile(path: settingsFile, text: settings, effect: .restartBroker)
