@@ -131,7 +131,8 @@ package actor HomeAssistantSink: SessionSink {
         await repairRollback()
         await turn.enter()
         defer { turn.leave() }
-        if link.connectionAge != nil { _ = await publishAvailability(of: Set(isAvailable.keys)) }
+        guard link.connectionAge != nil, !isAvailable.isEmpty else { return }
+        _ = await publishAvailability(of: Set(isAvailable.keys), living: livingSeries())
     }
 
     private func publish(_ changed: Set<Series>?, for occasion: Occasion) async -> SendOutcome {
@@ -140,15 +141,34 @@ package actor HomeAssistantSink: SessionSink {
         if changed == nil { (announced, isAvailable) = ([], [:]) }
         let items = await context.latest(changed, true)
         if items.isEmpty { return .omitted }
-        let outcome = await forEach(items) { await self.publish(item: $0, for: occasion) }
-        guard outcome == .accepted else { return outcome }
-        // Afterwards, so that the last value from before a silence does not return for a moment.
-        return await publishAvailability(of: Set(items.map(\.series.device)).filter { isAvailable[$0] != true })
+        let devices = Dictionary(grouping: items, by: \.series.device)
+        let living = devices.keys.allSatisfy { isAvailable[$0] == true } ? [] : await livingSeries()
+        // On a slow link, the first devices need not wait for the announcements of all.
+        for group in Self.groups(of: devices) {
+            var outcome = await forEach(group) { await self.publish(item: $0, for: occasion) }
+            guard outcome == .accepted else { return outcome }
+            // Afterwards, so that the last value from before a silence does not return for a moment.
+            let unavailable = Set(group.map(\.series.device)).filter { isAvailable[$0] != true }
+            outcome = await publishAvailability(of: unavailable, living: living)
+            guard outcome == .accepted else { return outcome }
+        }
+        return .accepted
     }
 
-    private func publishAvailability(of devices: Set<DeviceID>) async -> SendOutcome {
+    /// Each group has whole devices, and all but the last fill the window.
+    private static func groups(of devices: [DeviceID: [NativeBatch.Item]]) -> [[NativeBatch.Item]] {
+        var groups: [[NativeBatch.Item]] = []
+        for (_, items) in devices.sorted(by: { $0.key < $1.key }) {
+            if groups.last.map({ $0.count >= window }) ?? true { groups.append([]) }
+            groups[groups.count - 1] += items
+        }
+        return groups
+    }
+
+    private func livingSeries() async -> Set<Series> { Set(await context.living(countsPeers: true).map(\.series)) }
+
+    private func publishAvailability(of devices: Set<DeviceID>, living: Set<Series>) async -> SendOutcome {
         guard !devices.isEmpty else { return .accepted }
-        let living = Set(await context.living(countsPeers: true).map(\.series))
         let alive = Set(living.map(\.device))
         // The derived series are one device, and end one by one.
         let ended = kinds.keys.filter { $0.device == .derived && !living.contains($0) && !unknown.contains($0) }
