@@ -1,3 +1,4 @@
+import Environment
 import GatewayCore
 import LogFormat
 import Model
@@ -74,7 +75,12 @@ extension World {
             else { continue }
             // A sink that a reload adds gets readings that have waited in an earlier run without waiting again.
             let start = gateway.process?.hasExchangedUploads ?? false ? 0 : gateway.runStartedAt
-            let since = max(reference.createdAt[fate.value], start)
+            // The value of a downsampled window, such as a mean, is not the number of a reading.
+            let stampedAt = MonotonicInstant(nanoseconds: stored.reading.stamp.uptime.rawValue * 1000)
+            let createdAt =
+                stored.reading.series.isDownsampled
+                ? gateway.clock.moment(of: stampedAt) : reference.createdAt[fate.value]
+            let since = max(createdAt, start)
             let isDated = gateway.withCore { $0.ring.time(of: stored.reading.stamp).isTrusted } ?? true
             if !isDated, time - since < wait {
                 fail(.waitsForClock, gateway, "\(stored.offset) is sent undated after \(time - since) ns")
