@@ -268,7 +268,7 @@ package actor SharedReader {
             return nil
         }
         let (id, messages) = toTake.removeFirst()
-        return (id, broker.unstored(of: messages))
+        return (id, broker.dequeue(id, messages, now: clock.now))
     }
 
     private func scheduleWake() {

@@ -14,6 +14,7 @@ struct BrokerCluster {
     private(set) var processed: [[Int]]
     /// The messages that each gateway was told to take over.
     private(set) var takenOver: [[SharedMessage<Int>]]
+    private var lastTakeover: [Int: (batch: BatchID, messages: [SharedMessage<Int>])] = [:]
     private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
     private var pages: [[UInt64: [[UInt8]]]]
     private var heardPages: [[UInt64: [[UInt8]]]]
@@ -86,6 +87,12 @@ struct BrokerCluster {
             now = now.advanced(by: .milliseconds(50))
             for index in brokers.indices where brokers[index].wake.map({ $0 <= now }) ?? false { step(index, .tick) }
         }
+    }
+
+    /// What the gateway would store of its last takeover, if the turn of that came only now.
+    mutating func dequeue(at index: Int) -> (batch: BatchID, messages: [SharedMessage<Int>])? {
+        guard let (batch, messages) = lastTakeover[index] else { return nil }
+        return (batch, brokers[index].dequeue(batch, messages, now: now))
     }
 
     mutating func kill(_ index: Int) {
@@ -189,6 +196,7 @@ struct BrokerCluster {
             case .process(let batch, let messages):
                 store(messages, at: index)
                 takenOver[index] += messages
+                lastTakeover[index] = (batch, messages)
                 if !hungDisks.contains(index) { events.append((index, .durable(batch))) }
             }
         }

@@ -126,10 +126,30 @@ import Testing
         cluster.step(0, .linkDown)
         cluster.step(0, .stopping)
         let waiting = cluster.takenOver[0].filter { $0.payload % 1000 == 2 }
-        #expect(!waiting.isEmpty && cluster.brokers[0].unstored(of: waiting).count == waiting.count)
+        #expect(!waiting.isEmpty)
+        #expect(cluster.dequeue(at: 0)?.messages.count == waiting.count)
         cluster.receiveStamped([2], at: 1, qos: 0)
         cluster.run(30_000)
-        #expect(cluster.brokers[0].unstored(of: waiting).isEmpty)
+        #expect(cluster.dequeue(at: 0)?.messages.count == 0)
+    }
+
+    @Test func `a takeover that has waited for long asks again, as a peer may be storing its messages`() throws {
+        var cluster = running(2)
+        cluster.receiveStamped([2], at: 0)
+        cluster.hungDisks = [0, 1]
+        let before = cluster.takenOver[0].count
+        cluster.run(30_000)
+        let taken = cluster.takenOver[0].count - before
+        cluster.receiveStamped([2], at: 1)
+        let turn = cluster.dequeue(at: 0)
+        #expect(taken > 0 && turn?.messages.count == 0)
+        cluster.hungDisks = [1]
+        cluster.step(0, .durable(try #require(turn).batch))
+        cluster.run(5000)
+        #expect(cluster.takenOver[0].count == before + taken)
+        cluster.kill(1)
+        cluster.run(5000)
+        #expect(cluster.takenOver[0].count == before + 2 * taken)
     }
 
     @Test(arguments: [false, true]) func `a gateway that was challenged searches for the full time`(wasChallenged: Bool)

@@ -10,7 +10,7 @@ extension SharedBroker {
 
     /// `true` while a loss may have happened that the status does not show yet.
     package var isLookingForLosses: Bool {
-        lossWatch.sessions.awaitsWitness || stamped.isInUse && stamped.missing.nextCount != nil
+        lossWatch.sessions.awaitsPeers || stamped.isInUse && stamped.missing.nextCount != nil
     }
 
     mutating func watchSession(
@@ -28,17 +28,18 @@ extension SharedBroker {
     mutating func proceedWithLosses(now: MonotonicInstant, _ update: inout StampUpdate) {
         lossWatch.add(missing: exchange(&stamped.missing.found, with: 0))
         if lossWatch.sessions.proceed(now: now) {
-            let isCovered = haveWitnessesAllRoutes
+            let isCovered = areAllRoutesCovered
             if let period = lossWatch.sessions.takeSuspected(), !isCovered { lossWatch.add(period) }
         }
         lossWatch.proceed(now: now, &update)
     }
 
-    private var haveWitnessesAllRoutes: Bool {
-        let witnesses = feed.peers.filter { lossWatch.sessions.isWitness($0.node) }
+    private var areAllRoutesCovered: Bool {
+        let covering = feed.peers.filter { lossWatch.sessions.isCovering($0.node) }
         return wanted.allSatisfy { route in
-            witnesses.contains { peer in
-                feed.role(of: peer, route) != nil || stamped.rivals[route.id.short]?.contains(peer.node) == true
+            covering.contains { peer in
+                feed.role(of: peer, route) != nil
+                    || stamped.otherVersionReaders[route.id.short]?.contains(peer.node) == true
             }
         }
     }

@@ -38,15 +38,17 @@ extension SharedBroker {
     package func isStored(_ mark: StampMark) -> Bool { stamped.isStored(mark) }
 
     /// The messages of a ``SharedBrokerDirective/process(_:_:)`` that are still to be stored. Call it when their turn
-    /// has come: while they waited behind a commit that hung, peers may have stored them.
-    package func unstored(of messages: [SharedMessage<Payload>]) -> [SharedMessage<Payload>] {
-        messages.filter { !($0.mark.map(isStored) ?? false) }
+    /// has come, and store only these.
+    package mutating func dequeue(_ batch: BatchID, _ messages: [SharedMessage<Payload>], now: MonotonicInstant)
+        -> [SharedMessage<Payload>]
+    {
+        stamped.dequeue(batch, messages, now: now)
     }
 
     package var stampStatus: StampStatus {
         var status = StampStatus()
         status.blockingPeers = withoutStamps
-        status.differingPeers = Set(stamped.disputed.flatMap { stamped.rivals[$0] ?? [] }).sorted()
+        status.differingPeers = Set(stamped.disputed.flatMap { stamped.otherVersionReaders[$0] ?? [] }).sorted()
         status.losses = lossWatch.losses
         return status
     }
@@ -136,8 +138,8 @@ extension SharedBroker {
         if exchange(&ownersRevision, with: feed.ownersRevision) != feed.ownersRevision, !stamped.held.isEmpty {
             stamped.ownersChanged(owners, now: now)
         }
-        if exchange(&rivalsRevision, with: stamped.identity.revision) != stamped.identity.revision {
-            stamped.findRivals(
+        if exchange(&versionsRevision, with: stamped.identity.revision) != stamped.identity.revision {
+            stamped.findOtherVersions(
                 among: feed.peers.filter { feed.isPresent($0.node) }.map { peer in
                     (peer.node, peer.entry.routes.map { $0.primary + $0.backup } ?? [])
                 })

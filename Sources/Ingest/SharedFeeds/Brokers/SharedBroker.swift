@@ -75,8 +75,8 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     var feed: SharedFeed<Payload>
     var stamped: StampedFeed<Payload>
     var lossWatch: LossWatch
-    /// That of the identity when the rivals were last found; `nil` if the peers have changed since.
-    var rivalsRevision: UInt64?
+    /// That of the identity when the versions of peers were last compared; `nil` if the peers have changed since.
+    var versionsRevision: UInt64?
     /// That of the feed when the owners of held messages were last checked.
     var ownersRevision: UInt64 = 0
     /// The gateways because of which stamps do not decide, ascending.
@@ -184,7 +184,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     ) -> [SharedFeedEvent] {
         switch event {
         case .cluster(let own, let present, let pages, let twins, let wasChallenged):
-            if exchange(&self.present, with: present) != present { rivalsRevision = nil }
+            if exchange(&self.present, with: present) != present { versionsRevision = nil }
             self.pages = pages
             self.twins = twins
             var events = findPeers(now: now) + [.members(own: own, present: present)]
@@ -299,7 +299,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
             present.filter { entries[$0] != nil }.map { node in
                 (node, readers.first { $0.node == node }?.location.session ?? 0)
             })
-        if !events.isEmpty { rivalsRevision = nil }
+        if !events.isEmpty { versionsRevision = nil }
         findDoubts(among: located.filter { peerIDs[$0.node] == nil && present.contains($0.node) }, now: now)
         return events
     }

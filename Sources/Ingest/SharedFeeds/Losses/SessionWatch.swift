@@ -5,7 +5,7 @@ import Model
 /// Finds the periods in which a broker has kept no messages, because it had lost this gateway's session. It needs no
 /// stamps.
 ///
-/// Each session has a random id, which peers publish. A peer is a *witness* if it still has the session that it had
+/// Each session has a random id, which peers publish. A peer is *covering* if it still has the session that it had
 /// beside the lost one. It has then received all messages in between, and nothing is reported.
 struct SessionWatch: Sendable {
     enum Outcome {
@@ -24,13 +24,13 @@ struct SessionWatch: Sendable {
     }
 
     /// By then the peers have connected too, or are known to be dead.
-    private static let witnessTime = Duration.seconds(30)
+    private static let peerWait = Duration.seconds(30)
     /// By then a connection that has ended silently is known to be dead, with the default keep-alive.
     private static let confirmationTime = Duration.seconds(150)
     /// After a crash, a period begins up to so many milliseconds too early.
     private static let saveInterval: Int64 = 60_000
     /// 512 bytes of the record.
-    private static let witnessLimit = 32
+    private static let peerLimit = 32
 
     var client = BrokerClient(id: 0)
     var change = RecordChange.none
@@ -38,9 +38,9 @@ struct SessionWatch: Sendable {
     private var session: Session?
     private var savedReadUntil: UnixTime?
     /// Session ids by the lower half of the node id. Older versions have the id 0.
-    private var witnesses: [UInt64: UInt64] = [:]
+    private var knownSessions: [UInt64: UInt64] = [:]
     private var peerSessions: [UInt64: UInt64] = [:]
-    /// A period for which a witness is awaited.
+    /// A period for which a covering peer is awaited.
     private var suspected: LossPeriod?
     /// The time between the last session under another client id and the present one.
     private var formerPeriod: LossPeriod?
@@ -51,7 +51,7 @@ struct SessionWatch: Sendable {
 
     var id: UInt64 { session?.id ?? 0 }
 
-    var awaitsWitness: Bool { suspected != nil }
+    var awaitsPeers: Bool { suspected != nil }
 
     var wake: MonotonicInstant? { decisionAt.orEarlier(confirmationAt) }
 
@@ -76,7 +76,7 @@ struct SessionWatch: Sendable {
         lostSessions += 1
         if !client.isOnPeer {
             suspect(period)
-        } else if startedAt.map({ $0.duration(to: now) > Self.witnessTime }) ?? false {
+        } else if startedAt.map({ $0.duration(to: now) > Self.peerWait }) ?? false {
             // That board was away, and this gateway was not. It has read the site's sensors at another broker.
             session?.id = old.id
         }
@@ -95,7 +95,7 @@ struct SessionWatch: Sendable {
 
     /// All messages from before that time have arrived; `nil` if the clock is not trusted.
     mutating func read(until time: UnixTime?) {
-        if confirmationAt != nil { setWitnesses(peerSessions) }
+        if confirmationAt != nil { setKnownSessions(peerSessions) }
         guard let time else { return }
         session?.readUntil = time
         let isDue = savedReadUntil.map { abs(time.rawValue - $0.rawValue) >= Self.saveInterval } ?? true
@@ -108,22 +108,22 @@ struct SessionWatch: Sendable {
         change = .urgent
     }
 
-    // MARK: Witnesses
+    // MARK: Peers
 
     /// The sessions of the present peers that read the broker.
     mutating func setPeers(_ sessions: [(node: NodeID, id: UInt64)]) {
-        peerSessions = Dictionary(sessions.prefix(Self.witnessLimit).map { ($0.node.low, $0.id) }) { first, _ in first }
+        peerSessions = Dictionary(sessions.prefix(Self.peerLimit).map { ($0.node.low, $0.id) }) { first, _ in first }
     }
 
-    func isWitness(_ node: NodeID) -> Bool {
-        guard let known = witnesses[node.low], let present = peerSessions[node.low] else { return false }
+    func isCovering(_ node: NodeID) -> Bool {
+        guard let known = knownSessions[node.low], let present = peerSessions[node.low] else { return false }
         return known == present || known == 0
     }
 
-    private mutating func setWitnesses(_ sessions: [UInt64: UInt64]) {
-        let all = witnesses.merging(sessions) { _, new in new }
-        let kept = all.count > Self.witnessLimit ? sessions : all
-        if exchange(&witnesses, with: kept) != kept { change = max(change, .routine) }
+    private mutating func setKnownSessions(_ sessions: [UInt64: UInt64]) {
+        let all = knownSessions.merging(sessions) { _, new in new }
+        let kept = all.count > Self.peerLimit ? sessions : all
+        if exchange(&knownSessions, with: kept) != kept { change = max(change, .routine) }
         confirmationAt = nil
     }
 
@@ -131,34 +131,34 @@ struct SessionWatch: Sendable {
     mutating func proceed(now: MonotonicInstant) -> Bool {
         startedAt = startedAt ?? now
         guard suspected == nil else {
-            let moment = decisionAt ?? now.advanced(by: witnesses.isEmpty ? .zero : Self.witnessTime)
+            let moment = decisionAt ?? now.advanced(by: knownSessions.isEmpty ? .zero : Self.peerWait)
             decisionAt = moment
             return moment <= now
         }
         guard isConnected else { return false }
         // A peer's new session may mean that the broker has lost this one too, and the link has yet to notice.
-        if peerSessions.contains(where: { witnesses[$0.key, default: $0.value] != $0.value }) {
+        if peerSessions.contains(where: { knownSessions[$0.key, default: $0.value] != $0.value }) {
             let moment = confirmationAt ?? now.advanced(by: Self.confirmationTime)
             confirmationAt = moment
-            if moment <= now { setWitnesses(peerSessions) }
-        } else if confirmationAt != nil || peerSessions.contains(where: { witnesses[$0.key] == nil }) {
-            setWitnesses(peerSessions)
+            if moment <= now { setKnownSessions(peerSessions) }
+        } else if confirmationAt != nil || peerSessions.contains(where: { knownSessions[$0.key] == nil }) {
+            setKnownSessions(peerSessions)
         }
         return false
     }
 
-    /// Ends the wait for a witness.
+    /// Ends the wait for a covering peer.
     mutating func takeSuspected() -> LossPeriod? {
         decisionAt = nil
-        if isConnected { setWitnesses(peerSessions) }
+        if isConnected { setKnownSessions(peerSessions) }
         change = .urgent
         return suspected.take()
     }
 }
 
 extension SessionWatch {
-    /// Client and id in 8 bytes each, `readUntil`, the suspected period, and a count of witnesses with 16 bytes each.
-    /// Empty before the first session.
+    /// Client and id in 8 bytes each, `readUntil`, the suspected period, and a count of known sessions with 16 bytes
+    /// each. Empty before the first session.
     mutating func makeRecord(_ clock: WallClock) -> [UInt8] {
         change = .none
         guard let session else { return [] }
@@ -168,8 +168,8 @@ extension SessionWatch {
         record.append(fixed: session.id)
         record.append(time: session.readUntil)
         record.append(period: suspected?.dated(by: clock))
-        record.append(varint: UInt64(witnesses.count))
-        for (node, id) in witnesses.sorted(by: <) {
+        record.append(varint: UInt64(knownSessions.count))
+        for (node, id) in knownSessions.sorted(by: <) {
             record.append(fixed: node)
             record.append(fixed: id)
         }
@@ -181,9 +181,9 @@ extension SessionWatch {
             client: reader.fixed(UInt64.self), id: reader.fixed(UInt64.self), readUntil: reader.time())
         savedReadUntil = session?.readUntil
         suspected = try reader.period()
-        for _ in 0..<(try reader.count(limit: Self.witnessLimit, "witnesses")) {
+        for _ in 0..<(try reader.count(limit: Self.peerLimit, "sessions")) {
             let node = try reader.fixed(UInt64.self)
-            witnesses[node] = try reader.fixed(UInt64.self)
+            knownSessions[node] = try reader.fixed(UInt64.self)
         }
     }
 }

@@ -53,14 +53,14 @@ struct MessageIdentity: Sendable {
     /// Returns `true` if peers must learn of the edit.
     mutating func setRoutes(_ configured: Set<UInt32>) -> Bool {
         guard configured != history.current else { return false }
-        let families = history.families
+        let lineages = history.lineages
         let added = history.update(to: configured)
         if !added.isEmpty {
             addition = Addition(routes: addition.firstLive == nil ? added.union(addition.routes) : added)
         }
         unsaved = history.pages
         revision += 1
-        return history.families != families
+        return history.lineages != lineages
     }
 
     mutating func setHistory(_ history: RouteHistory, of node: NodeID) {
@@ -69,7 +69,7 @@ struct MessageIdentity: Sendable {
     }
 
     func hasVersions(_ route: UInt32) -> Bool {
-        history.hasFamily(route) || peerHistories.contains { $0.history.hasFamily(route) }
+        history.hasLineage(route) || peerHistories.contains { $0.history.hasLineage(route) }
     }
 
     /// `true` if one route has replaced the other. In doubt a message is stored on both.

@@ -4,7 +4,7 @@ import Model
 
 /// The routes that one gateway has had at a broker, and which of them have replaced each other.
 ///
-/// The routes that one edit removes and adds form a *family*, and later edits extend it. Two routes of a family that
+/// The routes that one edit removes and adds form a *lineage*, and later edits extend it. Two routes of a lineage that
 /// were never configured together are versions of one device. Routes are given as in ``StampStream/route``.
 struct RouteHistory: Equatable, Sendable {
     enum Relation {
@@ -17,8 +17,8 @@ struct RouteHistory: Equatable, Sendable {
     private struct Entry: Equatable, Sendable {
         var added: UInt64
         var removed: UInt64?
-        /// The last edit that has extended its family.
-        var family: UInt64?
+        /// The last edit that has extended its lineage.
+        var lineage: UInt64?
     }
 
     private static let entriesPerPage = 64
@@ -37,16 +37,16 @@ struct RouteHistory: Equatable, Sendable {
     var mayLackRoutes: Bool { entries.isEmpty || entries.count >= Self.savedLimit }
 
     /// The part that peers need.
-    var families: RouteHistory { RouteHistory(entries: entries.filter { $0.value.family != nil }) }
+    var lineages: RouteHistory { RouteHistory(entries: entries.filter { $0.value.lineage != nil }) }
 
-    func hasFamily(_ route: UInt32) -> Bool { entries[route]?.family != nil }
+    func hasLineage(_ route: UInt32) -> Bool { entries[route]?.lineage != nil }
 
-    func isReplaced(_ route: UInt32) -> Bool { entries[route].map { $0.family != nil && $0.removed != nil } ?? false }
+    func isReplaced(_ route: UInt32) -> Bool { entries[route].map { $0.lineage != nil && $0.removed != nil } ?? false }
 
     func relation(_ one: UInt32, _ other: UInt32) -> Relation {
         guard let one = entries[one], let other = entries[other] else { return .unrelated }
         if max(one.added, other.added) < min(one.removed ?? .max, other.removed ?? .max) { return .configuredTogether }
-        return one.family != nil && one.family == other.family ? .replaced : .unrelated
+        return one.lineage != nil && one.lineage == other.lineage ? .replaced : .unrelated
     }
 
     /// Adds routes that the gateway had before its history began.
@@ -61,7 +61,7 @@ struct RouteHistory: Equatable, Sendable {
         let removed = before.subtracting(routes)
         let edit = (entries.values.map { $0.removed ?? $0.added }.max() ?? 0) + 1
         for route in removed.sorted() { entries[route]?.removed = edit }
-        for route in added.sorted() { entries[route] = Entry(added: edit, family: entries[route]?.family) }
+        for route in added.sorted() { entries[route] = Entry(added: edit, lineage: entries[route]?.lineage) }
         if !added.isEmpty, !removed.isEmpty { join(added.union(removed), as: edit) }
         forgetOldest(beyond: max(routes.count, Self.savedLimit / 2))
         if edit > Self.editLimit {
@@ -71,10 +71,10 @@ struct RouteHistory: Equatable, Sendable {
         return added
     }
 
-    private mutating func join(_ routes: Set<UInt32>, as family: UInt64) {
-        let joined = Set(routes.compactMap { entries[$0]?.family })
-        let relatives = entries.filter { $0.value.family.map(joined.contains) ?? false }.keys
-        for route in routes.union(relatives).sorted() { entries[route]?.family = family }
+    private mutating func join(_ routes: Set<UInt32>, as lineage: UInt64) {
+        let joined = Set(routes.compactMap { entries[$0]?.lineage })
+        let relatives = entries.filter { $0.value.lineage.map(joined.contains) ?? false }.keys
+        for route in routes.union(relatives).sorted() { entries[route]?.lineage = lineage }
     }
 
     private mutating func forgetOldest(beyond limit: Int) {
@@ -83,7 +83,7 @@ struct RouteHistory: Equatable, Sendable {
     }
 }
 
-// A page is a sequence of entries: the route in 4 bytes, and varints for `added`, `removed` and `family`, with 0 for
+// A page is a sequence of entries: the route in 4 bytes, and varints for `added`, `removed` and `lineage`, with 0 for
 // none. Each page is valid by itself.
 extension RouteHistory {
     /// The present routes come first, and then those that were removed last.
@@ -95,7 +95,7 @@ extension RouteHistory {
             var page: [UInt8] = []
             for (route, entry) in sorted[start...].prefix(Self.entriesPerPage) {
                 page.append(fixed: route)
-                for edit in [entry.added, entry.removed, entry.family] { page.append(varint: edit ?? 0) }
+                for edit in [entry.added, entry.removed, entry.lineage] { page.append(varint: edit ?? 0) }
             }
             return page
         }
@@ -108,7 +108,7 @@ extension RouteHistory {
             while !reader.isAtEnd {
                 let route = try reader.fixed(UInt32.self)
                 entries[route] = try Entry(
-                    added: Self.edit(&reader) ?? 0, removed: Self.edit(&reader), family: Self.edit(&reader))
+                    added: Self.edit(&reader) ?? 0, removed: Self.edit(&reader), lineage: Self.edit(&reader))
             }
         }
     }

@@ -22,7 +22,7 @@ struct StampFrame: Sendable {
         case open
         /// The sender has asked whether it may process them.
         case wanted
-        /// A page of the sender's ``RouteHistory/families``. All of them are in the first frame of a statement.
+        /// A page of the sender's ``RouteHistory/lineages``. All of them are in the first frame of a statement.
         case routes
     }
 

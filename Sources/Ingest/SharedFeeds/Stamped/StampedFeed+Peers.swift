@@ -160,7 +160,7 @@ extension StampedFeed {
         let news = exchange(&peers[index].news, with: StampSet())
         var pages: ArraySlice<(content: StampFrame.Content, bytes: [UInt8])> = []
         if exchange(&peers[index].needsRoutes, with: false) || isWhole {
-            pages += identity.history.families.pages.map { (.routes, $0) }
+            pages += identity.history.lineages.pages.map { (.routes, $0) }
         }
         pages += (isWhole ? stored.set : news).pages.map { (.stored, $0) }
         pages += work

@@ -35,7 +35,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Messages that this gateway is making durable.
     struct Batch: Sendable {
         let id: BatchID
-        let marks: StampSet
+        var marks: StampSet
         let needsAcknowledgement: Bool
         /// They were held, so later messages of their topics must wait for them.
         let wasHeld: Bool
@@ -71,7 +71,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     var stored: StoredStamps
     var identity: MessageIdentity
     /// For each route, the present peers that read another version of it.
-    private(set) var rivals: [UInt32: [NodeID]] = [:]
+    private(set) var otherVersionReaders: [UInt32: [NodeID]] = [:]
     /// The part of those routes on which both versions have had the same topic.
     private(set) var disputed: Set<UInt32> = []
     var missing: MissingMessages
@@ -141,8 +141,9 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         if isPending(mark) || taken.contains(mark) { return .standBy }
         var owner = owners(message)
         // Each version of a route has an owner of its own.
-        let hasRival = rivals[mark.stream.route] != nil || identity.history.isReplaced(mark.stream.route)
-        if owner == .thisGateway, hasRival { owner = .nobody }
+        let hasOtherVersion =
+            otherVersionReaders[mark.stream.route] != nil || identity.history.isReplaced(mark.stream.route)
+        if owner == .thisGateway, hasOtherVersion { owner = .nobody }
         let isBehindOthers =
             heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
         if owner == .thisGateway, isUpToDate || peers.isEmpty, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
@@ -160,7 +161,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private mutating func isDuplicate(_ message: Message, _ mark: StampMark, now: MonotonicInstant) -> Bool {
         guard let stamp = message.stamp else { return false }
         if !message.isQueued, !message.wasInFlight { identity.receivedLive(stamp) }
-        if rivals[mark.stream.route] != nil, !identity.aliases(of: mark.stream).isEmpty {
+        if otherVersionReaders[mark.stream.route] != nil, !identity.aliases(of: mark.stream).isEmpty {
             disputed.insert(mark.stream.route)
         }
         let isKnown = isStored(mark)
@@ -193,6 +194,22 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         isInUse = true
         identity.note(marks)
         open.append(Batch(id: id, marks: marks, needsAcknowledgement: needsAcknowledgement, wasHeld: false, since: now))
+    }
+
+    /// The turn of a batch has come. Returns its messages that are still to be stored.
+    ///
+    /// If it has waited behind a commit that hung, peers may be storing its messages by now. They are held again then,
+    /// and need a new request.
+    mutating func dequeue(_ id: BatchID, _ messages: [Message], now: MonotonicInstant) -> [Message] {
+        let unstored = messages.filter { !($0.mark.map(isStored) ?? false) }
+        guard stopDeadline == nil, !peers.isEmpty, let index = open.firstIndex(where: { $0.id == id && $0.wasHeld }),
+            open[index].since.duration(to: now) > Self.patience - Self.commitTime
+        else { return unstored }
+        open[index].marks = StampSet()
+        for message in unstored {
+            if let mark = message.mark { hold(Held(message: message, mark: mark, overdueAt: now, dueAt: now)) }
+        }
+        return []
     }
 
     /// The messages of the batch are durable. The ring has their stamps.
@@ -254,7 +271,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     }
 
     /// - Parameter readers: The present peers with their routes.
-    mutating func findRivals(among readers: [(node: NodeID, routes: [RouteID])]) {
+    mutating func findOtherVersions(among readers: [(node: NodeID, routes: [RouteID])]) {
         let own = identity.history.current
         let edited = own.filter(identity.hasVersions).sorted()
         var found: [UInt32: [NodeID]] = [:]
@@ -264,7 +281,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
                 found[route, default: []].append(node)
             }
         }
-        guard exchange(&rivals, with: found) != found else { return }
+        guard exchange(&otherVersionReaders, with: found) != found else { return }
         disputed.formIntersection(found.keys)
         // A peer that has just made the same edit may still be storing messages on the old route.
         doubt()

@@ -119,7 +119,7 @@ extension World {
         guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
         else { return }
         let (batch, messages) = link.toTake.removeFirst()
-        let claims = link.broker.unstored(of: messages).map(\.payload)
+        let claims = link.broker.dequeue(batch, messages, now: now(gateway)).map(\.payload)
         traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
         submit(claims, marks: claims.map { _ in nil }, batch: batch, of: gateway, site) { link.takeover = $0 }
     }
