@@ -130,6 +130,13 @@ struct BrokerCluster {
         rings[index, default: StampUpdate()].merged.formUnion(StampSet(messages.compactMap(\.mark)))
     }
 
+    /// The gateway and the others lose each other until ``meet()``.
+    mutating func separate(_ index: Int) {
+        strangers = [index]
+        sendViews()
+        deliver()
+    }
+
     /// The gateways find each other only from now on.
     mutating func meet() {
         strangers = []

@@ -195,6 +195,28 @@ import Testing
         #expect(cluster.brokers[0].usesStamps == true)
     }
 
+    @Test(arguments: [false, true])
+    func `a gateway that was cut off looks for its peers before it stores its backlog`(findsPeer: Bool) {
+        var cluster = running(2)
+        cluster.separate(1)
+        cluster.run(20_000)
+        if findsPeer { cluster.receiveStamped(2...3, at: 0) }
+        cluster.receiveStamped(2...3, at: 1, isQueued: true)
+        cluster.run(5000)
+        if findsPeer { cluster.meet() }
+        cluster.run(6000)
+        expectOnce(cluster, upTo: 3)
+        #expect(cluster.brokers[1].mayAcknowledge)
+    }
+
+    @Test func `a survivor whose messages are on time stores them at once`() {
+        var cluster = running(2)
+        cluster.kill(1)
+        cluster.receiveStamped([2], at: 0)
+        cluster.receiveStamped([3], at: 0, isQueued: true)
+        expectOnce(cluster, upTo: 3)
+    }
+
     // MARK: Missing messages
 
     private func missing(after events: (inout BrokerCluster) -> Void, gateways: Int = 1) -> UInt64 {

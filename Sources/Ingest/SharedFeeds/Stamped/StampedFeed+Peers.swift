@@ -60,6 +60,7 @@ extension StampedFeed {
         // A gateway that has gone may have told its last stamps to only some of the others.
         let hasLostOne = peers.contains { !nodes.contains($0.node) }
         peers = nodes.map { node in peers.first { $0.node == node } ?? Peer(node: node) }
+        isolation = peers.isEmpty ? .possible : .none
         for index in peers.indices where hasLostOne { peers[index].nextFrame = nil }
         doubt()
     }

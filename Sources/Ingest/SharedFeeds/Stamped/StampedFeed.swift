@@ -15,6 +15,7 @@ import Model
 /// | its topic has no owner, or has become this gateway's | after a request |
 /// | a peer reads it on another version of its route (``MessageIdentity``) | after a request |
 /// | its owner has not stored it in time | after a request |
+/// | it is the backlog of a gateway that may have been cut off (``Isolation``) | after a search, and a request |
 ///
 /// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear
 /// each other never both process a message. `StampedFeed+Peers.swift` has that exchange. A lone gateway has no peers,
@@ -77,6 +78,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     var missing: MissingMessages
     var counts = SharedFeedCounts()
     var peers: [Peer] = []
+    var isolation = Isolation.none
 
     /// In the order of their arrival.
     private(set) var held: [Held] = []
@@ -133,6 +135,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         _ message: Message, _ mark: StampMark, owners: Owners, taken: inout StampSet, now: MonotonicInstant
     ) -> SharedDecision {
         isInUse = true
+        isolation.received(isQueued: message.isQueued, now: now)
         if isDuplicate(message, mark, now: now) {
             counts.known += 1
             return .duplicate
@@ -143,7 +146,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         // Each version of a route has an owner of its own.
         let hasOtherVersion =
             otherVersionReaders[mark.stream.route] != nil || identity.history.isReplaced(mark.stream.route)
-        if owner == .thisGateway, hasOtherVersion { owner = .nobody }
+        if owner == .thisGateway, hasOtherVersion || isolation.end != nil { owner = .nobody }
         let isBehindOthers =
             heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
         if owner == .thisGateway, isUpToDate || peers.isEmpty, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
@@ -248,6 +251,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Call it before each other change.
     mutating func notice(now: MonotonicInstant) {
         let last = exchange(&steppedAt, with: now)
+        isolation.expire(now: now)
         if isInUse, !peers.isEmpty, last.map({ $0.duration(to: now) > Self.hangTime }) ?? false { doubt() }
     }
 
@@ -351,7 +355,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// One batch at a time, and none while a commit hangs: peers would leave more and more to a gateway that stores
     /// nothing.
     private func mayTakeMore(now: MonotonicInstant) -> Bool {
-        !open.contains { $0.wasHeld || $0.since.duration(to: now) > Self.commitTime }
+        isolation.end == nil && !open.contains { $0.wasHeld || $0.since.duration(to: now) > Self.commitTime }
     }
 
     private mutating func beginRequest(now: MonotonicInstant) {
@@ -442,7 +446,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// The time of the next tick; `nil` if only an event can change anything.
     var wake: MonotonicInstant? {
         guard isInUse, let steppedAt else { return nil }
-        var next = missing.nextCount
+        var next = missing.nextCount.orEarlier(isolation.end)
         // Regular steps show that this gateway has not hung.
         if !peers.isEmpty { next = next.orEarlier(steppedAt.advanced(by: Self.repetitionInterval)) }
         if let request {
