@@ -25,8 +25,8 @@ enum loss_reason {
 struct loss_mark {
     char path[PATH_MAX + 16];
     uint64_t since[LOSS_REASONS];
-    // What the file held at the start.
-    uint64_t inherited;
+    // The time for the notice: what the file held at the start, or that of a later overflow.
+    uint64_t announced;
     uint64_t written;
 };
 
@@ -35,10 +35,10 @@ static inline void read_loss_mark(struct loss_mark *mark, const char *database) 
     const int file = open(mark->path, O_RDONLY | O_CLOEXEC);
     if (file < 0) return;
     char text[24] = {0};
-    if (read(file, text, sizeof text - 1) > 0) mark->inherited = strtoull(text, NULL, 10);
+    if (read(file, text, sizeof text - 1) > 0) mark->announced = strtoull(text, NULL, 10);
     close(file);
-    mark->since[LOSS_UNREPORTED] = mark->inherited;
-    mark->written = mark->inherited;
+    mark->since[LOSS_UNREPORTED] = mark->announced;
+    mark->written = mark->announced;
 }
 
 // Returns true if the file has changed, so that its folder needs a sync. A failed write is not repeated.

@@ -166,7 +166,7 @@ static int on_access(int event, void *event_data, void *user_data) {
     if (check->access != MOSQ_ACL_READ) record_subscription(sessions, check);
     struct gateway *gateway = check->access == MOSQ_ACL_UNSUBSCRIBE ? NULL : find_gateway(sessions, check);
     if (gateway && check->access == MOSQ_ACL_SUBSCRIBE) {
-        // It reads the queue now, and finds dropped messages by their numbers.
+        // It reads the queue now, and the notice tells it of dropped messages.
         sessions->loss.since[LOSS_UNSAVED] = 0;
         sessions->loss.since[LOSS_DROPPED] = 0;
     }
@@ -240,6 +240,8 @@ static void finish_message(struct sessions *sessions, uint64_t now) {
     if ((sessions->delivery == ONLY_QUEUED || sessions->delivery == DROPPED) && !is_any_reading(sessions)) {
         uint64_t *since = &sessions->loss.since[sessions->delivery == DROPPED ? LOSS_DROPPED : LOSS_UNSAVED];
         if (*since == 0) *since = sessions->arrival;
+        // A gap in the numbers shows only with the next message of its sensor.
+        if (sessions->delivery == DROPPED && sessions->loss.since[LOSS_UNREPORTED] == 0) sessions->loss.announced = *since;
     }
     sessions->delivery = UNWANTED;
 }
@@ -312,7 +314,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     return sessions;
 }
 
-uint64_t covey_sessions_lost_since(const struct sessions *sessions) { return sessions ? sessions->loss.inherited : 0; }
+uint64_t covey_sessions_lost_since(const struct sessions *sessions) { return sessions ? sessions->loss.announced : 0; }
 
 void covey_sessions_stop(struct sessions *sessions) {
     if (!sessions) return;

@@ -52,6 +52,10 @@ class Broker:
         client.subscribe("#")
         client.close()
 
+    def notice(self):
+        words = ["mosquitto_sub", "-L", f"mqtt://gateway:{PASSWORD}@{self.host}:{self.port}/$SYS/covey/stamps", "-C", "1"]
+        return subprocess.check_output(words, text=True).strip()
+
     def wait_until_saved(self, text):
         until(f"{text} is saved", lambda: text.encode() in self.database.read_bytes())
 
@@ -109,7 +113,7 @@ def queues_of_qos_0_have_a_limit(broker):
         gateway.close()
 
 
-def messages_that_end_with_the_broker_are_reported(broker):
+def messages_that_the_broker_loses_are_reported(broker):
     broker.settings.write_text(broker.settings.read_text().replace("save_interval 1", "save_interval 600").replace("bytes 200", "bytes 200000"))
     with (folder / f"{broker.port}.acl").open("a") as topics:
         topics.write("user gateway\ntopic read $SYS/covey/stamps\n")
@@ -117,9 +121,9 @@ def messages_that_end_with_the_broker_are_reported(broker):
     with broker.settings.open("a") as settings:
         settings.write("plugin_opt_max_queued_messages 5\nmax_queued_messages 5\n")
     cases = [(3, 0, signal.SIGTERM, False), (3, 0, signal.SIGKILL, True), (15, 0, signal.SIGTERM, True)]
-    for count, qos, ending, is_lost in [*cases, (5, 1, signal.SIGTERM, False), (6, 1, signal.SIGTERM, True)]:
+    for count, qos, ending, is_lost in [*cases, (5, 1, signal.SIGTERM, False), (6, 1, signal.SIGTERM, True), (6, 1, None, True)]:
         broker.restart(signal.SIGTERM)
-        name = f"meter-{count}-{ending.value}"
+        name = f"meter-{count}-{ending}"
         gateway = Gateway(name, f"""[[broker]]
             name = "local"
             url = "mqtt://{broker.host}:{broker.port}"
@@ -132,7 +136,10 @@ def messages_that_end_with_the_broker_are_reported(broker):
         for _ in range(count):
             broker.sensor.publish(f"{name}/value", 1, qos=qos)
         broker.sensor.sync()
-        broker.restart(ending)
+        if ending:
+            broker.restart(ending)
+        else:
+            until("the notice has the loss", lambda: not broker.notice().endswith(":0"))
         gateway.start()
         until("it has read the queue", lambda gateway=gateway, qos=qos: qos == 0 or readings(gateway, "meter"))
         broker.sensor.publish(f"{name}/value", 2, qos=1)
@@ -157,7 +164,7 @@ def an_owner_may_remove_the_access_list(broker):
 
 for check in [
     restored_sessions_keep_their_rights_through_a_reload, a_new_password_loses_nothing, queues_of_qos_0_have_a_limit,
-    power_cuts_keep_subscriptions_and_queues, messages_that_end_with_the_broker_are_reported, an_owner_may_remove_the_access_list,
+    power_cuts_keep_subscriptions_and_queues, messages_that_the_broker_loses_are_reported, an_owner_may_remove_the_access_list,
 ]:
     check(Broker())
     print(check.__name__.replace("_", " "))

@@ -147,7 +147,8 @@ extension LossPeriod {
         let span = "from \(start.map(text) ?? "the previous connection") to \(end.map(text) ?? "the next connection")"
         return switch cause {
         case .sessionLost: "the gateway's session was lost or has expired, so messages \(span) may be missing"
-        case .queueEndsEarly: "it restarted while no gateway read it, and messages \(span) may be missing"
+        case .queueEndsEarly:
+            "its queue was full or it restarted while no gateway read it, and messages \(span) may be missing"
         }
     }
 

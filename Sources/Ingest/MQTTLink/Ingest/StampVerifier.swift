@@ -14,7 +14,7 @@ struct StampVerifier {
     /// speed.
     private var isDoubtful = true
 
-    /// The time from which earlier runs of the broker have lost messages, until the link has passed it on.
+    /// That of the last notice, until the link has passed it on.
     var lostSince: UnixTime?
 
     private static let retryInterval = Duration.seconds(5)

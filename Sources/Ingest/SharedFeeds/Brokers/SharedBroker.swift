@@ -36,7 +36,7 @@ package enum SharedBrokerEvent: Sendable {
     case linkDown
     /// The broker has no session under the client id that this gateway had before.
     case formerSessionLost
-    /// The broker's plugin says that messages from this time on have ended with an earlier run.
+    /// The broker's plugin says that messages from this time on were dropped, or have ended with an earlier run.
     case queueLost(since: UnixTime)
     /// A batch was admitted, and will be committed next. `oldest` is `nil` if the clock is not trusted.
     case batch(oldest: UnixTime?, hasBacklog: Bool)

@@ -82,7 +82,7 @@ package struct StampNotice: Sendable {
     package let time: UnixTime
     package let uptime: Int64
     package let boot: UInt32
-    /// The time from which earlier runs of the broker have lost messages. Older plugins never give one.
+    /// The time from which a full queue or an earlier run of the broker has lost messages. Older plugins give none.
     package let lostSince: UnixTime?
 
     package init?(_ payload: UnsafeRawBufferPointer) {
