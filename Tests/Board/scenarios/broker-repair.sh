@@ -41,7 +41,8 @@ with_zeros() {
 }
 with_zeros /var/lib/mosquitto/mosquitto.db "$(sent_within "$commit_window" "$session_window")"
 has_condition north broker-repaired || fail "the lost database is not reported"
-typed north 'covey status' | sed -n 1,4p
+has_condition north messages-lost || fail "the lost session is not reported"
+{ typed north 'covey status' || true; } | sed -n 1,4p
 # mosquitto has saved its queue at the stop, and the repair keeps the session.
 with_zeros /etc/mosquitto/covey-sensors.passwd
 
