@@ -42,7 +42,8 @@ actor BrokerFeed {
     private let sharesGuesses: Bool
     /// Batches that are being processed, those taken over from other gateways included.
     private var deliveries = 0
-    private var hasWaitedForAnnouncements = false
+    /// Set when the first batch waits for announcements. No batch waits beyond it.
+    private var announcementDeadline: MonotonicInstant?
     /// Enough for a second connection to the broker, and its retained messages.
     /// It is used up only if a queued message belongs to no device at all.
     private static let announcementWait = Duration.seconds(10)
@@ -220,11 +221,12 @@ actor BrokerFeed {
     /// Topics are subscribed before their announcements are saved. After a crash in between, the broker's queue has
     /// messages of devices that are unknown until the retained announcements have arrived again.
     private func waitForAnnouncements(_ batch: LinkBatch) async {
-        guard !hasWaitedForAnnouncements, discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
+        if let announcementDeadline, announcementDeadline <= clock.now { return }
+        guard discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
         var unknown = batch.messages.filter { $0.isQueued && isUnknown($0.message) }.map(\.message)
         guard !unknown.isEmpty else { return }
-        hasWaitedForAnnouncements = true
-        let end = clock.now.advanced(by: Self.announcementWait)
+        let end = announcementDeadline ?? clock.now.advanced(by: Self.announcementWait)
+        announcementDeadline = end
         while !unknown.isEmpty, clock.now < end {
             do { try await clock.sleep(for: .milliseconds(200)) } catch { return }
             unknown = unknown.filter(isUnknown)
