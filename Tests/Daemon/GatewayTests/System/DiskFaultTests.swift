@@ -82,8 +82,13 @@ struct DiskFaultTests {
         let load = Load(site: site, publishers: 2)
         // The number of messages in a commit depends on the machine, so messages are sent until the sync has failed.
         let sign = outage.failures >= 3 ? "disk not writable" : "is not used any more"
-        while site.gateway?.log.contains(where: { $0.contains(sign) }) == false {
-            try await load.run(count: 20, rate: 200)
+        var hasFailed: Bool { site.gateway?.log.contains { $0.contains(sign) } != false }
+        while !hasFailed {
+            try await load.run(count: 5, rate: 200)
+            // On a busy machine a traced gateway reads too slowly, and a backlog would make its commits ever rarer.
+            try await until("the messages are stored", every: .milliseconds(100)) {
+                try await site.status().ledger.stored >= load.acknowledged || hasFailed
+            }
         }
         try await load.run(count: 100, rate: 200)
         if outage.failures >= 3 {
