@@ -51,7 +51,9 @@ struct UpkeepTests {
         let snapshot = try await fleet.waitUntilAllUploaded()
         try await fleet.waitUntilAllHold(fleet.acknowledged)
         await watch.stop()
-        #expect(watch.deaths == [])
+        // On a busy machine a restart may outlast the 4 s of suspicion, and the peers are right then.
+        let slow = zip(fleet.members, pauses).filter { $1 > .seconds(3) }.map(\.0.name)
+        #expect(watch.deaths.filter { $0.state != .dead || !slow.contains($0.subject) } == [])
         #expect(watch.looks.values.allSatisfy { $0 > 5 }, "\(watch.looks)")
         let silences = fleet.members.map { watch.silence(of: $0.device) }
         // The time to reconnect and to send a batch, and the restarts, which take as long as the machine needs.

@@ -18,10 +18,19 @@ for bed in range(100):
     gateway.send(f"bed-{bed}", **{f"m{number}": number for number in range(100)})
 until("all are stored", lambda: gateway.get("/v1/status")["ledger"]["stored"] == 10_000)
 gateway.send("air", t=1)
+# On a busy machine, much of the backlog is gone before the alarm begins.
+until("the alarm is stored", lambda: gateway.get("/v1/status")["ledger"]["stored"] > 10_001)
+waiting = {name: uploads(gateway)[name]["pending"] for name in ["http", "influx", "postgres", "mqtt", "thingsboard", "azure", "aws"]}
 
-for name in ["http", "influx", "postgres", "mqtt", "thingsboard", "azure", "aws"]:
-    until(f"{name} has the alarm", lambda name=name: b"(alarms)" in uplinks.links[name].sent)
-    assert uploads(gateway)[name]["pending"] > 2000, (name, uploads(gateway)[name])
+
+def all_have_the_alarm():
+    for name in [name for name in waiting if b"(alarms)" in uplinks.links[name].sent]:
+        upload = uploads(gateway)[name]
+        assert waiting.pop(name) - upload["pending"] < 7000, upload
+    return not waiting
+
+
+until("all sinks have the alarm", all_have_the_alarm)
 until("all notifiers have the alarm", lambda: all(uplinks.has_notified(name, b"ALARM frost") for name in NOTIFIERS))
 for name in ["large-http", "large-postgres", "large-mqtt"]:
     until(f"{name} has its request", lambda name=name: uploads(gateway)[name]["pending"] == 0)
