@@ -9,11 +9,12 @@ A NAME is a test target or one of its suites (GatewayTests.CrashTests), a folder
 `long` for the jobs that `make test` leaves out.
 
 Two lanes run side by side. Jobs with real programs mostly wait, and have normal priority, so that their gateways answer in time. The others
-compute, at low priority, one on each processor.
+compute, at low priority, one on each processor. On a slow machine fewer of the first run at once, as their timeouts would expire.
 """
 
 import collections
 import concurrent.futures
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -22,11 +23,12 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 PROCESSORS = len(os.sched_getaffinity(0))
-# It ends a process that hangs where no test's own limit applies.
+# It ends a process that hangs where no test's own limit applies. A job of low priority gets twice as long, as it may wait for all the others.
 JOB_LIMIT_SECONDS = 1800
 # Each suite of these targets is a job of the waiting lane.
 WAITING = """
@@ -64,6 +66,31 @@ class Result:
     failed: int
     seconds: float
     processor_seconds: float
+
+
+class Admission:
+    """Within `with`, a job of the waiting lane runs. Beyond a few of them, each waits until the processors keep up."""
+
+    def __init__(self):
+        self.turn, self.jobs = threading.Lock(), set()
+
+    def __enter__(self):
+        with self.turn:
+            while len(self.jobs) > PROCESSORS and runnable_threads() > 4 * PROCESSORS:
+                pass
+            self.jobs.add(threading.get_ident())
+
+    def __exit__(self, *_):
+        self.jobs.remove(threading.get_ident())
+
+
+def runnable_threads():
+    """The mean of one second. The load average would lag by a minute."""
+    samples = []
+    for _ in range(10):
+        time.sleep(0.1)
+        samples.append(int(pathlib.Path("/proc/loadavg").read_text().split()[3].split("/")[0]))
+    return sum(samples) / len(samples)
 
 
 def matches(name, prefixes):
@@ -126,7 +153,7 @@ def count_failures(job, exit_code, lines):
 
 def run(job, logs, is_isolated):
     log, start = logs / f"{job.name}.log", time.monotonic()
-    command = ["timeout", "-k", "10", str(JOB_LIMIT_SECONDS), *job.command]
+    command = ["timeout", "-k", "10", str(JOB_LIMIT_SECONDS * (1 if job.is_waiting else 2)), *job.command]
     if is_isolated:
         command = [TESTS / "Runner/isolate.sh", *command]
     if not job.is_waiting:
@@ -153,8 +180,14 @@ def run_all(jobs, logs):
     jobs.sort(key=lambda job: next((rank for rank, name in enumerate(FIRST) if matches(job.name, [name])), len(FIRST)))
     # Tests without root, and those of a machine that has only the build packages, share its network and disk.
     is_isolated = os.geteuid() == 0 and any(setup_of(target_of(job.name)) != "setup-build" for job in jobs)
+    admission = Admission()
+
+    def run_when_admitted(job):
+        with admission if job.is_waiting else contextlib.nullcontext():
+            return run(job, logs, is_isolated)
+
     with concurrent.futures.ThreadPoolExecutor(PROCESSORS + 5) as waiting, concurrent.futures.ThreadPoolExecutor(PROCESSORS) as computing:
-        futures = [(waiting if job.is_waiting else computing).submit(run, job, logs, is_isolated) for job in jobs]
+        futures = [(waiting if job.is_waiting else computing).submit(run_when_admitted, job) for job in jobs]
         return [future.result() for future in futures]
 
 
