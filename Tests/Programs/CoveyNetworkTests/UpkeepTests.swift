@@ -52,7 +52,7 @@ struct UpkeepTests {
         try await fleet.waitUntilAllHold(fleet.acknowledged)
         await watch.stop()
         // On a busy machine a restart may outlast the 4 s of suspicion, and the peers are right then.
-        let slow = zip(fleet.members, pauses).filter { $1 > .seconds(3) }.map(\.0.name)
+        let slow = zip(fleet.members, pauses).filter { $1 > .seconds(4) }.map(\.0.name)
         #expect(watch.deaths.filter { $0.state != .dead || !slow.contains($0.subject) } == [])
         #expect(watch.looks.values.allSatisfy { $0 > 5 }, "\(watch.looks)")
         let silences = fleet.members.map { watch.silence(of: $0.device) }
