@@ -7,7 +7,8 @@
 # (the exit code; missing if the guest crashed). The guest has configfs with gpio-sim, so the command can create its own
 # /dev/gpiochip0.
 # Environment: COVEY_LAB_KERNEL, the kernel of build-uml-kernel.sh (default: the one of `make lab`); COVEY_LAB_TIMEOUT,
-# seconds until the guest is stopped (default 120). Exit code 125: no result.
+# seconds until the guest is stopped (default 120); COVEY_LAB_SIMULATED_TIME=1, the guest's time passes only while all
+# its processes wait. Exit code 125: no result.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd -P)
@@ -37,7 +38,7 @@ quote() {
 } >"$folder/command"
 
 timeout --kill-after=5 "${COVEY_LAB_TIMEOUT:-120}" "$kernel" root=none rootfstype=hostfs rootflags=/ rw mem=512M \
-    init="$here/guest-init.sh" con=null con0=fd:0,fd:1 quiet LAB_FOLDER="$folder" \
+    init="$here/guest-init.sh" con=null con0=fd:0,fd:1 quiet ${COVEY_LAB_SIMULATED_TIME:+time-travel=inf-cpu} LAB_FOLDER="$folder" \
     </dev/null >"$folder/console.log" 2>&1 || true
 
 [ -r "$folder/status" ] || {

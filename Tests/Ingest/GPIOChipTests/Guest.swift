@@ -22,7 +22,8 @@ enum Guest {
         let status = await launch(
             "/usr/bin/env",
             [
-                "COVEY_LAB_TIMEOUT=540", lab + "/run-in-guest.sh", folder, "/usr/bin/env", "COVEY_GUEST=1",
+                "COVEY_LAB_TIMEOUT=540", "COVEY_LAB_SIMULATED_TIME=1", lab + "/run-in-guest.sh", folder, "/usr/bin/env",
+                "COVEY_GUEST=1",
                 "LD_LIBRARY_PATH=" + (environment("LD_LIBRARY_PATH") ?? ""),
                 "COVEY_LAB_GPIOD=" + (environment("COVEY_LAB_GPIOD") ?? ""),
                 try testProgram(), "--testing-library", "swift-testing", "--filter", "GPIOChipTests.ChipTests",
