@@ -32,6 +32,8 @@ package struct ResendTask: Sendable {
     /// `true` if nobody waits for the result, as after a restart. Then only an outage of a day ends it.
     private var isUnattended = false
     private var savedAt: MonotonicInstant?
+    /// Set if it delivers what waited before an edit.
+    private var former: [UploadHistory.Former] = []
     /// Requests that were refused since the last accepted one.
     private var refusalsInRow = 0
 
@@ -63,6 +65,7 @@ package struct ResendTask: Sendable {
             globs: (json["globs"]?.elements ?? []).compactMap(\.string).map(Glob.init), discards: false)
         var task = ResendTask(order, to: runner, parts: parts)
         task.progress.sent = Int(clamping: max(json["sent"]?.integer ?? 0, 0))
+        if json["former"] != nil { task.former = parts.sinks.history.former(of: name) }
         task.startUnattended()
     }
 
@@ -73,6 +76,7 @@ package struct ResendTask: Sendable {
         let until = UnixTime(parts.clock.stamp.wall.rawValue + 1)
         let order = ResendOrder(upload: name, since: UnixTime(0), until: until, globs: [], discards: false)
         var task = ResendTask(order, to: runner, parts: parts)
+        task.former = parts.sinks.history.former(of: name)
         task.save(rest: order.since, until: until)
         task.startUnattended()
         return true
@@ -97,6 +101,7 @@ package struct ResendTask: Sendable {
             json.member("since", rest?.rawValue)
             json.member("until", until.rawValue)
             json.member("sent", progress.sent)
+            if !former.isEmpty { json.member("former", true) }
         }
         parts.deferred.write([.put(.identity, key: Self.key(of: order.upload), value: json.bytes)])
     }
@@ -135,6 +140,10 @@ package struct ResendTask: Sendable {
             save(rest: pager.from, until: until)
             let page = pager.accept(try await read(from: pager.from, to: until, limit: pager.limit)).filter { reading in
                 let series = reading.stored.reading.series
+                guard
+                    runner.upload.filter.includes(series)
+                        || former.contains(where: { $0.includes(series, at: reading.time) })
+                else { return false }
                 // A sink names a refused window without its mark.
                 return groups.isEmpty
                     || groups.contains {
@@ -150,7 +159,7 @@ package struct ResendTask: Sendable {
     }
 
     private func read(from: UnixTime?, to until: UnixTime, limit: Int) async throws(Failure) -> QueryResult {
-        let filter = runner.upload.filter
+        let filters = [runner.upload.filter] + former.map(\.selection.filter)
         let globs = order.globs
         let groups = resolution.groups
         for _ in 0..<Self.attempts {
@@ -159,7 +168,7 @@ package struct ResendTask: Sendable {
             }
             let result = await parts.onReader { disk in
                 plan.perform(on: disk) { series in
-                    filter.includes(series)
+                    filters.contains { $0.includes(series) }
                         && (globs.isEmpty || globs.contains { $0.matches(series) || $0.matches(series.asUploaded) })
                         && (groups.isEmpty || groups.contains { ($0.series ?? series).asUploaded == series.asUploaded })
                 }

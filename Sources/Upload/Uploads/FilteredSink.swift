@@ -25,7 +25,7 @@ package struct FilteredSink: Sink {
         let included = Set(batch.items.map(\.series)).filter(filter.includes)
         let selected = batch.filter { item in
             included.contains(item.series)
-                || former.contains { item.time < $0.until && $0.selection.filter.includes(item.series) }
+                || former.contains { $0.includes(item.series, at: item.time) }
         }
         return selected.count == 0 ? .omitted : await sink.send(selected)
     }

@@ -42,6 +42,10 @@ package struct UploadHistory: Hashable, Sendable {
         package let selection: UploadSelection
         /// The time of the edit.
         package let until: UnixTime
+
+        package func includes(_ series: Series, at time: UnixTime) -> Bool {
+            time < until && selection.filter.includes(series)
+        }
     }
 
     package struct Upload: Hashable, Sendable {
@@ -86,8 +90,10 @@ package struct UploadHistory: Hashable, Sendable {
             guard let earlier = renamed ?? named else { return upload }
             var former = earlier.former + [Former(selection: earlier.selection, until: now)]
             former.removeAll { $0.selection == upload.selection }
-            // Under a new name the upload begins anew, so it would send all readings that it ever selected.
-            if renamed != nil { former.removeAll { $0.selection.windowLength == nil } }
+            // A further upload to the same receiver leaves the waiting readings to the first.
+            let isFurther =
+                renamed != nil && present.contains { $0.name == earlier.name && $0.target == earlier.target }
+            if isFurther { former.removeAll { $0.selection.windowLength == nil } }
             var upload = upload
             upload.former = former.suffix(Self.formerLimit)
             upload.needsResend = named != nil && (renamed != nil || earlier.needsResend)

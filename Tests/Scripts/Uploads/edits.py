@@ -22,6 +22,7 @@ for kind, keys in [("readings", {}), ("windows", WINDOWS)]:
         f"name-{kind}": (keys, dict(name=f"other-{kind}")),
         f"url-{kind}": (keys | dict(url=receiver.url(f"former-{kind}")), dict(url=receiver.url(f"url-{kind}"))),
         f"only-{kind}": (keys | dict(only=["old-*"]), dict(only=["new-*"])),
+        f"name-and-only-{kind}": (keys, dict(name=f"narrow-{kind}", only=["new-*"])),
         f"except-{kind}": (keys, {"except": ["*-air"]}),
         f"since-{kind}": (keys, dict(since="2020-01-01")),
     }

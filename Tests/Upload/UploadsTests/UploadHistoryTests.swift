@@ -24,10 +24,11 @@ import Uploads
         #expect(try former(after: (0..<40).map { [upload("\($0)")] }).count == 16)
     }
 
-    @Test func `a removed upload is forgotten, and a renamed one keeps its windows`() throws {
+    @Test func `a removed upload is forgotten, and a renamed one keeps its selections`() throws {
         #expect(try former(after: [[upload("a")], [], [upload("b")]]) == [])
         let steps = [[upload("a")], [upload("b", every: .seconds(5))], [upload("c", name: "new")]]
-        #expect(try former(of: "new", after: steps) == ["b 2"])
+        #expect(try former(of: "new", after: steps) == ["a 1", "b 2"])
+        #expect(try former(of: "new", after: [[upload("a")], [upload("a"), upload("b", name: "new")]]) == [])
     }
 
     @Test func `an upload that gets the receiver of another needs one resend`() throws {
