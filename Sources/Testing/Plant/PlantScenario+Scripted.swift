@@ -9,7 +9,8 @@ extension PlantScenario {
         shortFrost, returningProbe, noTime, longBlackout, deadBoard,
     ]
     /// With those that need what only the simulator has.
-    package static let all = scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain]
+    package static let all =
+        scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses]
 
     /// Nothing fails, so every property must hold with any gateway.
     package static var calm: PlantScenario {
@@ -272,6 +273,38 @@ extension PlantScenario {
         scenario.wait(5)
         scenario.add(.set(Plant.sump.sensor, 70))
         scenario.wait(60)
+        return scenario
+    }
+
+    /// One board is deaf, and the other forgets the readings of that time. No sensor has been silent.
+    package static var unheardGap: PlantScenario {
+        var scenario = PlantScenario("unheard-gap", boards: 2)
+        scenario.wait(35)
+        scenario.during(.board(0, .deaf)) { scenario in
+            scenario.during(.board(1, .readOnlyCard)) { $0.wait(47) }
+            scenario.wait(10)
+        }
+        scenario.wait(20)
+        return scenario
+    }
+
+    /// One of two separated boards finds a frost, and the other a silence. Both notifications wait through a power cut.
+    package static var twoCauses: PlantScenario {
+        var scenario = PlantScenario("two-causes", boards: 2)
+        scenario.wait(14)
+        scenario.during(.separated(from: 0, to: 1)) { scenario in
+            scenario.wait(7)
+            scenario.during(.noUplink) { scenario in
+                scenario.wait(13)
+                for bed in Plant.beds { scenario.add(.set(bed, -3)) }
+                scenario.wait(22)
+                scenario.during(.board(1, .powerCut)) { scenario in
+                    scenario.wait(19)
+                    scenario.during(.board(0, .powerCut)) { _ in }
+                }
+            }
+        }
+        scenario.wait(100)
         return scenario
     }
 }

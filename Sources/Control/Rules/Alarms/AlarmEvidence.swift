@@ -51,7 +51,7 @@ struct AlarmEvidence: Sendable {
     /// The last value within the `deadband`. It is no reading, but ends a silence.
     private var repeatedAt: Duration?
     /// The part of the present silence in which this gateway could not listen.
-    private var deafTime = Duration.zero
+    private(set) var deafTime = Duration.zero
     /// The value that is compared, which may be that of a window.
     private var value: Double?
     /// Without hysteresis.
@@ -80,7 +80,10 @@ struct AlarmEvidence: Sendable {
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
         if reading.series.unit != source.series.unit { clearWindow() }
+        let beforeWatch = !hasReading && reading.origin == .peer ? heardAt - reading.time : .zero
         hear(reading)
+        // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
+        deafTime = max(beforeWatch, .zero)
         lastLiveValue = step.now - reading.time <= Self.liveTime ? reading.value : nil
         if rule.aggregate.followsTime {
             if timed == nil { timed = TimedWindow(rule, meaning: step.rules.meaning(of: source), at: heardAt) }
@@ -192,8 +195,22 @@ struct AlarmEvidence: Sendable {
         missed.take().flatMap { now - $0.endedAt < Self.missedTime ? $0 : nil }
     }
 
+    /// A copy whose ``deafTime`` includes a deafness that still lasts.
+    func including(deafnessSince start: Duration, now: Duration) -> AlarmEvidence {
+        var copy = self
+        copy.deafTime += max(now - max(start, heardAt), .zero)
+        return copy
+    }
+
     /// Adds what another gateway knows: a later reading, or an earlier beginning of the present violation or silence.
-    mutating func merge(_ other: AlarmEvidence, by rule: AlarmRule) {
+    ///
+    /// - Parameter heardUntil: That of this gateway, before it has learned from the other.
+    mutating func merge(_ other: AlarmEvidence, by rule: AlarmRule, heardUntil: Duration, now: Duration) {
+        // A peer vouches only for the time in which it could hear. It may have restarted while this gateway was deaf.
+        let both = [including(deafnessSince: heardUntil, now: now), other]
+        if let last = both.filter(\.hasReading).map(\.heardAt).max() {
+            deafTime = both.map { $0.deafTime + max($0.heardAt - last, .zero) }.reduce(max(now - last, .zero), min)
+        }
         guard other.hasReading else {
             if !hasReading { heardAt = min(heardAt, other.heardAt) }
             return
@@ -201,7 +218,6 @@ struct AlarmEvidence: Sendable {
         if !hasReading || other.heardAt > heardAt + CurrentValues.tolerance {
             hasReading = true
             heardAt = other.heardAt
-            deafTime = .zero
             value = other.value
             // The other gateway may have other limits for a moment.
             violatedSince = isViolated(rule) ? other.violatedSince ?? heardAt : nil

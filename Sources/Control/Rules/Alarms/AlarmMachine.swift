@@ -58,7 +58,13 @@ struct AlarmMachine: Sendable {
     /// The series of which alarms have got readings.
     var heardSeries: [Series] { watches.flatMap(\.alarms).filter(\.evidence.hasReading).map(\.evidence.source.series) }
 
-    var evidence: [(duty: DutyID, evidence: [AlarmEvidence])] { watches.map { ($0.duty, $0.alarms.map(\.evidence)) } }
+    /// For peers.
+    func evidence(_ step: Step) -> [(duty: DutyID, evidence: [AlarmEvidence])] {
+        watches.map { watch in
+            let all = watch.alarms.map(\.evidence)
+            return (watch.duty, all.map { $0.including(deafnessSince: step.heardUntil($0.source), now: step.now) })
+        }
+    }
 
     // MARK: Rules
 
@@ -206,7 +212,8 @@ struct AlarmMachine: Sendable {
             guard let index = watches.firstIndex(where: { $0.duty == duty }) else { continue }
             for other in evidence where matches(other.source, index, step) && step.rules.exists(other.source) {
                 guard let place = place(of: other.source, in: index, step) else { continue }
-                watches[index].alarms[place].evidence.merge(other, by: watches[index].rule)
+                watches[index].alarms[place].evidence.merge(
+                    other, by: watches[index].rule, heardUntil: step.heardUntil(other.source), now: step.now)
             }
         }
     }

@@ -235,14 +235,15 @@ extension RuleEngine {
 
     /// The ledger never travels without the evidence: a holder would end an alarm of which it has no readings. The
     /// current values go first, as a peer may act once it has the state.
-    mutating func stateMessages(at stamp: Stamp) -> [Directive] {
-        let now = stamp.sinceBoot
+    mutating func stateMessages(after step: Step) -> [Directive] {
+        let now = step.now
         let due = exchange.takeDue(now: now)
         guard !due.isEmpty else { return [] }
         var content =
             rules.isSite
             ? RuleMessage.State(
-                saved: savedRules, evidence: alarms.evidence, interests: interests.own, clock: clock.offer(at: stamp))
+                saved: savedRules, evidence: alarms.evidence(step), interests: interests.own,
+                clock: clock.offer(at: step.stamp))
             : RuleMessage.State(saved: savedRules, evidence: [])
         content.ages = ledger.agesForPeers(now: now)
         let state = content.encoded

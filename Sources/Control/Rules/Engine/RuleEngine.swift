@@ -100,7 +100,7 @@ package struct RuleEngine: Sendable {
         if !step.readings.isEmpty {
             directives.append(.store(step.readings, isUrgent: step.readings.contains { $0.series.device == .alarms }))
         }
-        return directives + stateMessages(at: stamp) + save(after: event, for: step.durableDirectives, now: now)
+        return directives + stateMessages(after: step) + save(after: event, for: step.durableDirectives, now: now)
     }
 
     func siteTime(_ stamp: Stamp) -> Stamp { rules.isSite ? clock.corrected(stamp) : stamp }

@@ -66,19 +66,26 @@ struct LastWords: Sendable {
         var faults: [SiteNotification] = []
         for (entry, sent) in step.index.sent {
             let isActive = isActive(subjectOf: sent, step)
-            if !isActive, !sent.saysActive, step.age(of: entry) > Self.memory { step.remove([entry]) }
+            let memory = sent.isUnconfirmed ? UnconfirmedMessages.memory : Self.memory
+            if !isActive, !sent.saysActive, step.age(of: entry) > memory { step.remove([entry]) }
             // A fallback does not learn of the alarms that its primary delivers.
-            guard sent.saysActive != isActive, sent.saysActive || sent.primary == nil, step.duties.holds(sent.notifier),
+            guard sent.saysActive != isActive || hasOtherCause(sent, step), sent.saysActive || sent.primary == nil,
+                step.duties.holds(sent.notifier),
                 !step.index.pending.contains(where: { $0.content.concernsSame(as: sent) })
             else { continue }
             guard let key = sent.alarm else {
                 faults.append(sent)
                 continue
             }
-            let change = AlarmChange(
-                rule: AlarmRule(members: sent.members), series: key.subject, isActive: isActive,
-                detail: "(its present state, after gateways were separated)")
-            Outbox.notify([sent.notifier], change.members(now: step.now, wall: step.wall), about: key, &step)
+            let remark = "(its present state, after gateways were separated)"
+            let end = AlarmChange(
+                rule: AlarmRule(members: sent.members), series: key.subject, isActive: false, detail: remark)
+            var members = end.members(now: step.now, wall: step.wall)
+            if isActive, let alarm = step.index.alarm(key) {
+                members = alarm.members
+                members["text"]?.append(" " + remark)
+            }
+            Outbox.notify([sent.notifier], members, about: key, &step)
         }
         for notifier in step.rules.notifiers where !faults.isEmpty {
             for isActive in [false, true] {
@@ -86,6 +93,14 @@ struct LastWords: Sendable {
                 FaultMachine.send(wrong.flatMap(\.faults), isActive: isActive, to: notifier, &step)
             }
         }
+    }
+
+    /// `true` if people have last heard of a silence while the alarm is beyond its limit, or the reverse.
+    private func hasOtherCause(_ sent: SiteNotification, _ step: Step) -> Bool {
+        guard sent.primary == nil, let cause = sent.members[SiteNotification.causeKey],
+            let alarm = sent.alarm.flatMap(step.index.alarm)
+        else { return false }
+        return cause != SiteNotification.cause(in: alarm.members) && !step.index.isSilenced(alarm)
     }
 
     /// `true` if the notifier should have the alarm or the fault of this record as active.
@@ -102,10 +117,18 @@ struct LastWords: Sendable {
 }
 
 extension SiteNotification {
+    /// In the record of an active alarm. Those of earlier versions lack it.
+    fileprivate static let causeKey = "cause"
+
+    fileprivate static func cause(in members: [String: String]) -> String {
+        members["value"] == nil ? "silence" : "limit"
+    }
+
     /// What the ledger keeps of it: a record for its alarm if that is of a site or for a fallback, or one for each of
     /// its faults.
     fileprivate var lastWords: [SiteNotification] {
-        let kept = members.filter { ["alarm", "state", "severity", "id", "time", Self.primaryKey].contains($0.key) }
+        var kept = members.filter { ["alarm", "state", "severity", "id", "time", Self.primaryKey].contains($0.key) }
+        if alarm != nil, saysActive { kept[Self.causeKey] = Self.cause(in: members) }
         let record = SiteNotification(notifier: notifier, notifierName: notifierName, alarm: alarm, members: kept)
         if let alarm { return alarm.owner == nil || primary != nil ? [record] : [] }
         return faults.map { fault in

@@ -40,9 +40,10 @@ extension SavedRules {
 /// | kind | rest | trailer, which earlier versions lack |
 /// |---|---|---|
 /// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
-/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``AlarmEvidence/deafTime`` of each evidence, unless all are 0 |
 /// | 2, current values | as 0, without duties | as 0 |
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
+/// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -70,6 +71,8 @@ enum RuleMessage {
                 bytes.append(flag: clock.isOwn)
             }
             bytes.append(ages: ages)
+            let deafTimes = evidence.flatMap(\.evidence).map(\.deafTime)
+            if deafTimes.contains(where: { $0 > .zero }) { bytes.append(list: deafTimes) { $0.append(duration: $1) } }
             return bytes
         }
     }
@@ -151,7 +154,7 @@ enum RuleMessage {
 
     private static func state(from reader: inout ByteReader, offset: Duration) throws -> State {
         let saved = try SavedRules(from: &reader)
-        let evidence = try reader.list(limit: dutyLimit, "rules") { reader in
+        var evidence = try reader.list(limit: dutyLimit, "rules") { reader in
             (
                 duty: try reader.duty(),
                 evidence: try reader.list(limit: AlarmRule.alarmLimit, "series") {
@@ -166,8 +169,15 @@ enum RuleMessage {
                 text: try reader.text(limit: 1 << 16, "pattern"))
         }
         let clock = try reader.optional { SiteClock.Offer(time: UnixTime(try $0.signed()), isOwn: try $0.flag()) }
-        return State(
-            saved: saved, evidence: evidence, interests: interests, clock: clock, ages: try EntryAge.list(from: &reader)
-        )
+        let ages = try EntryAge.list(from: &reader)
+        if !reader.isAtEnd {
+            var deafTimes = try reader.list(limit: stateLimit, "times") { try $0.duration() }[...]
+            for rule in evidence.indices {
+                for place in evidence[rule].evidence.indices {
+                    evidence[rule].evidence[place].discountSilence(by: max(deafTimes.popFirst() ?? .zero, .zero))
+                }
+            }
+        }
+        return State(saved: saved, evidence: evidence, interests: interests, clock: clock, ages: ages)
     }
 }
