@@ -9,9 +9,8 @@ struct TraitGuess {
     init(_ series: Series) {
         self.series = series
         metric = series.metric.lowercased()
-        let hasLowercase = series.metric.contains(where: \.isLowercase)
-        let spaced = series.metric.map { $0.isUppercase && hasLowercase ? " \($0)" : "\($0)" }.joined().lowercased()
-        words = Set([metric, spaced].flatMap { $0.split { !$0.isLetter && !$0.isNumber } }.map(String.init))
+        // In lower case, `kWh` and `setPoint` are one word.
+        words = Set([series.metric, metric].flatMap { lowercasedWords(of: $0, keepingDigits: true) })
     }
 
     var traits: SeriesTraits {
@@ -21,7 +20,6 @@ struct TraitGuess {
 
     private func has(_ parts: String...) -> Bool { parts.contains(where: metric.containsBytes) }
     private func hasWord(_ list: String...) -> Bool { !words.isDisjoint(with: list) }
-    private func deviceHas(_ part: String) -> Bool { series.device.rawValue.lowercased().containsBytes(of: part) }
 
     private var isStock: Bool { has("remaining", "capacity", "stored", "level", "tank") }
     private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm", "drain_piezo") }
@@ -30,11 +28,7 @@ struct TraitGuess {
         guard let unit = series.unit else { return nil }
         switch UnitConversion.quantity(of: unit) {
         case "energy": return isStock ? "energy_storage" : "energy"
-        case "volume":
-            if isStock { return "volume_storage" }
-            // A tank has the name of its medium, too.
-            if deviceHas("tank") || deviceHas("cistern") { return nil }
-            return ["gas", "water"].first { has($0) || deviceHas($0) }
+        case "volume": return isStock ? "volume_storage" : meteredMedium
         case "distance": return isRain ? "precipitation" : nil
         // Kelvin is also the colour of a lamp.
         case "temperature": return unit == "K" ? nil : "temperature"
@@ -44,6 +38,13 @@ struct TraitGuess {
             return ["humidity", "moisture", "battery"].first { has($0) } ?? (hasWord("soc") ? "battery" : nil)
         case nil: return unit == "ppm" && has("co2") ? "carbon_dioxide" : nil
         }
+    }
+
+    private var meteredMedium: String? {
+        let device = lowercasedWords(of: series.device.rawValue)
+        // A tank has the name of its medium, too.
+        if device.contains(where: { $0.hasSuffix("tank") || $0 == "cistern" }) { return nil }
+        return ["gas", "water"].first { has($0) || device.contains($0) || device.contains($0 + "meter") }
     }
 
     private func kind(of quantity: String?) -> SeriesKind {
@@ -72,6 +73,7 @@ struct TraitGuess {
             return true
         }
         guard let unit = series.unit else {
+            if hasWord("total"), ["_m3", "_kwh"].contains(where: metric.hasSuffix) { return true }
             guard !has("power", "current", "volt", "factor", "rate", "flow") else { return false }
             return hasWord("energy", "kwh", "pulses", "counter", "xtotal", "consumed") || isRain
                 || hasWord("total") && hasWord("in", "out")

@@ -38,6 +38,15 @@ package enum Value: Hashable, Sendable {
         return json.bytes
     }
 
+    /// The state that a word such as `on` or `closed` stands for; `nil` for any other.
+    package static func state(ofLowercased word: String) -> Bool? {
+        switch word {
+        case "on", "true", "open", "yes", "online", "detected", "active": true
+        case "off", "false", "closed", "no", "offline", "clear", "inactive": false
+        default: nil
+        }
+    }
+
     /// Flags are 0 and 1; `nil` for text.
     package var asNumber: Double? {
         switch self {

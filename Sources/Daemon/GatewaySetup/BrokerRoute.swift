@@ -39,7 +39,7 @@ package final class BrokerRoute: Sendable, Equatable {
         if decoding.zone.fixedOffset == nil, decoding.zone.name != "local" { parts.append(decoding.zone.name) }
         if let path = decoding.timePath { parts.append("time \(path)") }
         if let tags = decoding.tags { parts.append("tags " + FingerprintText.list(tags)) }
-        if decoding.readsUnits { parts.append("payload units") }
+        if decoding.payloadUnits != .ignored { parts.append("payload units") }
         if !decoding.columns.isEmpty { parts.append("columns " + decoding.columns.joined(separator: "\n")) }
         parts += naming + device.rules.map(\.fingerprint)
         shared = SharedRoute(

@@ -71,6 +71,13 @@ package struct Measurement: Hashable, Sendable {
     }
 }
 
+/// A value that has got the unit beside it by ``PayloadUnits/forNewSeries``.
+package struct GuessedUnit: Hashable, Sendable {
+    let metric: String
+    /// The member with the unit, if it would otherwise have been a reading.
+    let member: Measurement?
+}
+
 /// The reason why a message, or one member of it, gave no reading. Each reason has a counter of its own.
 package struct Rejection: Error, Hashable, Sendable {
     package enum Reason: String, Hashable, Sendable, CaseIterable {
@@ -142,6 +149,7 @@ package struct Decoded: Hashable, Sendable {
     package var isLikelyBatch = false
     /// The metrics that are current loops, each with its fault if it has one.
     var loops: [String: Rejection?] = [:]
+    package var guessedUnits: [GuessedUnit] = []
     /// See ``ListPlaces``.
     var elements: [ListElement] = []
     var numberedPaths: [NumberedPath] = []

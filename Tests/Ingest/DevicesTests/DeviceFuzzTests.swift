@@ -112,7 +112,7 @@ import Testing
         var settings = DecoderSettings()
         settings.columns = ["temperature", "level", "fan"]
         let decoder = kind.makeDecoder(settings)
-        settings.readsUnits = true
+        settings.payloadUnits = .forNewSeries
         settings.paths = ["soil.1.v", "soil.channel=1.v", "soil.#0.v"].map { PathSetting(path: $0) }
         let selecting = kind.makeDecoder(settings)
         let topics = Fuzzer.topics.filter { topic in

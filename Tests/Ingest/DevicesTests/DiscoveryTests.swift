@@ -32,6 +32,11 @@ import Testing
         )
     }
 
+    @Test func `dashes in place of a number are no value`() {
+        let feeds = catalog([sensor("t", #""ids":"a","name":"A""#, more: #","unit_of_meas":"°C""#)]).feeds
+        #expect(feeds.map { $0.decoder().decode(message("---", topic: "t")).absent.count } == [1])
+    }
+
     @Test func `an announcement is refused before its shared topic is copied for each component`() {
         let components = (0..<6000).map { #""c\#($0)":{"p":"sensor","stat_t":"~/s"}"# }.joined(separator: ",")
         let json = #"{"~":"\#(String(repeating: "a", count: 100_000))","cmps":{\#(components)}}"#

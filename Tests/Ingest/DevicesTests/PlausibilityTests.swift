@@ -32,11 +32,39 @@ struct PlausibilityTests {
         #expect(state.process([input], now: start).readings.isEmpty)
     }
 
-    @Test func `another sensor is believed if it stays at 85 degrees`() {
-        #expect(stored("temperature", ["85", "60", "85"]) == [85, 60, 85].map(Value.number))
-        #expect(stored("temperature", ["20", "85", "85", "85", "85"]) == [20, 85, 85].map(Value.number))
-        #expect(stored("target_temperature", ["20", "85"]) == [20, 85].map(Value.number))
-        #expect(stored("humidity", ["20", "85"]) == [20, 85].map(Value.number))
+    @Test(arguments: ["temperature", "exhaust_temp", "humidity"]) func `another sensor may leap to 85`(name: String) {
+        #expect(stored(name, ["20", "85", "85"]) == [20, 85, 85].map(Value.number))
+    }
+
+    private func rule(scale: Double = 1, offset: Double = 0, min: Double? = nil, max: Double? = nil) -> ValueRule {
+        var rule = ValueRule("*")
+        rule.scale = scale
+        rule.offset = offset
+        rule.minimum = min
+        rule.maximum = max
+        return rule
+    }
+
+    @Test func `a marker is judged after its scale, and before its calibration`() {
+        #expect(stored("temp", ["-127", "-253", "-1270"], rule: rule(scale: 0.1)) == [-12.7, -25.3].map(Value.number))
+        #expect(stored("humidity", ["999", "65535"], rule: rule(scale: 0.1)) == [.number(99.9)])
+        for calibration in [rule(offset: -0.5), rule(scale: 1.02, offset: 0.3), rule(scale: 1.8, offset: 32)] {
+            #expect(stored("temp", ["-127"], rule: calibration) == [])
+        }
+        #expect(stored("temp", ["-1270"], rule: rule(scale: 0.098, offset: 1)) == [])
+        #expect(stored("temp", ["327.7"], rule: rule(offset: -273)) == [.number(54.7)])
+    }
+
+    @Test func `a declared limit lifts the markers of its side`() {
+        #expect(stored("temp", ["-127", "327.67"], rule: rule(max: 400)) == [.number(327.67)])
+        #expect(stored("temp", ["-127", "327.67"], rule: rule(min: -210)) == [.number(-127)])
+        #expect(stored("DS18B20.Temperature", ["20", "85"], rule: rule(min: 0, max: 100)) == [.number(20)])
+    }
+
+    @Test func `the order of the words in a name does not matter`() {
+        for name in ["tank_temperature", "temperature_tank", "Temp_Channel2", "DHWTemp"] {
+            #expect(stored(name, ["-327.67", "4.5", "6548.5"]) == [.number(4.5)], "\(name)")
+        }
     }
 
     @Test func `a marker is a value if the temperature has approached it`() {

@@ -109,12 +109,7 @@ extension TableReader {
             read(.units) {
                 optional($0, Self.units, inSite: true, "Units by metric, such as `{ temperature = \"°C\" }`.")
             } ?? [:]
-        settings.readsUnits =
-            read(.payloadUnits) {
-                value(
-                    $0, .flag, default: readsUnits, inSite: true,
-                    "A member such as `unit` or `u` gives the unit of the value beside it, and is no reading.")
-            } ?? false
+        settings.payloadUnits = read(.payloadUnits) { payloadUnits($0, isDefault: readsUnits) } ?? .ignored
         settings.columns =
             read(.columns) {
                 let help = "The metric of each column. An empty text skips one."
@@ -147,6 +142,14 @@ extension TableReader {
                 value($0, .text, default: usualBase, inSite: true, "As in the settings of Zigbee2MQTT.")
             } ?? usualBase
         return settings
+    }
+
+    private func payloadUnits(_ key: String, isDefault: Bool) -> PayloadUnits {
+        let help = "A member such as `unit` or `u` gives the unit of the value beside it, and is no reading."
+        guard isDefault else { return value(key, .flag, default: false, inSite: true, help) ? .always : .ignored }
+        let unset = "`true`, except for series that are stored without a unit"
+        guard let isOn = optional(key, .flag, unset: unset, inSite: true, help) else { return .forNewSeries }
+        return isOn ? .always : .ignored
     }
 
     private static var columns: ValueType<[String]> {

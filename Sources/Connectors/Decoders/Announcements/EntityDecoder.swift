@@ -101,6 +101,7 @@ extension Entity.Source {
         }
         guard states.isEmpty else { throw Rejection(.wrongType, "\(excerpt(text)) is neither on nor off") }
         if kind == .number || unit != nil {
+            if PlainValue.isAbsence(text) { return nil }
             // A valve reports its movement on the topic of its position.
             if !range.isEmpty, ["opening", "closing"].contains(word) { return nil }
             var (number, written) = try PlainValue.number(text)

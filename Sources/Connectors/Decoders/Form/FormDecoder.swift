@@ -95,7 +95,7 @@ struct FormDecoder: Decoder {
             var secrets = 0
             for (name, value) in fields where name != "PASSKEY" && name != "PASSWORD" {
                 if isStation, settings.paths.isEmpty, Self.skipped.contains(name) { continue }
-                if Credentials.isSecret(name) {
+                if Credentials.isLogin(name, text: value) {
                     secrets += 1
                 } else if Self.isAbsence(value) {
                     absent.append(settings.paths.first { $0.path == name }?.metric ?? name)
@@ -107,7 +107,7 @@ struct FormDecoder: Decoder {
                 } else {
                     // Some stations pad their numbers with zeros.
                     let number =
-                        isStation && !IdentifyingName.matches(Array(name.utf8)) && name != "sensor"
+                        isStation && !MetricName.isIdentifier(Array(name.utf8)) && name != "sensor"
                         ? try? PlainValue.number(Array(value.utf8)).value : nil
                     members.append(.init(name: name, value: number.map { .number("\($0)") } ?? .text(value)))
                 }

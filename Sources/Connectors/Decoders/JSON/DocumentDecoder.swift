@@ -21,7 +21,7 @@ package struct DocumentDecoder: Decoder {
             paths: settings.paths.map(LeafRules.NamedPath.init),
             metadataPaths: settings.timePath.map { [Array($0.utf8)] } ?? [],
             times: settings.timePath == nil ? Self.usualTimes : [])
-        rules.readsUnits = settings.readsUnits
+        rules.payloadUnits = settings.payloadUnits
         self.rules = rules
     }
 
@@ -39,9 +39,12 @@ package struct DocumentDecoder: Decoder {
             }
         }
         if settings.dropsCredentials, settings.paths.isEmpty {
-            decoded.dropped.add(decoded.measurements.count { Credentials.isSecret($0.metric) }, .credential)
-            decoded.measurements.removeAll { Credentials.isSecret($0.metric) }
-            decoded.asBatch.removeAll { Credentials.isSecret($0.metric) }
+            let isLogin = { (found: Measurement) in
+                found.spelling.map { Credentials.isLogin(found.metric, text: $0) } ?? false
+            }
+            decoded.dropped.add(decoded.measurements.count(where: isLogin), .credential)
+            decoded.measurements.removeAll(where: isLogin)
+            decoded.asBatch.removeAll(where: isLogin)
         }
         if settings.hasManyTopics { decoded.origin = message.topic }
         return decoded
@@ -56,6 +59,7 @@ package struct DocumentDecoder: Decoder {
                         .payload)
                 for index in part.measurements.indices { record.apply(to: &part.measurements[index]) }
                 all.measurements += part.measurements
+                all.guessedUnits += part.guessedUnits
                 all.rejections += part.rejections
                 try all.checkSize()
             }
@@ -76,10 +80,20 @@ package struct DocumentDecoder: Decoder {
                 time = DeviceTime.read(remark.value, zone: settings.zone)
                 if time == nil { leaves.reject(Rejection(.wrongType, "\(place(remark.path)): not a time")) }
             }
-            return Decoded(leaves, time: time, units: settings.units, unit: Self.unit)
+            var decoded = Decoded(leaves, time: time, units: settings.units, unit: Self.unit)
+            for index in leaves.found.indices.reversed() where Self.isFailedProbe(leaves.found[index]) {
+                decoded.rejections.append(.marker(decoded.measurements.remove(at: index)))
+            }
+            return decoded
         } catch {
             return Decoded(rejections: [error])
         }
+    }
+
+    /// The status of a Shelly of Gen 1 is known by its paths.
+    private static func isFailedProbe(_ leaf: LeafCollector.Found) -> Bool {
+        guard case .number(999) = leaf.value else { return false }
+        return ["ext_temperature.", "ext_humidity."].contains { leaf.path.starts(with: $0.utf8) }
     }
 
     /// Sensor.Community's firmware is known by its list.

@@ -12,7 +12,9 @@ import Model
 /// | `shellies/ID/relay/0/power` (Gen 1) | `relay.0.power` |
 /// | none, as it is the answer to a poll | as for `NotifyStatus`; `meters.0.power` of Gen 1 |
 struct ShellyDecoder: Decoder {
-    private static let skipped: Set<String> = ["id", "ts", "by_minute", "minute_ts"]
+    private static let skipped: Set<String> = [
+        "id", "ts", "by_minute", "minute_ts", "timer_started_at", "timer_duration",
+    ]
     private static let skippedInStatus: Set<String> = ["counters", "timestamp", "time", "unixtime", "serial"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]

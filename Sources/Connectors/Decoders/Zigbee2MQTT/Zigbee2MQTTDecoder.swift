@@ -63,8 +63,8 @@ package struct Zigbee2MQTTDecoder: Decoder {
         let setting = settings.paths.first { $0.path == metric }
         let name = setting?.metric ?? metric
         var found =
-            IdentifyingName.matches(path)
-            ? Measurement(metric: name, value: try PlainValue.text(text)) : try PlainValue.guess(text, metric: name)
+            MetricName.isIdentifier(path)
+            ? try PlainValue.identifier(text, metric: name) : try PlainValue.guess(text, metric: name)
         let leaf = LeafCollector.Found(path: path, metric: name, unit: setting?.unit ?? found.unit, value: found.value)
         found.unit = settings.units[name] ?? leaf.unit ?? Self.unit(for: leaf)
         return Decoded(measurements: [found])

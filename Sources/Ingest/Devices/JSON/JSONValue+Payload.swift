@@ -78,7 +78,7 @@ extension Decoded {
             var unit: String?
             let spelling = json.string
             if case .text(let text) = value, case .number(let number, let written) = TextNumber(text),
-                !IdentifyingName.matches(Array(name.utf8))
+                !MetricName.isIdentifier(Array(name.utf8))
             {
                 (value, unit) = (.number(number), written)
             }
@@ -110,7 +110,8 @@ extension PlainValue {
     package static func isAbsence(_ payload: [UInt8]) -> Bool {
         let bytes = trimmed(payload)
         guard !bytes.isEmpty, bytes.count <= 16 else { return false }
-        return NotFinite.end(in: bytes, at: 0) == bytes.count
+        let isDashes = bytes[0] == UInt8(ascii: "-") && bytes.allSatisfy("-.,".utf8.contains)
+        return isDashes || NotFinite.end(in: bytes, at: 0) == bytes.count
             || SeriesType.absenceWords.contains(String(decoding: bytes, as: UTF8.self).lowercased())
     }
 
@@ -121,8 +122,13 @@ extension PlainValue {
             return nil
         }
         try checkText(payload)
-        if IdentifyingName.matches(Array(metric.utf8)) { return Measurement(metric: metric, value: try text(bytes)) }
+        if MetricName.isIdentifier(Array(metric.utf8)) { return try identifier(bytes, metric: metric) }
         return try guess(bytes, metric: metric)
+    }
+
+    /// For a value whose name says that it is a text.
+    package static func identifier(_ bytes: [UInt8], metric: String) throws(Rejection) -> Measurement {
+        Measurement(metric: metric, value: try text(bytes), spelling: String(decoding: bytes, as: UTF8.self))
     }
 
     /// For a text of unknown type. Digits such as `00123` and `04E12` may be an identifier, and stay a text.

@@ -33,7 +33,9 @@ struct UnitMembers {
         guard let key = parts.popLast() else { return nil }
         let object = parts.map { $0 + "." }.joined()
         guard let member = Self.keys.lazy.compactMap({ members[object + $0] }).first else { return nil }
-        let isTemperature = key.hasPrefix("temp") && UnitConversion.quantity(of: member.unit) == "temperature"
+        let isTemperature =
+            UnitConversion.quantity(of: member.unit) == "temperature"
+            && MetricName(String(decoding: path, as: UTF8.self).split(separator: ".").last ?? "").isTemperature
         return Self.valueKeys.contains(key) || isTemperature ? member : nil
     }
 }

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// Recognizes passwords, tokens and keys in what senders send, by their names.
@@ -7,9 +8,9 @@ package enum Credentials {
     private static let parts = [
         "password", "passwd", "passkey", "passphrase", "secret", "token", "credential", "authorization",
     ]
-    private static let words: Set<Substring> = ["pass", "pwd", "pw", "psk", "auth", "cookie"]
+    private static let words: Set<String> = ["pass", "pwd", "pw", "psk", "auth", "cookie"]
 
-    private static let passwords: Set<Substring> = [
+    private static let passwords: Set<String> = [
         "password", "passwords", "passwd", "passphrase", "passkey", "pwd", "psk", "apikey", "secret", "authorization",
     ]
 
@@ -28,7 +29,7 @@ package enum Credentials {
         // The name of a list or an object counts for its members.
         let names = levels.suffix(levels.last == ["value"] ? 2 : 1)
         return names.contains { words in
-            let last = words[words.count - 1]
+            let last = words.suffix(2) == ["api", "key"] ? "apikey" : words[words.count - 1]
             switch value {
             case .flag: return false
             // Small numbers are counts, such as `wrong_password`.
@@ -39,6 +40,12 @@ package enum Credentials {
                 return passwords.contains(last) || ["token", "tokens", "key"].contains(last) && isRandom
             }
         }
+    }
+
+    /// `true` for a text that a polled page or a form must not store, as these carry logins beside their values. States
+    /// and short numbers are values under any name.
+    package static func isLogin(_ name: String, text: String) -> Bool {
+        isSecret(name) && PlainValue.flag(text.utf8) == nil && (text.utf8.count > 3 || Int(text) == nil)
     }
 
     /// `true` if the last level of a topic names a secret, so that its payload is one.

@@ -7,6 +7,15 @@ package enum ValueKind: String, Hashable, Sendable, CaseIterable {
     case text
 }
 
+/// The use of a member such as `unit` beside a value.
+package enum PayloadUnits: Hashable, Sendable {
+    /// It is a text like any other.
+    case ignored
+    /// It gives the unit, unless the series is already stored without one.
+    case forNewSeries
+    case always
+}
+
 /// A value of a JSON document that the configuration selects.
 package struct PathSetting: Hashable, Sendable {
     /// Dotted path, such as `meta.rssi`. ``DocumentLists`` has the forms for the elements of lists.
@@ -46,8 +55,8 @@ package struct DecoderSettings: Hashable, Sendable {
     package var hasManyTopics = false
     /// `json`: `true` for pages, which often have the settings of a device beside its values.
     package var dropsCredentials = false
-    /// `json`: `true` gives a value the unit that stands beside it.
-    package var readsUnits = false
+    /// `json`: whether a value gets the unit that stands beside it.
+    package var payloadUnits = PayloadUnits.ignored
     /// `columns`: the metric of each column, or an empty text for one that is skipped.
     package var columns: [String] = []
     /// `line`: the tags whose values are part of a name; `nil` for all.

@@ -10,8 +10,7 @@ package struct LeafRules: Sendable {
     var times: [[UInt8]] = []
     /// `true` reads `"ON"` and `"OFF"` as flags and not as text.
     var readsOnOff = false
-    /// `true` gives a value the unit that stands beside it.
-    package var readsUnits = false
+    package var payloadUnits = PayloadUnits.ignored
 
     package init(
         paths: [NamedPath] = [], metadataPaths: [[UInt8]] = [], times: [[UInt8]] = [], readsOnOff: Bool = false
@@ -72,6 +71,7 @@ package struct LeafCollector: JSONVisitor {
     fileprivate var absent: [String] = []
     fileprivate var elements: [ListElement] = []
     fileprivate var numberedPaths: [NumberedPath] = []
+    fileprivate var guessedUnits: [(metric: String, member: Found?)] = []
     private var units = UnitMembers()
 
     /// Configured paths that the document lacks.
@@ -115,6 +115,7 @@ package struct LeafCollector: JSONVisitor {
         for (index, named) in rules.paths.enumerated() where !isSeen[index] && other.isSeen[index] {
             isSeen[index] = true
             found += other.found.filter { $0.path == named.bytes }
+            guessedUnits += other.guessedUnits.filter { $0.metric == named.setting.metric ?? named.setting.path }
             absent += other.absent.filter { $0 == named.setting.metric ?? named.setting.path }
         }
     }
@@ -129,6 +130,9 @@ package struct LeafCollector: JSONVisitor {
             }
             found[index].unit = member.unit
             used.insert(member.path)
+            guard rules.payloadUnits == .forNewSeries else { continue }
+            let removed = rules.paths.isEmpty ? found.first { $0.path == member.path } : nil
+            guessedUnits.append((found[index].metric, removed))
         }
         if rules.paths.isEmpty { found.removeAll { used.contains($0.path) } }
     }
@@ -140,7 +144,7 @@ package struct LeafCollector: JSONVisitor {
     }
 
     mutating func leaf(_ leaf: JSONLeaf, at path: [UInt8]) throws(Rejection) {
-        if rules.readsUnits, case .text(let text) = leaf { units.add(text, at: path) }
+        if rules.payloadUnits != .ignored, case .text(let text) = leaf { units.add(text, at: path) }
         if rules.metadataPaths.contains(where: { $0 == path }) { return remark(leaf, at: path) }
         if rules.times.contains(where: { $0 == path }), let value = plainValue(of: leaf) {
             times.append(Metadata(path: path, value: value))
@@ -184,6 +188,7 @@ package struct LeafCollector: JSONVisitor {
         case .null: return addAbsent(metric)
         case .text(let text) where text.isEmpty: return addAbsent(metric)
         case .notFinite: addAbsent(metric)
+        case .text(let text) where setting?.kind == .number && PlainValue.isAbsence(Array(text)): addAbsent(metric)
         default: break
         }
         do throws(Rejection) {
@@ -247,7 +252,7 @@ package struct LeafCollector: JSONVisitor {
                     if text.elementsEqual("ON".utf8) { return (.flag(true), nil) }
                     if text.elementsEqual("OFF".utf8) { return (.flag(false), nil) }
                 }
-                if !(0x3A...0x7F).contains(text[text.startIndex]), !IdentifyingName.matches(path),
+                if !(0x3A...0x7F).contains(text[text.startIndex]), !MetricName.isIdentifier(path),
                     case .number(let number, let unit) = TextNumber(text)
                 {
                     return (.number(number), unit)
@@ -297,6 +302,11 @@ extension Decoded {
         }
         self.init(measurements: measurements, rejections: leaves.rejections, missing: leaves.missing)
         absent = leaves.absent
+        guessedUnits = leaves.guessedUnits.filter { units[$0.metric] == nil }.map { metric, member in
+            GuessedUnit(
+                metric: metric, member: member.map { Measurement(metric: $0.metric, value: $0.value, deviceTime: time) }
+            )
+        }
         elements = leaves.elements
         numberedPaths = leaves.numberedPaths
     }

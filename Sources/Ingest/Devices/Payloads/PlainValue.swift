@@ -49,11 +49,8 @@ package enum PlainValue {
         let bytes = trimmed(text)
         // Fast path, as most payloads are numbers: all of the words begin with a letter.
         guard (2...8).contains(bytes.count), bytes[0] >= 0x41 else { return nil }
-        switch String(decoding: bytes.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }, as: UTF8.self) {
-        case "on", "true", "open", "yes", "online", "detected", "active": return true
-        case "off", "false", "closed", "no", "offline", "clear", "inactive": return false
-        default: return nil
-        }
+        let lowercased = bytes.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }
+        return Value.state(ofLowercased: String(decoding: lowercased, as: UTF8.self))
     }
 
     /// Removes white space around the text, a byte order mark, and the NUL that ends a string of C.

@@ -77,38 +77,3 @@ package enum TextNumber: Equatable {
         return ["d", "J"].contains(rest) ? nil : UnitTable.symbol(of: String(rest.drop(while: \.isWhitespace)))
     }
 }
-
-/// Names of members whose digits are an identifier: `"firmware": "1.10"` is not the number 1.1.
-package enum IdentifyingName {
-    private static let ends = [
-        "id", "serial", "version", "firmware", "ver", "fw", "sw", "hw", "mac", "address", "addr", "name", "model",
-        "code",
-        "serial_no", "serialno", "sn", "imei", "iccid", "key", "ssid", "ip", "phone", "tag", "text", "action", "build",
-        "release", "number",
-    ]
-
-    /// `path`: a dotted path. Only the end of it is compared.
-    package static func matches(_ path: [UInt8]) -> Bool {
-        let lower = path.suffix(16).map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }
-        return ends.contains { end in
-            guard lower.count >= end.utf8.count, lower.suffix(end.utf8.count).elementsEqual(end.utf8) else {
-                return false
-            }
-            // `humid` and `grid` end in `id` but are quantities, so a short ending must be a word of its own.
-            let start = path.count - end.utf8.count
-            return end.utf8.count > 4 || start == 0 || !(0x61...0x7A).contains(path[start - 1])
-                || !(0x61...0x7A).contains(path[start])
-        }
-    }
-}
-
-/// The words of a name such as `waterTemp_2`.
-func lowercasedWords(of name: some StringProtocol) -> [Substring] {
-    var spaced = ""
-    var last: Character = " "
-    for letter in name {
-        spaced += letter.isUppercase && last.isLowercase ? " \(letter)" : "\(letter)"
-        last = letter
-    }
-    return spaced.lowercased().split { !$0.isLetter }
-}

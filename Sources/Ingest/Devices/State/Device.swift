@@ -32,13 +32,13 @@ package actor Device {
 
     /// See ``DeviceState/process(_:now:crashGuard:)``.
     ///
-    /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:)``. They are seldom needed.
+    /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:for:)``. They are seldom needed.
     package func process(
         _ messages: [RoutedMessage], now: MonotonicInstant, stored: @Sendable () async -> [Reading] = { [] }
     ) async -> DeviceOutcome {
         if state.needsRecall(for: messages) {
             let readings = await stored()
-            state.recall(readings)
+            state.recall(readings, for: messages)
         }
         if state.needsClock(for: messages) {
             let readings = await stored()

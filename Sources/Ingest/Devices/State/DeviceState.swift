@@ -71,15 +71,15 @@ package struct DeviceState: Sendable {
 
     // MARK: Input
 
-    /// `true` if ``recall(_:)`` should come before these messages.
-    package func needsRecall(for messages: [RoutedMessage]) -> Bool {
-        messages.contains { screen.needsRecall(for: $0.message.payload) }
-    }
+    /// `true` if ``recall(_:for:)`` should come before these messages.
+    package func needsRecall(for messages: [RoutedMessage]) -> Bool { screen.needsRecall(for: messages) }
 
-    /// Learns which element of a list, and which endpoint, has which series.
+    /// Learns the types and units of the stored series, and which element of a list or endpoint has which.
     ///
     /// - Parameter stored: The newest reading of each series of this device, the oldest first.
-    package mutating func recall(_ stored: [Reading]) { screen.recall(stored) }
+    package mutating func recall(_ stored: [Reading], for messages: [RoutedMessage]) {
+        screen.recall(stored, for: messages)
+    }
 
     /// `true` if ``recallClock(_:)`` should come before these messages.
     func needsClock(for messages: [RoutedMessage]) -> Bool {

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// Keeps each element of a list at the position that it had first, so that it never continues the series of another.
@@ -15,7 +16,7 @@ struct ListPlaces: Sendable {
     /// A new element with one of these is reported if it continues the series of another.
     private static let probeKeys = ["sensor", "probe", "serial", "sn", "address", "addr", "lsid"]
     /// In these lists, a channel is that of a radio.
-    private static let radioLists: Set<Substring> = [
+    private static let radioLists: Set<String> = [
         "wifi", "wlan", "ap", "aps", "networks", "radio", "rx", "gateways",
     ]
 

@@ -28,6 +28,8 @@ enum SeriesType: Sendable {
         "unknown", "unavailable", "none", "null", "nan", "n/a", "na", "-", "--", "---", "undefined",
     ]
 
+    var isNumbers: Bool { if case .numbers = self { true } else { false } }
+
     /// `nil` if the series can have the value. It can have every number.
     func refusal(of value: Value) -> Mismatch? {
         switch (self, value) {

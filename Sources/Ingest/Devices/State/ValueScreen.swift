@@ -4,37 +4,33 @@ import Model
 struct ValueScreen: Sendable {
     private var places = ListPlaces()
     private var endpoints = EndpointNames()
-    private var plausibility = Plausibility()
-    private var hasRecalled = false
-    /// The last numbers from before the start, by metric.
-    private var storedNumbers: [String: (number: Double, unit: String?)] = [:]
+    private var types = TypeResolver()
+    /// `nil` until the first message.
+    private var stored: StoredSeries?
+    /// Places are recalled as late as possible, as another gateway may assign them until this one takes over.
+    private var hasRecalledPlaces = false
 
-    /// `true` if the values of this payload may depend on what was stored before the start.
-    func needsRecall(for payload: [UInt8]) -> Bool {
-        guard !hasRecalled else { return false }
-        return Batch.isPossible(in: payload)
-            || payload.indices.contains { index in
-                func begins(_ text: String) -> Bool { payload[index...].starts(with: text.utf8) }
-                return switch payload[index] {
-                case UInt8(ascii: "E"): begins(EndpointNames.key)
-                case UInt8(ascii: "D"): begins("DS18")
-                // The folder of a DS18B20, and a text of digits with a leading zero.
-                case UInt8(ascii: "/"): begins("/28-")
-                case UInt8(ascii: "\""): begins("\"0")
-                default: false
+    /// `true` if the values of these messages may depend on stored ones that were not recalled yet.
+    func needsRecall(for messages: [RoutedMessage]) -> Bool { stored == nil || needsPlaces(for: messages) }
+
+    private func needsPlaces(for messages: [RoutedMessage]) -> Bool {
+        guard !hasRecalledPlaces else { return false }
+        return messages.contains { input in
+            let payload = input.message.payload
+            return Batch.isPossible(in: payload)
+                || payload.indices.contains {
+                    payload[$0] == UInt8(ascii: "E") && payload[$0...].starts(with: EndpointNames.key.utf8)
                 }
-            }
+        }
     }
 
-    /// - Parameter stored: The newest reading of each series of the device, the oldest first.
-    mutating func recall(_ stored: [Reading]) {
-        guard !exchange(&hasRecalled, with: true) else { return }
-        places.recall(stored)
-        endpoints.recall(stored)
-        for reading in stored {
-            storedNumbers[reading.series.metric] =
-                if case .number(let number) = reading.value { (number, reading.series.unit) } else { nil }
-        }
+    /// - Parameter readings: The newest of each series of the device, the oldest first.
+    mutating func recall(_ readings: [Reading], for messages: [RoutedMessage]) {
+        if stored == nil { stored = StoredSeries(readings) }
+        guard needsPlaces(for: messages) else { return }
+        hasRecalledPlaces = true
+        places.recall(readings)
+        endpoints.recall(readings)
     }
 
     /// The configuration has changed.
@@ -45,19 +41,17 @@ struct ValueScreen: Sendable {
         let notice = decoded.elements.isEmpty && decoded.numberedPaths.isEmpty ? nil : places.apply(to: &decoded)
         if decoded.hasEndpoints { endpoints.apply(to: &decoded.measurements) }
         let rules = input.rules
-        Codes.resolve(in: &decoded.measurements) { metric in
-            let name = rules.storedName(of: metric)
-            if case .numbers = series.type(of: name) { return true }
-            return !series.contains(metric: name) && storedNumbers[name] != nil
-                || rules.rule(for: metric)?.needsNumbers == true
-        }
-        plausibility.check(&decoded, rules: rules) { [storedNumbers] metric in
+        let stored = stored ?? .empty
+        if !decoded.guessedUnits.isEmpty { stored.keepUnits(in: &decoded, rules: rules) }
+        types.resolve(&decoded.measurements, rules: rules, series, stored)
+        StatedQuality.apply(to: &decoded.measurements)
+        Plausibility.check(&decoded, rules: rules) { metric in
             func asSent(_ number: Double, _ unit: String?) -> Double {
                 rules.rule(for: metric)?.reverted(number, unit: unit) ?? number
             }
             let name = rules.storedName(of: metric)
             guard let last = series.latest(metric: name), case .number(let number) = last.value else {
-                return storedNumbers[name].map { (asSent($0.number, $0.unit), .zero) }
+                return stored.number(of: name).map { (asSent($0.value, $0.unit), .zero) }
             }
             return (
                 asSent(number, last.series.unit),
