@@ -22,10 +22,32 @@ package protocol NotifierConnector: Connector {
     /// Why this board cannot send at all, such as a missing modem. It is asked each minute, and must cost nothing.
     func obstacle() async -> String?
     /// Makes one attempt. The gateway repeats it while the outcome is `unavailable`.
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer
+    /// Finds out who answers at the receiver's address, without notifying anybody. Returns a number that differs
+    /// between servers; `nil` without an answer. It is asked only after a web page.
+    func serverSignature(_ context: SinkContext) async -> UInt64?
 
     /// Its check in `covey doctor`, which must reach no person; `nil` if the check of its broker is enough.
     func probe(_ check: String, _ context: SinkContext) async -> Finding?
+}
+
+/// The result of one attempt of a notifier.
+package struct NotifierAnswer: Sendable {
+    /// Why a failure is only a guess. It then gives a warning.
+    package enum Doubt: Sendable {
+        /// A web page, from the receiver or from a captive portal. It holds no later message back.
+        case page(signature: UInt64)
+        /// The broker itself may process the message.
+        case noSubscriber
+    }
+
+    package let outcome: SendOutcome
+    package let doubt: Doubt?
+
+    package init(_ outcome: SendOutcome, doubt: Doubt? = nil) {
+        self.outcome = outcome
+        self.doubt = doubt
+    }
 }
 
 /// Who gets the messages of a notifier.
@@ -43,6 +65,7 @@ extension NotifierConnector {
     package var kind: String { Self.name }
     package var subscription: String? { nil }
     package func obstacle() async -> String? { nil }
+    package func serverSignature(_ context: SinkContext) async -> UInt64? { nil }
     package var broker: String? { nil }
     package var topic: String? { nil }
     package var url: String? { nil }

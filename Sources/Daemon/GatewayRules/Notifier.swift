@@ -16,7 +16,10 @@ import Uploads
 package final class Notifier: Sendable {
     private struct State {
         var configuration: NotifierConfiguration
-        var lastFailure: String?
+        var lastFailure: NotifierAnswer?
+        var responder = Responder.unknown(signatures: [])
+        /// `true` while this gateway watches over messages that were only answered with a web page.
+        var hasUnconfirmed = false
         /// The duty of the last attempt; `nil` for a test.
         var lastDuty: Duty?
         var givenUp: UInt64 = 0
@@ -52,8 +55,14 @@ package final class Notifier: Sendable {
 
     var problem: Condition? {
         let name = configuration.name
-        return state.withLock { $0.obstacle ?? $0.lastFailure }.map {
-            Condition(.notifierFailing, name, "notifications to \(name) fail: \($0)")
+        return state.withLock { state in
+            let failure = state.lastFailure?.outcome.failure
+            if let reason = state.obstacle ?? (state.lastFailure?.doubt == nil ? failure : nil) {
+                return Condition(.notifierFailing, name, "notifications to \(name) fail: \(reason)")
+            }
+            guard failure != nil || state.hasUnconfirmed else { return nil }
+            let reason = failure ?? "they were answered with a web page"
+            return Condition(.notifierUnconfirmed, name, "notifications to \(name) may not have arrived: \(reason)")
         }
     }
 
@@ -83,7 +92,7 @@ package final class Notifier: Sendable {
             "text": "\(names.name ?? names.gateway): this is a test of the notifier \(configuration.name)",
         ]
         members["site"] = names.name
-        return await send(members, for: nil).failure
+        return await send(members, for: nil).outcome.failure
     }
 
     private var duty: Duty { site.context.configuration.duty(of: configuration) }
@@ -99,7 +108,11 @@ package final class Notifier: Sendable {
     private func deliver() async throws {
         var schedule = RetrySchedule()
         var checkAt = Duration.zero
-        defer { giveUp(schedule.partialCount) }
+        state.withLock { $0.responder = .unknown(signatures: []) }
+        defer {
+            giveUp(schedule.partialCount)
+            state.withLock { $0.hasUnconfirmed = false }
+        }
         for await _ in site.duties.updates() {
             if site.clock.uptime >= checkAt {
                 let isReady = await checkBoard()
@@ -111,7 +124,7 @@ package final class Notifier: Sendable {
                     await outbox.prepare(delivery)
                     guard let isDelivered = try await attempt(delivery, for: duty, &schedule) else { continue }
                     await outbox.handle(.finished(delivery, isDelivered: isDelivered))
-                } else if let delivery = schedule.duePartial(now: now), schedule.permits(delivery, now: now) {
+                } else if let delivery = await nextRepeat(for: duty, &schedule), schedule.permits(delivery, now: now) {
                     _ = try await attempt(delivery, for: duty, &schedule)
                 } else {
                     break
@@ -120,11 +133,38 @@ package final class Notifier: Sendable {
         }
     }
 
+    /// A message that only some recipients have got, or that a captive portal may have taken.
+    private func nextRepeat(for duty: Duty, _ schedule: inout RetrySchedule) async -> Delivery? {
+        if let delivery = schedule.duePartial(now: site.clock.uptime) { return delivery }
+        let hasUnconfirmed = await outbox.hasUnconfirmed(for: duty.id)
+        state.withLock { $0.hasUnconfirmed = hasUnconfirmed }
+        guard hasUnconfirmed else { return nil }
+        if state.withLock({ $0.responder != .receiver }), schedule.beginServerCheck(now: site.clock.uptime) {
+            await identifyResponder(page: nil)
+        }
+        return await outbox.nextUnconfirmed(for: duty.id, after: state.withLock { $0.responder })
+    }
+
+    @discardableResult
+    private func identifyResponder(page: UInt64?) async -> Responder {
+        let server = await configuration.target.serverSignature(site.context.sinkContext)
+        let responder = Responder.unknown(signatures: [page, server].compactMap(\.self))
+        state.withLock { $0.responder = responder }
+        return responder
+    }
+
     /// Returns whether anybody has got the message; `nil` if it must go on waiting.
     private func attempt(_ delivery: Delivery, for duty: Duty, _ schedule: inout RetrySchedule) async throws -> Bool? {
-        let outcome = await send(delivery.members, for: duty)
+        let answer = await send(delivery.members, for: duty)
+        if case .page(let signature) = answer.doubt {
+            await outbox.handle(.responded(delivery, notifier: duty.id, identifyResponder(page: signature)))
+            giveUp(schedule.finished(delivery))
+            return false
+        }
+        let outcome = answer.outcome
         let isDelivered = outcome.failure == nil || hasReachedSome(with: delivery.id)
         guard case .unavailable(_, let wait) = outcome else {
+            await outbox.handle(.responded(delivery, notifier: duty.id, .receiver))
             giveUp(schedule.finished(delivery) + (outcome.failure == nil ? 0 : 1))
             return isDelivered
         }
@@ -153,7 +193,8 @@ package final class Notifier: Sendable {
         var failures = 0
         while let interval = configuration.heartbeat {
             var pause = interval
-            if case .unavailable(_, let wait) = await send(content(), for: heartbeatDuty) {
+            let answer = await send(content(), for: heartbeatDuty)
+            if case .unavailable(_, let wait) = answer.outcome, answer.doubt == nil {
                 pause = max(
                     Duration.seconds(5).doubled(failures, upTo: interval), min(wait ?? .zero, RetrySchedule.longestWait)
                 )
@@ -165,15 +206,17 @@ package final class Notifier: Sendable {
         }
     }
 
-    private func send(_ members: [String: String], for duty: Duty?) async -> SendOutcome {
+    private func send(_ members: [String: String], for duty: Duty?) async -> NotifierAnswer {
         let content = NotificationContent(members, hasTrouble: await outbox.hasTrouble(for: self.duty.id))
         var context = site.context.sinkContext
         context.memory = state.withLock(\.memory)
-        let outcome = await configuration.target.send(content, context)
-        guard !Task.isCancelled else { return outcome }
+        let answer = await configuration.target.send(content, context)
+        guard !Task.isCancelled else { return answer }
+        let outcome = answer.outcome
         let earlier = state.withLock { state in
             state.lastDuty = duty
-            return exchange(&state.lastFailure, with: outcome.failure)
+            if outcome.failure == nil { state.responder = .receiver }
+            return exchange(&state.lastFailure, with: outcome.failure == nil ? nil : answer)
         }
         let source = "notifier \(configuration.name)"
         if let reason = outcome.refusal {
@@ -190,6 +233,6 @@ package final class Notifier: Sendable {
         } else {
             site.duties.record(true, for: duty)
         }
-        return outcome
+        return answer
     }
 }

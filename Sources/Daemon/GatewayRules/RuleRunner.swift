@@ -111,6 +111,12 @@ actor RuleRunner {
         engine.nextDelivery(for: notifier, at: context.clock.stamp)
     }
 
+    func hasUnconfirmed(for notifier: DutyID) -> Bool { engine.hasUnconfirmed(for: notifier) }
+
+    func nextUnconfirmed(for notifier: DutyID, after responder: Responder) -> Delivery? {
+        engine.nextUnconfirmed(for: notifier, after: responder, at: context.clock.stamp)
+    }
+
     /// Returns when the message may be sent.
     func prepare(_ delivery: Delivery) async { _ = await ask { .sending(delivery, ticket: $0) } }
 

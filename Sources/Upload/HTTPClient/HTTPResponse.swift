@@ -82,10 +82,20 @@ struct HTTPResponse {
             $0.isWhitespace || $0 == "\u{FEFF}"
         }
         if start.first == "{" || start.first == "[" { return false }
-        if headers["Refresh"] != nil || Self.pageMarks.contains(where: { start.contains($0) }) { return true }
         let type = headers["Content-Type"]?.lowercased() ?? ""
+        // A receiver's plain answer may contain markup, as `saved<br>` does.
+        let mayBeHTML = start.first == "<" || type.contains("html")
+        if headers["Refresh"] != nil || mayBeHTML && Self.pageMarks.contains(where: { start.contains($0) }) {
+            return true
+        }
         let isXML = type.contains("/xml") || type.contains("+xml") || start.hasPrefix("<?xml")
         return start.first == "<" && !isXML
+    }
+
+    /// Tells the answers of different servers apart. Digits are left out, as they are often times and versions.
+    var signature: UInt64 {
+        let parts = [headers["Server"], headers["Content-Type"], title].map { ($0 ?? "").filter(\.isLetter) }
+        return "\(status) \(parts.joined(separator: " "))".stableHash
     }
 
     private static let pageMarks = [

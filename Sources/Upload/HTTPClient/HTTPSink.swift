@@ -169,8 +169,12 @@ package final class HTTPSink: Sink {
                 && answer.headers.fields.contains {
                     $0.name.lowercased() == "www-authenticate" && $0.value.lowercased().contains("digest ")
                 }
+            let isDoubtful =
+                outcome.failure != nil && (200..<300).contains(answer.status) && answer.isPage
+                && configuration.confirmation == nil
             return HTTPCall.Answer(
-                status: answer.status, body: answer.body, outcome: outcome, asksForDigest: asksForDigest)
+                status: answer.status, body: answer.body, outcome: outcome, asksForDigest: asksForDigest,
+                signature: answer.signature, isDoubtful: isDoubtful)
         } catch {
             return HTTPCall.Answer(failure: await sink.reason(of: error))
         }

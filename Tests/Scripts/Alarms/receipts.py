@@ -96,6 +96,7 @@ gateway = Gateway("north", f"""{broker.toml}
     [[notify]]
     name = "topic"
     topic = "alarms"
+    require_subscriber = true
     [[alarm]]
     name = "frost"
     series = "*/t"

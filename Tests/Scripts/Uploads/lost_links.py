@@ -11,7 +11,8 @@ gateway = Gateway("north", uplinks.toml)
 
 
 def failing():
-    return {condition["subject"] for condition in gateway.get("/v1/status")["conditions"] if condition["code"] == "notifier-failing"}
+    codes = ["notifier-failing", "notifier-unconfirmed"]
+    return {condition["subject"] for condition in gateway.get("/v1/status")["conditions"] if condition["code"] in codes}
 
 
 def wait_for_all(word):

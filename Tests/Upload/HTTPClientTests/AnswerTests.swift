@@ -52,11 +52,13 @@ import Testing
     @Test func theBodyDecidesWhatAWebPageIs() {
         let html: HTTPHeaders = ["Content-Type": "text/html; charset=utf-8"]
         for body in [
-            "\r\n <html>", "\u{FEFF}<!DOCTYPE HTML>", "<b>Top up</b>", "OK<br>Top up", "<?xml version='1.0'?><html>",
+            "\r\n <html>", "\u{FEFF}<!DOCTYPE HTML>", "<b>Top up</b>", "<?xml version='1.0'?><html>",
         ] {
             #expect(reason(outcome(200, body, confirmation: .text("OK"))).contains("captive portal"), "\(body)")
         }
         #expect(reason(outcome(200, "", ["Refresh": "0; url=/login"])).contains("captive portal"))
+        #expect(reason(outcome(200, "OK<br>Top up", html, confirmation: .text("OK"))).contains("captive portal"))
+        #expect(outcome(200, "saved<br>", ["Content-Type": "text/plain"]) == .accepted)
         // Express calls any text HTML.
         #expect(outcome(200, "stored", html, confirmation: .text("stored")) == .accepted)
         #expect(outcome(200, #"{"text":"<html>"}"#, html) == .accepted)

@@ -136,6 +136,10 @@ package struct ConditionKind: Hashable, Sendable {
     package static let notifierFailing = ConditionKind(
         "notifier-failing", .degraded, "Notifications cannot be delivered.",
         remedy: "check the receiver, and its [[notify]] in the configuration")
+    package static let notifierUnconfirmed = ConditionKind(
+        "notifier-unconfirmed", .warning,
+        "A webhook answers with a web page, or a notifier's topic has no subscriber. Its notifications are kept.",
+        remedy: "check the receiver; `confirm` or `require_subscriber` in its [[notify]] says what counts as delivered")
     package static let notifierBudgetUsed = ConditionKind(
         "notifier-budget-used", .degraded, "Notifications wait, as their notifier has used up its `budget`.",
         remedy: "give alarms that change often a `hysteresis` or a `hold`, or raise `budget`")
@@ -337,6 +341,6 @@ package struct ConditionKind: Hashable, Sendable {
         deviceEmpty, sendersMixed, pathAmbiguous, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
-        adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified,
+        adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified, notifierUnconfirmed,
     ]
 }

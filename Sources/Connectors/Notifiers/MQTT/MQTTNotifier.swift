@@ -11,7 +11,8 @@ struct MQTTNotifier: NotifierConnector {
 
     let broker: String?
     private let target: String
-    private let needsSubscriber: Bool
+    /// `nil` without the key.
+    private let needsSubscriber: Bool?
 
     var topic: String? { target }
     var audience: Audience { .program }
@@ -23,14 +24,19 @@ struct MQTTNotifier: NotifierConnector {
             table.required(
                 "topic", .topic, example: #""sites/north/alarms""#, inSite: true, "The topic of the notifications.")
             ?? ""
-        needsSubscriber = table.needsSubscriber()
+        needsSubscriber = table.optional(
+            "require_subscriber", .flag, unset: "as `true`, but only with a warning", inSite: true,
+            "Notifications that no subscriber receives are kept, and the gateway is degraded. Set `false` if the broker itself processes them."
+        )
         broker = table.broker()
         if broker == nil { return nil }
     }
 
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
         let link = broker.flatMap { context.publishers[$0] }
         let published = await link?.publish(topic: target, payload: notification.json) ?? .cancelled
-        return published.outcome(of: target, needsSubscriber: needsSubscriber)
+        let outcome = published.outcome(of: target, needsSubscriber: needsSubscriber ?? true)
+        guard case .noSubscriber = published, needsSubscriber == nil else { return NotifierAnswer(outcome) }
+        return NotifierAnswer(outcome, doubt: .noSubscriber)
     }
 }

@@ -55,7 +55,11 @@ struct MailNotifier: NotifierConnector {
         }
     }
 
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
+        NotifierAnswer(await deliver(notification, context))
+    }
+
+    private func deliver(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
         let text = notification.members.map { "\($0.key): \($0.value)\r\n" }.joined()
         let id = notification["id"]
         func send(to recipients: [String]) async -> MailAccount.Attempt {

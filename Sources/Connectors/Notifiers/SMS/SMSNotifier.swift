@@ -62,7 +62,11 @@ struct SMSNotifier: NotifierConnector {
 
     func obstacle() async -> String? { router == nil ? await Modem.obstacle() : nil }
 
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
+        NotifierAnswer(await deliver(notification, context))
+    }
+
+    private func deliver(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
         let text = SMSText.fit(notification.text, keepsOtherScripts: router?.maker != .mikrotik)
         var session: Router.Session?
         do { session = try await router?.open(context) } catch {

@@ -71,7 +71,11 @@ struct ServiceNotifier: NotifierConnector {
         self.settings = settings
     }
 
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
+        NotifierAnswer(await deliver(notification, context))
+    }
+
+    private func deliver(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
         do {
             var (account, settings) = try resolve()
             account.recipient = context.memory.movedTo ?? account.recipient

@@ -61,7 +61,7 @@ struct WebhookNotifier: NotifierConnector {
         }
     }
 
-    func send(_ notification: NotificationContent, _ context: SinkContext) async -> SendOutcome {
+    func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
         func fill(_ template: String, as place: NotificationTemplate.Place) -> String {
             NotificationTemplate.fill(template, as: place) { notification[$0] }
         }
@@ -74,7 +74,20 @@ struct WebhookNotifier: NotifierConnector {
             contentType.contains("json") ? .json : contentType.contains("urlencoded") ? .url : .text
         let bytes = body.map { Array(fill($0, as: place).utf8) } ?? notification.json
         let call = HTTPCall(method.rawValue, url: settings.url, contentType: contentType, body: bytes)
-        return await HTTPSink.perform(call, with: settings, by: context.transport).outcome
+        let answer = await HTTPSink.perform(call, with: settings, by: context.transport)
+        guard answer.isDoubtful, let signature = answer.signature else { return NotifierAnswer(answer.outcome) }
+        return NotifierAnswer(answer.outcome, doubt: .page(signature: signature))
+    }
+
+    /// It asks for a path of its own, as scripts often run for any method.
+    func serverSignature(_ context: SinkContext) async -> UInt64? {
+        let origin = settings.url.prefix { $0 != "?" }.split(separator: "/").prefix(2).joined(separator: "//")
+        var settings = settings
+        settings.url = origin + "/covey-portal-check"
+        settings.headers = []
+        settings.timeout = .total(.seconds(5))
+        let call = HTTPCall("OPTIONS", url: settings.url)
+        return await HTTPSink.perform(call, with: settings, by: context.transport).signature
     }
 
     func probe(_ check: String, _ context: SinkContext) async -> Finding? {

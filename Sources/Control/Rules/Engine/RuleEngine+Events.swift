@@ -22,6 +22,8 @@ extension RuleEngine {
         case message([UInt8], from: String)
         /// An attempt to deliver the message begins once the ticket is answered.
         case sending(Delivery, ticket: UInt64)
+        /// A message has got an answer. Send it before ``finished(_:isDelivered:)``.
+        case responded(Delivery, notifier: DutyID, Responder)
         /// A message was delivered, or is given up.
         case finished(Delivery, isDelivered: Bool)
         /// A connected sensor, or the receiver of a notification or a heartbeat, has answered.

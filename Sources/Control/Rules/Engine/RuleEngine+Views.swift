@@ -107,6 +107,19 @@ extension RuleEngine {
         return queue.next
     }
 
+    /// `true` if the notifier has messages that were only answered with a web page.
+    package func hasUnconfirmed(for notifier: DutyID) -> Bool {
+        !UnconfirmedMessages(of: notifier, ledger.index).isEmpty
+    }
+
+    /// The next of those to send again; `nil` if none is due.
+    package func nextUnconfirmed(for notifier: DutyID, after responder: Responder, at stamp: Stamp) -> Delivery? {
+        guard !exchange.isWaiting else { return nil }
+        return UnconfirmedMessages(of: notifier, ledger.index).next(for: responder) {
+            ledger.age(of: $0, run: run, siteTime: siteTime(stamp), now: stamp.sinceBoot)
+        }
+    }
+
     /// `true` if the notifier has got an alarm or a fault that has not ended.
     package func hasTrouble(for notifier: DutyID) -> Bool {
         let index = ledger.index

@@ -132,6 +132,8 @@ package struct RuleEngine: Sendable {
             } else {
                 step.directives.append(.answer(ticket: ticket, refusal: nil))
             }
+        case .responded(let delivery, let notifier, let responder):
+            UnconfirmedMessages(of: notifier, step.index).record(delivery, answeredBy: responder, &step)
         case .finished(let delivery, let isDelivered):
             let notifications = lastWords.recordFinished(delivery.ids, &step)
             if isDelivered { Outbox.recordDelivered(notifications, &step) }

@@ -22,6 +22,7 @@ package struct RetrySchedule: Sendable {
     /// A receiver may ask for more, but an alarm cannot wait for that.
     package static let longestWait = Duration.seconds(3600)
 
+    private static let longestCheckPause = Duration.seconds(300)
     private static let mostPartials = 32
 
     private var failures = 0
@@ -32,7 +33,19 @@ package struct RetrySchedule: Sendable {
     /// The oldest first.
     private var partials: [Partial] = []
 
+    private var serverChecks = 0
+    private var serverCheckAt = Duration.zero
+
     package init() {}
+
+    /// Returns `true` if it is time to ask whether a captive portal has ended. That happens less and less often after
+    /// each message.
+    package mutating func beginServerCheck(now: Duration) -> Bool {
+        guard now >= serverCheckAt else { return false }
+        serverCheckAt = now + Duration.seconds(2).doubled(serverChecks, upTo: Self.longestCheckPause)
+        serverChecks += 1
+        return true
+    }
 
     /// The number of messages that some recipients still lack.
     package var partialCount: Int { partials.count }
@@ -48,6 +61,8 @@ package struct RetrySchedule: Sendable {
     package mutating func finished(_ delivery: Delivery) -> Int {
         failures = 0
         pausedUntil = .zero
+        serverChecks = 0
+        serverCheckAt = .zero
         partials.removeAll { $0.delivery.id == delivery.id }
         let before = partials.count
         partials.removeAll { delivery.replaces($0.delivery) }
