@@ -67,11 +67,14 @@ import Testing
     }
 
     @Test(arguments: [DerivedSeries.Function.mean, .sum])
-    func `inputs that measure different things give no result`(function: DerivedSeries.Function) {
+    func `inputs that measure different things give no mean, and a sum without a unit`(function: DerivedSeries.Function)
+    {
         var rules = LoneRules(derived: [DerivedSeries(name: "m", function: function, inputs: ["a/t", "b/t"])])
         rules.store(rules.reading(20, of: "a"), rules.reading(68, of: "b", unit: "W"))
         rules.run(20)
-        #expect(rules.derived.isEmpty && rules.conditions == ["input-missing"])
+        #expect(
+            Set(rules.derived) == (function == .sum ? [88] : []) && rules.stored.allSatisfy { $0.series.unit == nil })
+        #expect(rules.conditions == [function == .sum ? "input-unusable" : "input-missing"])
     }
 
     @Test func `inputs are converted to the unit of the first, also when that has died`() {

@@ -80,6 +80,31 @@ private struct WatchedDevice {
         #expect(device.ends("tele/d/LWT", "Offline") == (ends ? ["*"] : []))
     }
 
+    @Test(arguments: [false, true]) func `a will soon after the first online may be a sleep, unless that was retained`(
+        isRetained: Bool
+    ) {
+        var device = WatchedDevice(.tasmota)
+        _ = device.reports("tele/d/LWT", "Online", retained: isRetained)
+        let expected: SourceReport =
+            isRetained ? .ended(ValueEnd(of: DeviceID("d"), at: stamp(2000))) : .mayBeAsleep(DeviceID("d"), stamp(2000))
+        #expect(device.reports("tele/d/LWT", "Offline") == [expected])
+    }
+
+    @Test(arguments: ["---", "--.-", "n/a"]) func `a placeholder ends a value that is declared a number`(text: String) {
+        var device = WatchedDevice(.number)
+        #expect(device.ends("a", text) == ["value"])
+        let decoder = DocumentDecoder(DecoderSettings(paths: [PathSetting(path: "t", kind: .number)]))
+        #expect(decoder.decode(message(#"{"t":"\#(text)"}"#)).absent == ["t"])
+    }
+
+    @Test func `a marker ends the value also if a declared limit excludes it`() {
+        var rule = ValueRule("temp")
+        rule.minimum = -30
+        var device = WatchedDevice(.json)
+        device.rules = [rule]
+        #expect(device.ends("a", #"{"temp":-127}"#) == ["temp"])
+    }
+
     @Test(arguments: ["0", "7", "???"]) func `a change that is dropped or rejected is reported as missed`(
         payload: String
     ) {

@@ -304,7 +304,8 @@ package struct ConditionKind: Hashable, Sendable {
         "Several gateways poll one value of a device, so its readings, alarms and totals exist several times.",
         remedy: "keep the [[device]] on one gateway, or move it to a site file")
     package static let inputUnusable = ConditionKind(
-        "input-unusable", .warning, "An alarm with a limit, or a derived series, gets texts in place of numbers.",
+        "input-unusable", .warning,
+        "An alarm with a limit, or a derived series, gets texts in place of numbers; or a sum gets different quantities.",
         remedy: "turn the texts into numbers with map in the rules of the device")
     package static let retiredInUse = ConditionKind(
         "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",

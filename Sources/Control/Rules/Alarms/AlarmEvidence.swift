@@ -87,10 +87,10 @@ struct AlarmEvidence: Sendable {
         lastLiveValue = step.now - reading.time <= Self.liveTime ? reading.value : nil
         if rule.aggregate.followsTime {
             if timed == nil { timed = TimedWindow(rule, meaning: step.rules.meaning(of: source), at: heardAt) }
-            timed?.add(reading.number, at: heardAt)
+            timed?.add(reading.unendedValue.flatMap(rule.number), at: heardAt)
             return advance(to: heardAt, by: rule)
         }
-        guard var number = reading.number else { return }
+        guard var number = reading.unendedValue.flatMap(rule.number) else { return }
         if let length = rule.window {
             guard let aggregate = window.add(number, at: heardAt, length: length, rule.aggregate), aggregate.isFinite
             else { return }

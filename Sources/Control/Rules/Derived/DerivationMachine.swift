@@ -169,10 +169,15 @@ struct DerivationMachine: Sendable {
         }
         guard owns(index, values, step), isTrusted(rule, values, step) else { return nil }
         let usable = found.flatMap(\.sources)
-        if rule.function != .energy, converted(usable, for: rule, values) == nil {
+        if rule.function != .energy, Self.differInKind(converted(usable, for: rule, values), for: rule) {
             let units = Set(usable.compactMap(\.series.unit)).sorted().joined(separator: " and ")
+            let cause = "as its inputs have the units \(units)"
+            if rule.function.toleratesGaps {
+                return Condition(.inputMissing, rule.name, "derived \(rule.name) has no result, \(cause)")
+            }
             return Condition(
-                .inputMissing, rule.name, "derived \(rule.name) has no result, as its inputs have the units \(units)")
+                .inputUnusable, rule.name, "derived \(rule.name) has no unit, \(cause)",
+                remedy: "check its inputs, or give them one unit in the rules of their devices")
         }
         guard rule.function.toleratesGaps else { return nil }
         let isEarly = step.awaitsFirstReading(
@@ -228,24 +233,28 @@ struct DerivationMachine: Sendable {
             $0.count == 1 && $0[0].number != nil ? $0[0] : nil
         }
         guard rule.function.toleratesGaps ? !usable.isEmpty : usable.count == rule.inputs.count else { return nil }
-        return rule.function == .energy ? usable : converted(usable, for: rule, values)
+        if rule.function == .energy { return usable }
+        let inputs = converted(usable, for: rule, values)
+        return rule.function.toleratesGaps && Self.differInKind(inputs, for: rule) ? nil : inputs
     }
 
-    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies. Returns
-    /// `nil` if the units measure different things. A sum accepts units that Covey does not know.
-    private func converted(_ inputs: [Observation], for rule: DerivedSeries, _ values: CurrentValues) -> [Observation]?
-    {
+    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies.
+    private func converted(_ inputs: [Observation], for rule: DerivedSeries, _ values: CurrentValues) -> [Observation] {
         let unit = rule.inputs.lazy.flatMap { values[$0] }.compactMap(\.newest?.series.unit).first
-        let result = inputs.map { input in
+        return inputs.map { input in
             guard input.series.unit != unit, let number = input.number,
                 let conversion = UnitConversion(from: input.series.unit, to: unit)
             else { return input }
             let series = Series(device: input.series.device, metric: input.series.metric, unit: unit)
             return Observation(source: SiteSeries(series), value: .number(conversion(number)), time: input.time)
         }
-        let units = Set(result.compactMap(\.series.unit))
+    }
+
+    /// `true` if the converted inputs measure different things. A sum accepts units that Covey does not know.
+    private static func differInKind(_ inputs: [Observation], for rule: DerivedSeries) -> Bool {
+        let units = Set(inputs.compactMap(\.series.unit))
         let kinds = rule.function.toleratesGaps ? units : Set(units.compactMap(UnitConversion.quantity))
-        return kinds.count > 1 ? nil : result
+        return kinds.count > 1
     }
 
     /// A mean stands in for a sensor, so it must not make a value of unknown age look current.

@@ -45,6 +45,11 @@ extension RuleEngine {
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 observations = ends(by: end, step)
+            case .mayBeAsleep(let device, let stamp):
+                let source = source(of: Series(device: device, metric: "online"), step)
+                let sleeps = [Observation.sleep(of: source, at: stamp.sinceBoot)]
+                noteGuessed(sleeps)
+                sendToSite(.guessedSleeps, sleeps, &step)
             case .unreachable(let device, let stamp):
                 relays.receive(.presenceChanged, of: device.rawValue, &step)
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
@@ -65,8 +70,17 @@ extension RuleEngine {
         }
         .map { Observation(source: $0.source, value: $0.value, time: time) }
         for value in doubted { values.doubt(value.source, until: time) }
+        sendToSite(.doubts, doubted, &step)
+    }
+
+    private mutating func noteGuessed(_ sleeps: [Observation]) {
+        for sleep in sleeps { values.noteGuessedSleep(of: sleep.source, at: sleep.time) }
+        hasNewValues = true
+    }
+
+    private func sendToSite(_ kind: RuleMessage.Kind, _ observations: [Observation], _ step: inout Step) {
         guard step.rules.isSite else { return }
-        for bytes in messages(.doubts, of: doubted.map { ($0, []) }, now: step.now) {
+        for bytes in messages(kind, of: observations.map { ($0, []) }, now: step.now) {
             step.directives += step.duties.presentPeers.map { .send(bytes, to: $0) }
         }
     }
@@ -127,7 +141,12 @@ extension RuleEngine {
     @discardableResult
     private mutating func observe(_ observation: Observation, _ step: inout Step) -> Interests.Match? {
         let match = interests.match(observation.series, step.rules)
-        guard match.isWanted else { return nil }
+        if let value = observation.unendedValue, RelaySeries.isOfDevice(value, in: observation.series) {
+            // It also goes to peers, one of which may switch the relay.
+            step.devicesWithOwnSwitched.insert(observation.series.device)
+        } else if !match.isWanted {
+            return nil
+        }
         if !observation.kind.isConfirmation || values[observation.source]?.current?.number == nil {
             derivation.inputWillChange(at: observation.time, for: match.duties, values)
         }
@@ -193,6 +212,7 @@ extension RuleEngine {
         case .readingsOfEarlierVersion(let readings):
             for (reading, duties) in readings { observe(withKind(reading, duties: duties, step), &step) }
         case .currentValues(let readings): learn(readings, &step)
+        case .guessedSleeps(let sleeps): noteGuessed(sleeps)
         case .doubts(let readings): for reading in readings { values.doubt(reading.source, until: reading.time) }
         }
     }
@@ -248,7 +268,10 @@ extension RuleEngine {
         content.ages = ledger.agesForPeers(now: now)
         let state = content.encoded
         let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
-        let table = messages(.currentValues, of: dated.map { ($0, []) }, now: now)
+        let sleeps = dated.compactMap(values.guessedSleep)
+        let table =
+            messages(.guessedSleeps, of: sleeps.map { ($0, []) }, now: now)
+            + messages(.currentValues, of: dated.map { ($0, []) }, now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
         isTooLarge = state.count > RuleMessage.stateLimit
         var directives: [Directive] = []

@@ -46,6 +46,7 @@ package struct RuleEngine: Sendable {
     private var isCutOff = false
     private(set) var saving: SaveMachine
     private var formerDuties: Set<DutyID> = []
+    private var devicesWithOwnSwitched: Set<DeviceID> = []
 
     /// - Parameters:
     ///   - run: Random.
@@ -78,6 +79,7 @@ package struct RuleEngine: Sendable {
         var step = Step(
             name: name, run: run, duties: duties, stamp: stamp, siteTime: siteTime(stamp),
             now: now, rules: rules, setpoints: setpoints, formerDuties: formerDuties,
+            devicesWithOwnSwitched: devicesWithOwnSwitched,
             contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
         alarms.reviewGuesses(&step)
         handle(event, &step)
@@ -91,6 +93,7 @@ package struct RuleEngine: Sendable {
         rules = step.rules
         setpoints = step.setpoints
         formerDuties = step.formerDuties
+        devicesWithOwnSwitched = step.devicesWithOwnSwitched
         contact = step.contact
         ledger = step.ledger
         if ledger.ownRevision != before.own || rules.isSite && derivation.revision != before.totals {
@@ -149,6 +152,7 @@ package struct RuleEngine: Sendable {
         step.formerDuties.formUnion(old.alarms.map(\.duty) + old.notifiers.map(\.duty))
         interests.setRules(new)
         intake.setRules(step.rules, now: step.now)
+        step.devicesWithOwnSwitched = RelaySeries.devicesWithOwnMetric(in: ring, step)
         relays.setRules(after: old, &step)
         derivation.setRules(values, step)
         values.keepBoards(where: new.exists)

@@ -16,6 +16,8 @@ struct Step {
     var setpoints: [String: String]
     /// Duties that this gateway had earlier in this run.
     var formerDuties: Set<DutyID>
+    /// Devices that send a metric `switched` themselves. It takes the place of their ``RelaySeries``.
+    var devicesWithOwnSwitched: Set<DeviceID>
     var contact: Contact
     /// `true` while a peer that has just become present may know better.
     var awaitsPeer: Bool
@@ -112,7 +114,7 @@ struct Step {
     /// `true` for the on/off series of a relay.
     func isOfRelay(_ series: Series) -> Bool {
         let device = series.device.rawValue
-        return series.metric == RelaySeries.metric
+        return series.metric == RelaySeries.metric && !devicesWithOwnSwitched.contains(series.device)
             && (rules.relays.contains { $0.device == device } || !offerers(of: device).isEmpty)
     }
 

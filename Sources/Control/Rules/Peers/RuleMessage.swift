@@ -79,7 +79,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues, doubts
+        case readings, state, currentValues, doubts, guessedSleeps
     }
 
     case readings([Observation])
@@ -89,6 +89,7 @@ enum RuleMessage {
     case state(State, wantsAnswer: Bool, sentAt: Duration)
     case currentValues([Observation])
     case doubts([Observation])
+    case guessedSleeps([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -148,6 +149,7 @@ enum RuleMessage {
             switch kind {
             case .currentValues: .currentValues(readings)
             case .doubts: .doubts(readings)
+            case .guessedSleeps: .guessedSleeps(readings)
             case .readings, .state: .readings(readings)
             }
     }

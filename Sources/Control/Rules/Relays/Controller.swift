@@ -47,7 +47,7 @@ struct Controller: Sendable {
         }
         let sign: Double = limits.raisesValue ? 1 : -1
         guard sign * on <= sign * off else { return .noInput("its limits are the wrong way round") }
-        switch Input(series, maximumAge: rule.maximumAge, for: relay, values, step) {
+        switch Input(series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, values, step) {
         case .unseen
         where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):
             return .awaitingInput("\(series) has not been seen yet")

@@ -16,6 +16,21 @@ package struct RelaySeries: Sendable {
 
     init(_ device: String) { series = Self.series(of: device) }
 
+    /// `true` if the device has sent this value under the same name, as Covey stores only flags there.
+    static func isOfDevice(_ value: Value, in series: Series) -> Bool {
+        if case .flag = value { return false }
+        return series.metric == metric
+    }
+
+    /// Older values do not count, so that the series resumes after the owner has renamed the device's metric.
+    static func devicesWithOwnMetric(in ring: RingSnapshot, _ step: Step) -> Set<DeviceID> {
+        let own = ring.latest.filter {
+            isOfDevice($0.value, in: $0.source.series)
+                && step.now - step.stamp.sinceBoot(at: $0.time) < .seconds(86_400)
+        }
+        return Set(own.map(\.source.series.device))
+    }
+
     /// Call it while a peer switches the relay.
     mutating func leaveToPeer() {
         stored = nil
@@ -26,6 +41,7 @@ package struct RelaySeries: Sendable {
     ///
     /// - Parameter level: `nil` if it is not known.
     mutating func step(level: Bool?, _ step: inout Step) -> RuleInput? {
+        if step.devicesWithOwnSwitched.contains(series.device) { return nil }
         guard let level else {
             stored = nil
             guard let time = confirmedAt, step.now - time > Self.longestGap else { return nil }

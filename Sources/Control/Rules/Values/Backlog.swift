@@ -27,7 +27,7 @@ struct Backlog: Sendable {
         var newest: Duration?
         var held: Observation?
         /// The first current value after the burst.
-        var successor: Double?
+        var successor: Value?
         var heardAt: Duration?
     }
 
@@ -65,7 +65,7 @@ struct Backlog: Sendable {
                 tracks[place].heardAt = now
                 tracks[place].successor = nil
             } else if tracks[place].successor == nil {
-                tracks[place].successor = reading.value.asNumber
+                tracks[place].successor = reading.value
             }
             tracks[place].newest = max(tracks[place].newest ?? reading.time, reading.time)
             return true
@@ -83,13 +83,15 @@ struct Backlog: Sendable {
         for place in tracks.indices where tracks[place].heardAt.map({ now - $0 >= Self.quietTime }) ?? false {
             tracks[place].heardAt = nil
             let held = tracks[place].held.take()
-            let present = held?.value.asNumber ?? tracks[place].successor
+            let present = held?.value ?? tracks[place].successor
             current += [held].compactMap(\.self)
             for index in tracks[place].episodes.indices {
                 let entry = tracks[place].episodes[index]
                 tracks[place].episodes[index].count = 0
                 // The alarm itself tells of a violation that lasts.
-                let lasts = entry.isBeyond && present.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
+                let lasts =
+                    entry.isBeyond
+                    && present.flatMap(entry.rule.number).map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
                 guard entry.count > (lasts ? 1 : 0), let last = entry.last else { continue }
                 let detail = entry.rule.detail(of: (last.value, last.unit), isBeyond: true, isPast: true)
                 history.append(
@@ -115,7 +117,7 @@ struct Backlog: Sendable {
         _ reading: Observation, in place: Int, where isHistory: (AlarmRule) -> Bool = { _ in true }
     ) {
         guard tracks[place].newest.map({ $0 + .milliseconds(1) < reading.time }) ?? true,
-            let number = reading.value.asNumber
+            reading.value.number(comparedWith: []) != nil
         else {
             return
         }
@@ -124,7 +126,7 @@ struct Backlog: Sendable {
             var entry = tracks[place].episodes[index]
             defer { tracks[place].episodes[index] = entry }
             let rule = entry.rule
-            guard
+            guard let number = rule.number(of: reading.value),
                 let value = rule.window.map({ entry.window.add(number, at: reading.time, length: $0, rule.aggregate) })
                     ?? number
             else { continue }

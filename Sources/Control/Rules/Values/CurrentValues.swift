@@ -67,6 +67,10 @@ struct CurrentValues: Sendable {
     /// The keys of ``entries`` by device, so that a will or a sign of life needs no search.
     private var names: [DeviceID: [String]] = [:]
 
+    /// When each device went offline for what is only guessed to be a sleep. It is kept by device, as the will may
+    /// overtake the first readings.
+    private var guessedSleeps: [SiteSeries: Duration] = [:]
+
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
     subscript(source: SiteSeries) -> Entry? {
@@ -117,6 +121,21 @@ struct CurrentValues: Sendable {
         change(source) { $0.doubtedAt = max($0.doubtedAt ?? time, time) }
     }
 
+    /// - Parameter source: Any series of the device.
+    mutating func noteGuessedSleep(of source: SiteSeries, at time: Duration) {
+        let device = source.wholeDevice
+        guard guessedSleeps.count < Limits.series || guessedSleeps[device] != nil else { return }
+        guessedSleeps[device] = max(guessedSleeps[device] ?? time, time)
+    }
+
+    /// Returns the beginning of a guessed sleep, if the value is from before it.
+    func guessedSleep(after value: Observation) -> Observation? {
+        guard !guessedSleeps.isEmpty, let time = guessedSleeps[value.source.wholeDevice],
+            value.time <= time + Self.tolerance
+        else { return nil }
+        return .sleep(of: value.source, at: time)
+    }
+
     mutating func noteRetained(_ value: Value, of source: SiteSeries, at time: Duration) {
         change(source) { $0.retained = (value, time) }
     }
@@ -143,5 +162,17 @@ struct CurrentValues: Sendable {
             boards.append(Entry())
             boards[boards.count - 1].observe(observation)
         }
+    }
+}
+
+extension SiteSeries {
+    /// Stands for all series of its device.
+    fileprivate var wholeDevice: SiteSeries { SiteSeries(Series(device: series.device, metric: "*"), board: board) }
+}
+
+extension Observation {
+    /// The form in which peers get a guessed sleep.
+    static func sleep(of source: SiteSeries, at time: Duration) -> Observation {
+        Observation(source: source, value: .flag(false), time: time)
     }
 }

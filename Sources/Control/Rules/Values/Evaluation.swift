@@ -1,3 +1,5 @@
+import Model
+
 /// A list of conditions, compared with the current values. An unknown condition is never true.
 struct Evaluation: Sendable {
     struct Unknown: Sendable {
@@ -29,16 +31,24 @@ struct Evaluation: Sendable {
                 addUnknown(comparison, comparison.threshold.fault(in: step.setpoints) ?? "")
                 continue
             }
-            switch Input(comparison.series, maximumAge: maximumAge, for: relay, values, step) {
+            switch Input(comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, values, step) {
             case .unseen: addUnknown(comparison, "\(comparison.series) has not been seen yet", isUnseen: true)
             case .unusable(let cause): addUnknown(comparison, cause)
+            case .value(_, let time) where relay != nil && Self.mayBeAsleep(comparison.series, after: time, values):
+                addUnknown(comparison, "\(comparison.series) is offline; set `sleeps = true` if that sensor sleeps")
             case .value(let value, let time):
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
-                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap(\.newest?.number)
+                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap {
+                    $0.newest?.unendedValue?.number(comparedWith: [limit])
+                }
                 if later.contains(where: { !comparison.holds($0, against: limit) }) { doubted = doubted ?? comparison }
             }
         }
+    }
+
+    private static func mayBeAsleep(_ series: String, after time: Duration, _ values: CurrentValues) -> Bool {
+        values[series].compactMap(\.current).contains { $0.time == time && values.guessedSleep(after: $0) != nil }
     }
 
     private mutating func addUnknown(_ comparison: Comparison, _ cause: String, isUnseen: Bool = false) {

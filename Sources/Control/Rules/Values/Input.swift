@@ -12,8 +12,12 @@ enum Input {
 
     /// - Parameters:
     ///   - series: `DEVICE/METRIC`.
+    ///   - limits: Those with which the rule compares the value.
     ///   - relay: The one that depends on it. An output of a board prefers the sensors of that board.
-    init(_ series: String, maximumAge: Duration, for relay: Relay?, _ values: CurrentValues, _ step: Step) {
+    init(
+        _ series: String, limits: [Double], maximumAge: Duration, for relay: Relay?, _ values: CurrentValues,
+        _ step: Step
+    ) {
         var known = values[series].compactMap(\.current)
         if step.rules.isSite, relay?.isShared == false, let own = SiteSeries(description: series, board: step.name),
             step.rules.exists(own)
@@ -29,7 +33,7 @@ enum Input {
             self = .unusable(cause: "several boards have \(series)")
         } else if let relay, step.isBlind(relay, to: fresh[0].source) {
             self = .unusable(cause: Self.noNetwork)
-        } else if let number = fresh[0].number {
+        } else if let number = fresh[0].unendedValue?.number(comparedWith: limits) {
             self = .value(number, time: fresh[0].time)
         } else {
             self = .unusable(cause: "\(series) has no usable value")

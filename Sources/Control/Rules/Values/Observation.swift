@@ -15,6 +15,8 @@ package enum RuleInput: Sendable {
     /// A broker retains the value of this reading.
     case retained(Reading)
     case ended(ValueEnd)
+    /// The device has gone offline, and that is guessed to be its first sleep.
+    case mayBeAsleep(DeviceID, Stamp)
     /// Several polls of the device in a row have failed.
     case unreachable(DeviceID, Stamp)
 }
@@ -55,8 +57,10 @@ struct Observation: Sendable {
     var origin = Origin.thisGateway
 
     var series: Series { source.series }
+    /// `nil` after the end of the value.
+    var unendedValue: Value? { kind == .ended ? nil : value }
     /// `nil` for a text, and after the end of a value.
-    var number: Double? { kind == .ended ? nil : value.asNumber }
+    var number: Double? { unendedValue?.asNumber }
 }
 
 /// The newest readings in this gateway's ring, of its own log and of its copies.

@@ -16,7 +16,7 @@ package struct References {
     private let heard: Set<Series>
     private let retired: [DeviceID]
     /// Series whose latest value is a text.
-    private let texts: Set<Series>
+    private let texts: [Series: Value]
     /// The id of the element that has made each device.
     private let elements: [DeviceID: String]
 
@@ -38,7 +38,7 @@ package struct References {
         let divided = Set(latest.flatMap { Self.undivided($0.series) })
         series = latest.map(\.series).filter { !divided.contains($0.description) }
         self.heard = heard.filter { !divided.contains($0.description) }
-        texts = Set(latest.filter { $0.value.asNumber == nil }.map(\.series))
+        texts = Dictionary(latest.filter { $0.value.asNumber == nil }.map { ($0.series, $0.value) }) { $1 }
     }
 
     /// The names that a series with `@IDENTITY` has had before.
@@ -239,15 +239,18 @@ package struct References {
         let limits = configuration.monitoring.alarms.filter(\.hasThreshold).compactMap { alarm in
             // A wide pattern may include texts beside the numbers that it is meant for.
             let matched = series.filter(alarm.matches)
-            return matched.allSatisfy(texts.contains) ? matched.first.map { ("alarm \(alarm.name)", $0) } : nil
+            let isBlind = matched.allSatisfy { texts[$0].map { alarm.number(of: $0) == nil } ?? false }
+            return isBlind ? matched.first.map { ("alarm \(alarm.name)", $0) } : nil
         }
         let inputs = configuration.monitoring.derived.compactMap { rule in
-            series.first { texts.contains($0) && rule.inputs.contains($0.description) }.map {
+            series.first { texts[$0] != nil && rule.inputs.contains($0.description) }.map {
                 ("derived \(rule.name)", $0)
             }
         }
         let compared = comparisons.compactMap { subject, comparison in
-            texts.first { $0.description == comparison.series }.map { (subject, $0) }
+            texts.first { $0.key.description == comparison.series && !comparison.accepts($0.value) }.map {
+                (subject, $0.key)
+            }
         }
         return (limits + inputs + compared).conditions(.inputUnusable, others: { "\($0) more rules get texts" }) {
             subject, series in

@@ -13,6 +13,9 @@ package enum SourceReport: Hashable, Sendable {
     /// The broker retains this value.
     case retained(Reading)
     case ended(ValueEnd)
+    /// The device has gone offline like one that sleeps, but has not been seen to wake up. Protections must not rely on
+    /// its values.
+    case mayBeAsleep(DeviceID, Stamp)
     /// Several attempts in a row to read the device have failed. That ends its values.
     case unreachable(DeviceID, Stamp)
 
@@ -20,7 +23,7 @@ package enum SourceReport: Hashable, Sendable {
         switch self {
         case .ended(let end): end
         case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
-        case .unchanged, .stillHolds, .heard, .missedChange, .retained: nil
+        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .mayBeAsleep: nil
         }
     }
 }
@@ -31,6 +34,7 @@ package enum SourceReport: Hashable, Sendable {
 /// |---|---|
 /// | `null`, `unavailable`, or a sensor's sign of a failure | that value has ended |
 /// | a will, unless the device sleeps between its readings | all values have ended |
+/// | a will soon after the first "online" | the device may be asleep |
 /// | the third failed poll in a row | all values have ended |
 /// | any other with a value | the values that are sent on change still hold |
 /// | a value that is rejected or dropped, or an unreadable one | a change was missed |
@@ -42,8 +46,11 @@ struct SourceWatch: Sendable {
         case unknown
         /// Without the time if the message was retained.
         case offline(since: Microseconds?)
-        /// `mayBeWaking` is `true` if it was offline long enough to have slept.
-        case online(since: Microseconds, mayBeWaking: Bool)
+        /// Nothing is known of the time before.
+        case firstOnline(since: Microseconds)
+        /// It was offline long enough to have slept.
+        case awake(since: Microseconds)
+        case online
     }
 
     /// Microseconds. A fast sensor must not fill the queue of the rules.
@@ -166,23 +173,26 @@ struct SourceWatch: Sendable {
     }
 
     private mutating func receiveBirth(at time: Microseconds) {
-        var mayBeWaking = false
-        if case .offline(let since) = presence {
-            mayBeWaking = since.map { time.rawValue - $0.rawValue >= Self.shortestSleep } != false
+        switch presence {
+        case .unknown: presence = .firstOnline(since: time)
+        case .offline(let since?) where time.rawValue - since.rawValue < Self.shortestSleep: presence = .online
+        case .offline: presence = .awake(since: time)
+        case .firstOnline, .awake, .online: presence = .online
         }
-        presence = .online(since: time, mayBeWaking: mayBeWaking)
     }
 
     /// A sensor on a battery disconnects after each reading, and its values must hold until the next.
     private mutating func receiveWill(
         _ decoded: Decoded, at stamp: Stamp, _ series: SeriesTable, _ reports: inout [SourceReport]
     ) {
-        var sleeps = sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains)
-        if case .online(let since, mayBeWaking: true) = presence {
-            sleeps = sleeps || stamp.uptime.rawValue - since.rawValue < Self.longestWake
+        let earlier = exchange(&presence, with: .offline(since: stamp.uptime))
+        if sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains) { return }
+        func isRecent(_ time: Microseconds) -> Bool { stamp.uptime.rawValue - time.rawValue < Self.longestWake }
+        switch earlier {
+        case .awake(let since) where isRecent(since): break
+        case .firstOnline(let since) where isRecent(since): reports.append(.mayBeAsleep(device, stamp))
+        default: reports.append(.ended(ValueEnd(of: device, at: stamp)))
         }
-        presence = .offline(since: stamp.uptime)
-        if !sleeps { reports.append(.ended(ValueEnd(of: device, at: stamp))) }
     }
 }
 
