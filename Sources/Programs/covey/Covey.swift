@@ -93,7 +93,7 @@ enum Program {
         let message = Covey.fullMessage(for: error)
         if code.isSuccess {
             let output = Output()
-            try? output.write(message + "\n")
+            if !message.isEmpty { try? output.write(message + "\n") }
             try? output.flush()
         } else if !message.isEmpty {
             writeError(message.replacing("Error: ", with: "covey: ", maxReplacements: 1) + "\n")

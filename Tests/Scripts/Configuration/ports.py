@@ -17,7 +17,8 @@ LOCAL = '[api]\nlisten = "127.0.0.1:8470"\n[cluster]\nlisten = "127.0.0.1:8472"\
 for port, owner in {8470: "the API", 8472: "the cluster", 8473: "the invitations", 8474: "the page", 1883: 'broker "local"'}.items():
     for host in "0.0.0.0", "127.0.0.1", "[::]":
         code, text = run(LOCAL + listener(f"{host}:{port}"), "check")
-        assert code == 1 and f'file.toml:9:1: port {port} of device "station" is also used by {owner}' in text, text
+        assert "file.toml:9:1: " in text and f'port {port} of device "station" is also used by {owner}' in text, text
+        assert code == (0 if port in (8473, 8474) else 1), "a port that only a command opens gives a warning"
 for address in "0.0.0.0:8471", "127.0.0.2:8472":
     assert run(LOCAL + listener(address), "check")[0] == 0
 assert "file.toml:2:10: port 8472 of the API" in run(LOCAL.replace("8470", "8472"), "check")[1]

@@ -53,10 +53,13 @@ extension GatewayConfiguration {
             + devices
         for (index, listener) in listeners.enumerated() {
             guard let other = listeners[..<index].first(where: listener.conflicts(withEarlier:)) else { continue }
-            findings.toleratedFault(
-                at: listener.position == .local ? other.position : listener.position,
-                "port \(listener.address.port) of \(listener.name) is also used by \(other.name)",
-                suggestion: "choose another port")
+            let position = listener.position == .local ? other.position : listener.position
+            let text = "port \(listener.address.port) of \(listener.name) is also used by \(other.name)"
+            if other.kind == .onDemand {
+                findings.note(at: position, text, suggestion: "choose another port before you use that command")
+            } else {
+                findings.toleratedFault(at: position, text, suggestion: "choose another port")
+            }
         }
     }
 

@@ -60,6 +60,8 @@ package struct HomeAssistantClasses: Hashable, Sendable {
     package func of(_ series: Series, kind: Kind, meaning: SeriesMeaning) -> Choice {
         guard kind != .text else { return Choice() }
         var choice = Self.choice(for: meaning, kind: kind)
+        // Home Assistant refuses an angle in any other unit.
+        if choice.state == "measurement_angle", series.unit != "°" { choice = Choice(state: "measurement") }
         let fitting = kind == .number ? Self.ofNumbers : Self.ofFlags
         if let rule = rules.first(where: { $0.pattern.matches(series) && $0.device.map(fitting.contains) ?? true }) {
             let usual =
