@@ -110,6 +110,8 @@ async def main():
     pumps = await server.nodes.objects.add_object(ua.NodeId("Pumps", index), f"{index}:Pumps")
     await add_variable(pumps, "Speed", 1450)
     await pumps.add_variable(ua.NodeId(7, other), f"{other}:Speed", 900)
+    # open62541 assigns such ids.
+    await pumps.add_variable(ua.NodeId(50041, 0), f"{index}:Head", 3.25)
     rooms = await server.nodes.objects.add_object(ua.NodeId("Rooms", index), f"{index}:Rooms")
     for number in range(options.extra):
         await add_variable(rooms, f"Room{number}", 20 + number / 10, celsius)

@@ -23,6 +23,7 @@ assert listed == {
     "Boiler.Pressure": ["1.8", "bar", "stale", "nsu=urn:plant;s=Boiler.Pressure"],
     "Boiler.Return": ["55.0", "°C", "bad", "nsu=urn:plant;s=Boiler.Return"],
     "Boiler.State": ["heating", "good", "nsu=urn:plant;s=Boiler.State"],
+    "Pumps.Head": ["3.25", "good", "i=50041"],
 }, listed
 assert "has no name" in failure("opcua", url, "--point", "nsu=urn:plant;s=Boiler.Flow")
 assert "no point can be read" in failure("opcua", url, "--point", "gone=nsu=urn:plant;s=Gone")

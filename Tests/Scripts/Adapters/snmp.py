@@ -36,6 +36,7 @@ for version in (["--version", "1", *community], community, login):
     listed = table("snmp", host, *version)
     assert listed["battery_voltage"][:2] == ["54.6", "V"] and listed["input_voltage_l1"][:2] == ["231", "V"], listed
     assert listed["uptime"][1] == "s" and listed["lo.status"] == ["1", "good", "1.3.6.1.2.1.2.2.1.8[ifName=lo]"], listed
+    assert "bad" in listed["time_on_battery"] and listed["battery_temperature"][:3] == ["-1", "°C", "good"], listed
     # Version 1 has no counters of 64 bits.
     assert listed["lo.received"][-1].startswith("1.3.6.1.2.1.2.2.1.10[" if "1" in version else "1.3.6.1.2.1.31.1.1.1.6["), listed
     adapter = Adapter("snmp", host, *version, *selection, *PATIENT)

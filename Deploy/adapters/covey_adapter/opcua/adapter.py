@@ -116,8 +116,10 @@ class OPCUAAdapter:
     def is_data(self, reference: Any) -> bool:
         """Leaves out the server's own diagnostics, properties such as ranges, and nodes of other servers."""
         node = reference.NodeId
-        is_local = not getattr(node, "ServerIndex", 0) and 0 < node.NamespaceIndex < len(self.namespaces)
-        return is_local and reference.ReferenceTypeId != ua.NodeId(ua.ObjectIds.HasProperty)
+        is_local = not getattr(node, "ServerIndex", 0) and node.NamespaceIndex < len(self.namespaces)
+        # open62541 assigns ids in the standard's namespace, so the name must be in that too.
+        is_standard = node.NamespaceIndex == 0 and reference.BrowseName.NamespaceIndex == 0
+        return is_local and not is_standard and reference.ReferenceTypeId != ua.NodeId(ua.ObjectIds.HasProperty)
 
     async def find_variables(self) -> list[tuple[str, Any]]:
         """Returns the path and the node of each variable below the folder Objects."""

@@ -22,6 +22,8 @@ def with_unit(oid: str, reading: Reading) -> Reading:
     known = COLUMNS.get(oid.rpartition(".")[0])
     if not known or not isinstance(reading.value, int):
         return reading
+    if reading.value < 0 and not known.is_signed:
+        return dataclasses.replace(reading, value=None, unit=known.unit, quality="bad")
     return dataclasses.replace(reading, value=reading.value if known.divisor == 1 else reading.value / known.divisor, unit=known.unit)
 
 

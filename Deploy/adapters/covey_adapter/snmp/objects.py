@@ -8,6 +8,8 @@ class Known(NamedTuple):
     unit: str | None = None
     # The agent sends tenths if this is 10.
     divisor: int = 1
+    # Otherwise the standard permits no negative number, and agents send one for a value that they lack.
+    is_signed: bool = False
 
 
 UPTIME = "1.3.6.1.2.1.1.3.0"
@@ -33,8 +35,8 @@ UPS_COLUMNS = {
     f"{UPS}.2.3": Known("time_remaining", "min"),
     f"{UPS}.2.4": Known("battery_charge", "%"),
     f"{UPS}.2.5": Known("battery_voltage", "V", 10),
-    f"{UPS}.2.6": Known("battery_current", "A", 10),
-    f"{UPS}.2.7": Known("battery_temperature", "°C"),
+    f"{UPS}.2.6": Known("battery_current", "A", 10, is_signed=True),
+    f"{UPS}.2.7": Known("battery_temperature", "°C", is_signed=True),
     f"{UPS}.3.3.1.2": Known("input_frequency", "Hz", 10),
     f"{UPS}.3.3.1.3": Known("input_voltage", "V"),
     f"{UPS}.4.1": Known("output_source"),
