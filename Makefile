@@ -50,13 +50,14 @@ TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish lin
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
-.PHONY: bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
+.PHONY: test-upgrade bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 help:
 	@echo "make run      the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)"
 	@echo "make test     what every change must pass: linters, unit tests, short simulations, the real program with its counterparts"
 	@echo "make test-only ONLY='RulesTests Alarms.frost'  builds and runs only these targets, suites or scripts"
 	@echo "make test-all make test, and: $(MORE_TESTS)"
+	@echo "make test-upgrade EARLIER=PACKAGE  records the behaviour of a release, and compares this program with it"
 	@echo "make test-container  builds the container image, and stores a reading in it"
 	@echo "make fuzz     mutated messages through the decoders and the state of a device: ROUNDS=50000"
 	@echo "make drill    a tank, a heater, a meter and a phone with real boards that fail: DRILLS='full-tank random-3' (root)"
@@ -197,6 +198,15 @@ test-unit: setup-build
 
 test-long:
 	@$(MAKE) --no-print-directory test-only ONLY=long AS_ROOT=$(SUDO)
+
+# Records what the released package EARLIER does, and compares this program with all records. Tests/Releases/README.md has the details.
+RELEASE_NAME ?= $(notdir $(patsubst %/,%,$(dir $(abspath $(EARLIER)))))
+test-upgrade: lab-python
+	rm -rf $(BUILD)/earlier && mkdir -p $(BUILD)
+	dpkg -x "$(or $(EARLIER),$(error name a package: make test-upgrade EARLIER=53a518a9/covey_amd64.deb))" $(BUILD)/earlier
+	$(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/record_release.py \
+	    $(BUILD)/earlier/usr/bin/covey "$(RELEASE_NAME)"
+	@$(MAKE) --no-print-directory test-only ONLY=Releases AS_ROOT=$(SUDO)
 
 # The plant with real programs, all DRILLS at the same time. The random ones take MINUTES, and PROGRAM may be a released version.
 drill: lab-python

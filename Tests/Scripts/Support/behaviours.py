@@ -1,0 +1,268 @@
+"""Gives a program files, messages and receivers' answers, and notes what users see of it.
+
+Each scenario yields keys with values. It uses only settings that all releases have, and waits for an event that all of them reach.
+"""
+
+import collections
+import http.server
+import json
+import re
+import subprocess
+import threading
+import urllib.parse
+
+import paho.mqtt.client
+from devices import covey, device, readings
+from gateways import Broker, Gateway, folder, program, until
+from transcripts import RELEASES
+from uplinks import psql, start_postgres, uploads
+
+broker = Broker()
+# By the first level of the path.
+requests = collections.defaultdict(list)
+ANSWERS = {
+    "page": ("text/html", b"<html><body>Thank you</body></html>"),
+    "markup": ("text/plain", b"saved<br>"),
+    "meter": ("application/json", b'{"v":310,"u":"W","sn":"123","uptime":"5 d","byPass":40,"pw":1500,"pass":"hunter2","end":1}'),
+}
+FROST = '[[alarm]]\nname = "frost"\nseries = "*/t"\nbelow = 2\n'
+SERVICES = {"ntfy": "", "slack": "", "discord": "", "teams": "", "healthchecks": "", "uptime-kuma": "", "gotify": 'token_file = "read"'}
+SERVICES |= {"telegram": 'token_file = "read"\nchat = "42"', "pushover": 'token_file = "read"\nuser = "grower"'}
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        name = re.split("[/?]", self.path)[1]
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode(errors="replace")
+        requests[name].append(dict(line=f"{self.command} {urllib.parse.unquote(self.path)}", type=self.headers["Content-Type"], body=body))
+        kind, answer = ANSWERS.get(name, ("application/json", b'{"ok":true,"id":"1","status":1}'))
+        self.send_response(200)
+        self.send_header("Content-Type", kind)
+        self.end_headers()
+        self.wfile.write(b"OK" if name in ("healthchecks", "monitor") else answer)
+
+    do_GET = do_POST
+
+    def log_message(self, *_):
+        pass
+
+
+http.server.ThreadingHTTPServer.request_queue_size = 128
+server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+URL = f"http://127.0.0.1:{server.server_port}"
+
+
+def table(section, name, *keys):
+    return "\n".join(["", f"[[{section}]]", f'name = "{name}"', *keys, ""])
+
+
+def masked(value):
+    """Without times and random ids."""
+    text = json.dumps(value, ensure_ascii=False)
+    text = re.sub(r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+00)?", "TIME", text)
+    text = re.sub(r"\b\d{13}(\d{6})?\b", "0", text)
+    return json.loads(re.sub(r"[0-9a-f]{16,}", "ID", text))
+
+
+def stored(gateway, name):
+    """The values of each series, with unit and quality."""
+    series = collections.defaultdict(list)
+    for each in sorted(readings(gateway, name), key=lambda each: each["offset"]):
+        series[" ".join(filter(None, [each["metric"], each.get("unit"), each["quality"].removesuffix("good")]))].append(each["value"])
+    return series
+
+
+def publish(topic, payload):
+    broker.client.publish(topic, payload, qos=1).wait_for_publish()
+
+
+def subscribe(*filters):
+    """Returns a dictionary that gets the last payload of each topic."""
+    last, client = {}, paho.mqtt.client.Client()
+    client.on_message = lambda _, __, message: last.update({message.topic: message.payload.decode()})
+    client.connect("127.0.0.1", broker.port)
+    client.subscribe([(each, 1) for each in filters])
+    client.loop_start()
+    broker.wait_for_subscriber(*filters)
+    return last
+
+
+def codes(gateway):
+    return [condition["code"] for condition in gateway.get("/v1/status")["conditions"]]
+
+
+def files():
+    examples = {f"example {name}": text for name, text in json.loads((RELEASES / "examples.json").read_text()).items()}
+    for key, text in (examples | {"check a device on the web port": device("station", "http", 'listen = "0.0.0.0:8474"')}).items():
+        (folder / "file.toml").write_text(text)
+        yield key, covey("check", "file.toml")[0]
+
+
+def payloads():
+    cases = json.loads((RELEASES / "payloads.json").read_text()) | {"end": dict(decoder="number", topic="t", payloads=["1"])}
+    topics = {name: f"{name}/{case['topic']}" for name, case in cases.items()}
+    devices = [
+        device(name, "mqtt", f'topic = "{topics[name]}"', f'decoder = "{case["decoder"]}"', *case.get("keys", [])) for name, case in cases.items()
+    ]
+    gateway = Gateway("payloads", broker.toml + "".join(devices))
+    broker.wait_for_subscriber(*topics.values())
+    for name, case in cases.items():
+        for payload in case["payloads"]:
+            publish(topics[name], payload)
+    until("the last message is stored", lambda: stored(gateway, "end"))
+    # A stop commits what is still under way.
+    gateway.stop()
+    gateway.start()
+    for name in cases:
+        yield f"payload {name}", stored(gateway, name)
+    gateway.stop()
+
+
+def polled_series():
+    """The series of `old` are first stored as e7e6341 stores them, by declared types."""
+    def polled(name, *keys):
+        return device(name, "url", f'url = "{URL}/meter/{name}"', 'interval = "1 s"', *keys)
+
+    record = [dict(n="v", v=310), dict(n="u", vs="W"), dict(n="sn", v=123), dict(n="uptime", vs="5 d")]
+    gateway = Gateway("polled", broker.toml + device("old", "mqtt", 'topic = "old"', 'decoder = "senml"'))
+    broker.wait_for_subscriber("old")
+    publish("old", json.dumps(record))
+    until("the old series are stored", lambda: stored(gateway, "old"))
+    gateway.stop()
+    gateway = Gateway("polled", polled("old") + polled("new"))
+    for name in "old", "new":
+        found = until("it is polled", lambda name=name: [each for each in readings(gateway, name) if each["metric"] == "end"])
+        poll = {each["metric"]: [each["value"], each.get("unit")] for each in readings(gateway, name) if each["t"] >= found[0]["t"]}
+        for metric in json.loads(ANSWERS["meter"][1]):
+            yield f"polled {name} {metric}", poll.get(metric)
+    gateway.stop()
+
+
+def sinks():
+    topics, database = subscribe("batches", "covey/sinks/air/#", "homeassistant/#", "v1/gateway/telemetry"), start_postgres()
+    keys = {
+        "http": f'url = "{URL}/http"', "influx": f'url = "{URL}/influx/write?db=site"', "mqtt": 'topic = "batches"', "homeassistant": "",
+        "file": f'path = "{folder}/archive.jsonl"', "postgres": f'url = "postgresql://postgres@127.0.0.1:{database}/postgres"',
+        "thingsboard": f'url = "mqtt://127.0.0.1:{broker.port}"\ntoken_file = "read"',
+    }
+    toml = "".join(table("upload", sink, f'sink = "{sink}"', more) for sink, more in keys.items())
+    toml += table("upload", "columns", 'sink = "http"', 'format = "columns"', f'url = "{URL}/columns"')
+    toml += table("upload", "markup", 'sink = "http"', f'url = "{URL}/markup"')
+    gateway = Gateway("sinks", broker.toml + toml + table("state", "locks", 'model = "linearizable"'))
+    values = dict(temperature="21.5 °C", energy="4 kWh", winddir=200, door=True, mode="eco")
+    gateway.send("air", **values)
+    until("all is uploaded", lambda: all(each["uploaded"] == len(values) for name, each in uploads(gateway).items() if name != "markup"))
+    for name in "http", "columns", "influx":
+        yield f"sink {name}", masked(requests[name][-1])
+    yield "sink file", masked((folder / "archive.jsonl").read_text())
+    rows = [json.loads(row) for row in psql(database, "SELECT row_to_json(r) FROM readings r ORDER BY metric")]
+    yield "sink postgres", [{key: value for key, value in masked(row).items() if value is not None and key not in ("node", "log")} for row in rows]
+    until("the answer with markup is judged", lambda: uploads(gateway)["markup"]["uploaded"] or len(requests["markup"]) > 2)
+    yield "sink that answers with markup has all", uploads(gateway)["markup"]["uploaded"] == len(values)
+    for topic in ["batches", "v1/gateway/telemetry", *(f"covey/sinks/air/{metric}" for metric in values)]:
+        yield f"topic {topic}", masked(until(topic, lambda topic=topic: topics.get(topic)))
+
+    def announced(metric):
+        return [topic for topic, payload in list(topics.items()) if payload and topic.endswith("/config") and metric in topic]
+
+    for metric in values:
+        [topic] = until(metric, lambda metric=metric: announced(metric))
+        yield f"entity {metric}", [topic, {key: value for key, value in json.loads(topics[topic]).items() if key not in ("origin", "device")}]
+    yield from commands(gateway)
+    gateway.stop()
+
+
+def commands(gateway):
+    def run(words):
+        environment = ["env", "TZ=UTC", f"COVEY_SOCKET={gateway.socket}"]
+        done = subprocess.run([*environment, program, *words.split()], capture_output=True, text=True)
+        return done.returncode, done.stdout
+
+    until("the bucket works", lambda: run("state put locks key 1")[0] == 0)
+    whole = [f"query air --format {name}" for name in ("csv", "jsonl", "line")]
+    whole += ["state get locks key", "state get locks none", "state lock locks k -- printf abc", "state lock locks k -- false"]
+    for words in [*whole, "query --since never", "status --socket nowhere", "frobnicate"]:
+        yield f"command {words}", masked(run(words))
+    for words in "latest", "query air", "query air/temperature --every 1h":
+        yield f"columns of {words}", run(words)[1].splitlines()[0].split()
+
+
+def notifiers():
+    topics = subscribe("alarms")
+    toml = table("notify", "webhook", f'url = "{URL}/webhook"') + table("notify", "topic", 'topic = "alarms"')
+    toml += "".join(table("notify", name, f'service = "{name}"', f'url = "{URL}/{name}/site"', more) for name, more in SERVICES.items())
+    gateway = Gateway("notifiers", broker.toml + toml + FROST)
+    gateway.send("bed", t=1)
+    for name in SERVICES:
+        yield f"notifier {name}", masked(until(name, lambda name=name: requests[name])[0])
+    bodies = dict(webhook=until("webhook", lambda: requests["webhook"])[0]["body"], topic=until("topic", lambda: topics.get("alarms")))
+    for name, body in bodies.items():
+        yield f"notifier {name}", masked(json.loads(body) | dict(id="ID"))
+    gateway.stop()
+
+
+def doubtful_receivers():
+    def sent(name):
+        return [json.loads(request["body"])["series"] for request in requests[name]]
+
+    gateway = Gateway("page", table("notify", "page", f'url = "{URL}/page"', "faults = false") + FROST)
+    for bed in "first", "second":
+        gateway.send(bed, t=1)
+    until("it goes on or insists", lambda: "second/t" in sent("page") or len(sent("page")) > 3)
+    yield "webhook with a page gets the next alarm", "second/t" in sent("page")
+    yield "webhook with a page fails", "notifier-failing" in codes(gateway)
+    gateway.stop()
+
+    gateway = Gateway("unread", broker.toml + table("notify", "unread", 'topic = "unread"'))
+    topics = subscribe("covey/unread/status")
+    until("it is connected", lambda: topics)
+    yield "topic without a subscriber: test", covey("notify", "test", "--socket", gateway.socket)[0]
+    yield "topic without a subscriber fails", "notifier-failing" in codes(gateway)
+    gateway.stop()
+
+
+def heartbeat():
+    """A fault is sent only after a minute, so this reads the setting that the program shows."""
+    (folder / "file.toml").write_text(table("notify", "monitor", 'service = "healthchecks"', f'url = "{URL}/monitor"', 'heartbeat = "1 min"'))
+    yield "monitor with a heartbeat gets faults", re.search(r"^faults *= (\w+)", covey("check", "--show", "file.toml")[1], re.MULTILINE)[1]
+
+
+def relays():
+    def states():
+        found = [payload for topic, payload in broker.messages if topic == "cmnd/heater/POWER" and payload]
+        return [state for state, before in zip(found, ["OFF", *found], strict=False) if state != before]
+
+    def wait_for_rules(mark):
+        """Rules get readings in their order, so this result follows what the earlier ones have caused."""
+        gateway.send("load", real=f"{mark} W", apparent="2 VA", other="0 W")
+        until("the rules have it", lambda: stored(gateway, "derived")["mark W"].count(mark) > 1)
+
+    toml = device("room", "mqtt", 'topic = "tele/room/+"', 'decoder = "tasmota"')
+    toml += table("control", "heating", 'device = "heater"', 'series = "room/t"', "on_below = 18", "off_above = 20")
+    for name, second in ("mixed", "apparent"), ("mark", "other"):
+        toml += table("derived", name, 'function = "sum"', f'series = ["load/real", "load/{second}"]', 'interval = "1 s"')
+    toml += table("alarm", "leak", 'series = "floor/leak"', "above = 0")
+    gateway = Gateway("relays", broker.toml + toml)
+    broker.wait_for_subscriber("tele/room/+")
+    until("its messages are live", lambda: publish("tele/heater/SENSOR", '{"switched":7}') or 7 in stored(gateway, "heater")["switched"])
+    gateway.send("floor", leak="ON")
+    wait_for_rules(1)
+    yield "sum of W and VA", stored(gateway, "derived")["mixed"][:1]
+    yield "alarm for the word ON", bool(readings(gateway, "(alarms)"))
+    for value, count in (10, 1), (30, 2), (10, 3):
+        publish("tele/room/SENSOR", json.dumps(dict(t=value)))
+        until("the heater follows", lambda count=count: len(states()) == count)
+    yield "relay of a thermostat", states()
+    for word in "Online", "Offline":
+        publish("tele/room/LWT", word)
+    until("the will is stored", lambda: len(readings(gateway, "room")) == 5)
+    wait_for_rules(2)
+    yield "relay after the first sleep of its sensor", states()[-1]
+    yield "relay's own metric switched has flags", any(value is True for value in stored(gateway, "heater")["switched"])
+    gateway.stop()
+
+
+def observe():
+    scenarios = [files, payloads, polled_series, sinks, notifiers, doubtful_receivers, heartbeat, relays]
+    return json.loads(json.dumps({key: value for scenario in scenarios for key, value in scenario()}))
