@@ -22,6 +22,8 @@ SHELL     := /bin/bash
 # Outside of the checkout, so that the next clone finds it.
 CACHE     ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/covey
 export PYTHONPATH := $(CURDIR)/Tests/Scripts/Support
+# For `covey version`.
+export COVEY_COMMIT := $(or $(COVEY_COMMIT),$(shell git describe --always --dirty --abbrev=8 --exclude='*' 2>/dev/null))
 JOBS      := $(shell nproc)
 # Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
 COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)

@@ -86,6 +86,10 @@ addFolder(
     "C",
     [
         .target(name: "CCovey"),
+        // The Makefile names the commit. It has a target of its own, so that a new one rebuilds little.
+        .target(
+            name: "CCommit",
+            cSettings: [.define("COVEY_COMMIT", to: "\"\(Context.environment["COVEY_COMMIT"] ?? "")\"")]),
         .target(name: "CGPIOD", cSettings: [.define("_GNU_SOURCE")]),
         .target(name: "CAvahi", cSettings: [.define("_GNU_SOURCE")]),
         .target(
@@ -540,7 +544,8 @@ addFolder(
         program(
             "covey",
             [
-                "APIDocuments", "Backup", "COptional", "Catalogue", "ClusterLink", "Commissioning", "ConnectorKit",
+                "APIDocuments", "Backup", "CCommit", "COptional", "Catalogue", "ClusterLink", "Commissioning",
+                "ConnectorKit",
                 "Console",
                 "ControlAPI",
                 "ControlClient",

@@ -45,7 +45,8 @@ write_package() {
 swift_build() {
     package=/cache/$1
     shift
-    in_compiler swift build --package-path "$package" --swift-sdks-path /cache/sdks --swift-sdk covey-arm64 -j "$(nproc)" "$@"
+    in_compiler env COVEY_COMMIT="${COVEY_COMMIT:-}" \
+        swift build --package-path "$package" --swift-sdks-path /cache/sdks --swift-sdk covey-arm64 -j "$(nproc)" "$@"
 }
 
 # emulate [QEMU-OPTION…] PROGRAM [ARGUMENT…]: replaces this shell with an arm64 program that uses the sysroot's

@@ -35,7 +35,7 @@ last_change() {
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(last_change)}
 export SOURCE_DATE_EPOCH
 maintainer="${DEBFULLNAME:-$(git log -1 --format=%cn)} <${DEBEMAIL:-$(git log -1 --format=%ce)}>"
-number=$("$native" version | sed -n 's/^covey //p')
+number=$("$native" --version)
 [ -n "$number" ] || fail "$native does not print its version"
 if [ -n "${VERSION:-}" ]; then
     version=$VERSION

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CCommit
 import Console
 import GatewaySetup
 import Model
@@ -12,7 +13,7 @@ struct VersionCommand: ParsableCommand {
 
     func run() throws {
         let output = Output()
-        try output.line(json ? document : "covey \(programVersion)")
+        try output.line(json ? document : "covey \(programVersion)" + (Self.commit.map { " (\($0))" } ?? ""))
         try output.flush()
     }
 
@@ -23,8 +24,15 @@ struct VersionCommand: ParsableCommand {
                 writer.key(name)
                 writer.string(text)
             }
+            writer.member("commit", Self.commit)
         }
         return String(decoding: writer.bytes, as: UTF8.self)
+    }
+
+    /// `nil` if the program was not built by the Makefile in a checkout.
+    private static var commit: String? {
+        let commit = String(cString: covey_commit())
+        return commit.isEmpty ? nil : commit
     }
 
     /// The architecture that the program was built for.

@@ -1,0 +1,3 @@
+#include "CCommit.h"
+
+const char *covey_commit(void) { return COVEY_COMMIT; }
