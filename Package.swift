@@ -213,7 +213,7 @@ addFolder(
         module("StateSimulator", ["Environment", "Model", "SharedState"]),
         tests(
             "SharedStateTests", ["Environment", "Model", "SharedState", "StateRuntime", "StateSimulator", "TestKit"]),
-        tests("StateRuntimeTests", ["SharedState", "StateNetwork", "StateRuntime", "TestKit"]),
+        tests("StateRuntimeTests", ["Model", "SharedState", "StateNetwork", "StateRuntime", "TestKit"]),
     ])
 
 addFolder(
@@ -248,8 +248,8 @@ addFolder(
         tests(
             "CommandsTests",
             [
-                "ClusterLink", "CommandSimulator", "Commands", "Devices", "Environment", "GatewayControl", "Model",
-                "Outputs",
+                "ClusterLink", "CommandSimulator", "Commands", "ControlAPI", "Devices", "Environment", "GatewayControl",
+                "Model", "Outputs", "SharedState",
             ]),
         tests("RulesTests", ["Catalogue", "Duties", "Environment", "Model", "Rules", "Settings"]),
     ])
@@ -459,12 +459,12 @@ addFolder(
         tests(
             "GatewayTests",
             [
-                "APIDocuments", "BrokerIngest", "ClusterLink", "ControlAPI", "Decoders", "Devices", "Environment",
-                "Gateway",
-                "GatewayAPI", "GatewayCore", "GatewayLog", "GatewayPeers", "GatewayRuntime", "GatewaySetup",
-                "GatewaySite", "GatewayStatus", "GatewayTasks", "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix",
-                "PrometheusMetrics", "RingLog", "Settings", "SharedFeeds", "Simulator", "Supervision",
-                "SupervisionCore", "TOMLConfiguration", "TestKit", "covey", logging,
+                "APIDocuments", "BrokerIngest", "Catalogue", "ClusterLink", "ControlAPI", "Decoders", "Devices",
+                "Duties", "Environment", "Gateway", "GatewayAPI", "GatewayCore", "GatewayLog", "GatewayPeers",
+                "GatewayRules", "GatewayRuntime", "GatewaySetup", "GatewaySite", "GatewayStatus", "GatewayTasks",
+                "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "Rules",
+                "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration",
+                "TestKit", "Uploads", "covey", logging,
             ]),
     ])
 
@@ -567,9 +567,8 @@ addFolder(
         tests(
             "CommandLineTests",
             [
-                "APIDocuments", "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup", "LogFormat",
-                "Model", "Posix",
-                "RingLog", "Simulator", "TestKit", "History", "covey",
+                "APIDocuments", "Backup", "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup",
+                "History", "LogFormat", "Model", "Posix", "RingLog", "Simulator", "TestKit", "covey",
             ]),
         tests("ControlProcessTests", ["APIDocuments", "Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests(

@@ -145,13 +145,22 @@ extension GatewayBackend {
         parts.live.current.ruleSet.dependents(on: device, series: await newestReadings(of: device).map(\.series))
     }
 
-    func dependentsDocument(of device: DeviceID) async -> [UInt8] {
+    func dependentsDocument(of device: DeviceID) async -> [UInt8] { Self.encode(await dependents(of: device)) }
+
+    static func encode(_ dependents: [Dependent]) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.append(list: await dependents(of: device)) { bytes, dependent in
+        bytes.append(list: dependents) { bytes, dependent in
             bytes.append(text: dependent.text)
             bytes.append(flag: dependent.switchesRelay)
         }
         return bytes
+    }
+
+    static func decodeDependents(_ bytes: [UInt8]) throws -> [Dependent] {
+        var reader = ByteReader(bytes)
+        return try reader.list(limit: 4096, "rules") {
+            Dependent(try $0.text(limit: 1024, "rule"), switchesRelay: try $0.flag())
+        }
     }
 
     /// A dead gateway is no obstacle, as its rules for relays go on with a retired device. A live one without an answer
@@ -169,10 +178,7 @@ extension GatewayBackend {
             return await group.reduce(into: []) { $0.append($1) }
         }
         for (peer, answer) in answers.sorted(by: { $0.peer < $1.peer }) {
-            var reader = ByteReader(answer ?? [])
-            let theirs = try? reader.list(limit: 4096, "rules") {
-                Dependent(try $0.text(limit: 1024, "rule"), switchesRelay: try $0.flag())
-            }
+            let theirs = try? Self.decodeDependents(answer ?? [])
             if theirs == nil {
                 guard !parts.control.link.names.alive.contains(peer) else {
                     throw ControlError(

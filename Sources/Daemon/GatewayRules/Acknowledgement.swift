@@ -28,14 +28,19 @@ package struct Acknowledgement: Sendable {
             try await bucket.set(entry.key, to: nil)
         }
         for item in added {
-            var json = JSONWriter()
-            json.object { json in
-                json.member("alarm", item.metric)
-                json.member("by", item.author)
-                json.member("t", item.time.rawValue)
-            }
-            let key = "\(item.time.iso8601) \(String(item.metric.stableHash, radix: 36))"
-            try await bucket.set(key, to: String(decoding: json.bytes, as: UTF8.self))
+            let (key, text) = entry(of: item)
+            try await bucket.set(key, to: text)
         }
+    }
+
+    static func entry(of item: Acknowledgement) -> (key: String, text: String) {
+        var json = JSONWriter()
+        json.object { json in
+            json.member("alarm", item.metric)
+            json.member("by", item.author)
+            json.member("t", item.time.rawValue)
+        }
+        let key = "\(item.time.iso8601) \(String(item.metric.stableHash, radix: 36))"
+        return (key, String(decoding: json.bytes, as: UTF8.self))
     }
 }

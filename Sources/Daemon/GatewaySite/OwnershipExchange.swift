@@ -51,13 +51,13 @@ final class OwnershipExchange: Sendable {
             guard savedRevision != names.revision else { continue }
             savedRevision = names.revision
             // The disk may hang, and the next change saves all again.
-            Task { [site, bytes = encoded] in await site.save(bytes, as: Self.file) }
+            Task { [site, bytes = Self.encode(names.ownerships)] in await site.save(bytes, as: Self.file) }
         }
     }
 
-    private var encoded: [UInt8] {
+    static func encode(_ ownerships: [String: DeviceOwnership]) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.append(list: Array(names.ownerships.sorted { $0.key < $1.key }.prefix(Self.gatewayLimit))) {
+        bytes.append(list: Array(ownerships.sorted { $0.key < $1.key }.prefix(Self.gatewayLimit))) {
             bytes, entry in
             bytes.append(text: entry.key)
             bytes.append(blob: entry.value.encoded)

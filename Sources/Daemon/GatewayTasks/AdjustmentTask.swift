@@ -31,9 +31,13 @@ package struct AdjustmentTask: Sendable {
             return
         }
         parts.site.reconfigure()
+        parts.deferred.write([Self.record(of: entries)])
+    }
+
+    static func record(of entries: [(key: String, text: String)]) -> KeyValueWrite {
         var json = JSONWriter()
         json.object { json in for entry in entries { json.member(entry.key, entry.text) } }
-        parts.deferred.write([.put(.identity, key: Self.key, value: json.bytes)])
+        return .put(.identity, key: key, value: json.bytes)
     }
 
     private static func read(_ entries: [(key: String, text: String)]) -> [String: Adjustment] {

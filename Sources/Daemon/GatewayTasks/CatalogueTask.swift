@@ -53,6 +53,11 @@ package struct CatalogueTask: Sendable {
     /// Any client with the control token may have written these entries.
     private func readNames() async {
         guard let entries = try? await parts.control.pageSettings.entries() else { return }
+        let names = Self.names(in: entries)
+        shared.change { $0.names = names }
+    }
+
+    static func names(in entries: [(key: String, text: String)]) -> [DeviceID: Catalogue.Names] {
         func name(_ json: JSONValue?) -> String? {
             let text = json?.string.map { String($0.prefix(80).map { $0.isNewline ? " " : $0 }) }
             return text?.allSatisfy(\.isWhitespace) == false ? text : nil
@@ -63,7 +68,7 @@ package struct CatalogueTask: Sendable {
             let labels = json["labels"]?.members.compactMap { member in name(member.value).map { (member.name, $0) } }
             names[device] = Catalogue.Names(device: name(json["name"]), metrics: Dictionary(labels ?? []) { $1 })
         }
-        shared.change { $0.names = names }
+        return names
     }
 
     package func readRetirements() async {

@@ -94,16 +94,23 @@ package struct ResendTask: Sendable {
     private mutating func save(rest: UnixTime?, until: UnixTime) {
         guard savedAt.map({ $0.duration(to: parts.clock.now) >= Self.saveInterval }) ?? true else { return }
         savedAt = parts.clock.now
+        let record = Self.record(of: order, rest: rest, until: until, sent: progress.sent, hasFormer: !former.isEmpty)
+        parts.deferred.write([record])
+    }
+
+    static func record(of order: ResendOrder, rest: UnixTime?, until: UnixTime, sent: Int, hasFormer: Bool)
+        -> KeyValueWrite
+    {
         var json = JSONWriter()
         json.object { json in
             json.list("globs", order.globs.map(\.pattern))
             guard order.since != nil else { return }
             json.member("since", rest?.rawValue)
             json.member("until", until.rawValue)
-            json.member("sent", progress.sent)
-            if !former.isEmpty { json.member("former", true) }
+            json.member("sent", sent)
+            if hasFormer { json.member("former", true) }
         }
-        parts.deferred.write([.put(.identity, key: Self.key(of: order.upload), value: json.bytes)])
+        return .put(.identity, key: key(of: order.upload), value: json.bytes)
     }
 
     package mutating func run() async {

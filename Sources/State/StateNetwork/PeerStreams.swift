@@ -16,7 +16,7 @@ final class PeerStreams: Sendable {
         case failed(TransportError)
     }
 
-    private enum Kind: UInt8 {
+    enum Kind: UInt8 {
         case message, ping, pong
     }
 
@@ -122,13 +122,18 @@ final class PeerStreams: Sendable {
             return (state.link, state.number)
         }
         guard let link, let address = directory.address(of: peer) else { return }
-        var bytes: [UInt8] = []
-        bytes.append(text: peer)
-        bytes.append(text: endpoint.model)
-        bytes.append(kind.rawValue)
-        for frame in ControlFrames.frames(of: bytes + message, number: number, channel: endpoint.bucket) {
+        let header = Self.header(kind, receiver: peer, model: endpoint.model)
+        for frame in ControlFrames.frames(of: header + message, number: number, channel: endpoint.bucket) {
             link.send(frame: frame, to: address)
         }
+    }
+
+    static func header(_ kind: Kind, receiver: String, model: String) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(text: receiver)
+        bytes.append(text: model)
+        bytes.append(kind.rawValue)
+        return bytes
     }
 
     private func receive(_ frame: [UInt8], from peer: String) {

@@ -181,6 +181,34 @@ struct RuleGoldenTests {
         #expect(adjustment.json == json)
         #expect(Adjustment(json: json) == adjustment)
     }
+
+    @Test func `the deaf times at the end of a state`() throws {
+        let hex = "0164016d0175010162c03e0101000000000000f83f01f02e"
+        var reader = ByteReader(try bytes(hex))
+        let evidence = try AlarmEvidence(from: &reader, offset: .zero)
+        var deaf = evidence
+        deaf.discountSilence(by: .seconds(5))
+        let state = RuleMessage.State(saved: SavedRules(), evidence: [(DutyID(7), [evidence]), (DutyID(8), [deaf])])
+        let body = golden(state.encoded, "0100000002070000000000000001\(hex)080000000000000001\(hex)0000000200904e")
+        let header = try bytes("010800000000000000d08c0100")
+        guard case .state(let whole, _, _) = try decode(header + body),
+            case .state(let withoutTimes, _, _) = try decode(header + body.dropLast(4))
+        else { throw FormatError.invalid("state") }
+        #expect(whole.evidence.flatMap(\.evidence).map(\.deafTime) == [.zero, .seconds(5)])
+        #expect(withoutTimes.evidence.flatMap(\.evidence).map(\.deafTime) == [.zero, .zero])
+    }
+
+    @Test func `the members of an unconfirmed message`() {
+        var rules = LoneRules()
+        let phone = LoneRules.duty("phone")
+        let delivery = Delivery(ids: [], members: ["id": "i", "text": "t"], isCritical: false, alarms: [], faults: [])
+        // The second answer reads the record of the first one.
+        rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [35, 36])))
+        rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [300])))
+        let members = ["?id": "i", "?text": "t", "order": "1", "attempts": "2", "signatures": "z 10 8c"]
+        let expected = SiteNotification(notifier: phone, notifierName: "", alarm: nil, members: members)
+        #expect(rules.machine.ledger.index.sent.map(\.content) == [expected])
+    }
 }
 
 /// Expects that `bytes` equal `hex`, and returns them for decoding.

@@ -1,7 +1,9 @@
+import Environment
 import GossipState
 import LogFormat
 import Model
 import Replication
+import RingLog
 import Testing
 import Uploads
 
@@ -162,6 +164,53 @@ struct RecordGoldenTests {
             080300904e09013c0a030001030b0300a01f
             """)
         #expect(try ReadingPage(decoding: bytes).items == items)
+    }
+
+    @Test func `the held ranges of a copy`() throws {
+        let bench = try Bench()
+        let now = bench.now
+        let ranges = OffsetRanges([Offset(5)..<Offset(11), Offset(20)..<Offset(300)])
+        bench.core.storeHold(HoldID(1), LogName(node: node, log: LogID(0xAB)), ranges, now: now)
+        #expect(bench.core.ring.state(StateKey(11, "00000000000000ab"))?.hexText == "020506099802")
+    }
+
+    @Test func `a member of a cluster with a key`() throws {
+        let cluster = try ClusterBench(gateways: 2) { _, setup in setup.identifyKey = KeyWorld.identify }
+        cluster.run(seconds: 10)
+        let record = cluster.core(0).ring.state(StateKey(15, "00000000000000070000000000000001"))
+        #expect(record?.hexText == "07000000000000000100000000000000676174657761792031")
+    }
+
+    @Test func `the last log with stamps`() throws {
+        let bench = try Bench()
+        bench.core.intake.hasSubscriptions = true
+        bench.submit(bench.readings(1))
+        bench.advance(by: .seconds(5))
+        let log = try #require(bench.core.ring.currentLog)
+        #expect(bench.core.ring.state(StateKey(20, "")) == GatewayCore.record(log))
+        golden(GatewayCore.record(LogID(300)), "2c01000000000000")
+    }
+
+    @Test func `the gossiped name of a device, the ends of its values, and the page of a broker`() throws {
+        let cluster = try ClusterBench(gateways: 2)
+        func received(_ space: KeySpaceName) -> Set<String> {
+            let entries = cluster.core(1).cluster?.gossip.ownEntries(space, of: ClusterBench.node(0)) ?? []
+            return Set(entries.map { "\($0.key.hexText) \($0.value.hexText)" })
+        }
+        let first = reading(.number(1.5))
+        let ends = ["m", nil].map { ValueEnd(of: DeviceID("d"), metric: $0, at: first.stamp) }
+        cluster.run(seconds: 10)
+        cluster.step(.submitted(Submission(entries: [Entry([first])], window: .zero)), 0)
+        cluster.run(seconds: 30)
+        cluster.step(.valuesEnded(ends), 0)
+        cluster.step(.served(broker: 300, pages: [[8], [9]]), 0)
+        cluster.run(seconds: 10)
+        #expect(received(ClusterSpace.devices) == ["73e701864cd963af 64"])
+        let stamp = "03000000000000000400000000000000904ee05d01"
+        #expect(
+            received(ClusterSpace.ends) == ["02f880f51845ebcb 0164016d\(stamp)", "9b523cb507b69108 016400\(stamp)"])
+        #expect(Set(cluster.core(1).endsOfPeers.map(\.end)) == Set(ends))
+        #expect(received(ClusterSpace.brokers) == ["2c0100000000000000 08", "2c0100000000000001 09"])
     }
 }
 

@@ -1,14 +1,21 @@
+import Catalogue
+import Duties
 import Environment
 import Model
+import Rules
 import Settings
 import TLS
 import Testing
+import Uploads
 
+@testable import GatewayAPI
 @testable import GatewayCore
+@testable import GatewayRules
 @testable import GatewayRuntime
 @testable import GatewaySite
+@testable import GatewayTasks
 
-/// Newest values, the owners of devices, and the join exchange.
+/// Newest values, the owners of devices, the join exchange, relayed batches, and the values of built-in buckets.
 ///
 /// Other versions of Covey read and write these formats. If one grows, add a case and keep the old ones.
 struct GatewayGoldenTests {
@@ -109,6 +116,59 @@ struct GatewayGoldenTests {
             secret: secret + agreed, salt: Array("covey join 1 answer".utf8), info: own.publicKey + theirs, count: 32)
         let plaintext = ChaCha20Poly1305.open(try bytes(answer.text("sealed")), headerBytes: 0, key: key, nonce: nonce)
         #expect(plaintext?.hexText == "016b020161016201")
+    }
+
+    @Test func `a relayed batch, and each kind of answer`() {
+        let item = NativeBatch.Item(
+            offset: Offset(300), series: Series(device: DeviceID("d"), metric: "m", unit: "u"), time: UnixTime(1000),
+            value: .number(1.5), quality: .stale)
+        golden(
+            BatchRelay.message([item], of: DutyID(7), ticket: 6),
+            "000600000000000000070000000000000001ac020164016d0175d00f00000000000000f83f03")
+        let answers: [(SendOutcome?, String)] = [
+            (.accepted, "0000"), (.omitted, "0100"), (.refused(reason: "r"), "020172"),
+            (.tooLarge(reason: "r"), "020172"), (.unavailable(reason: "r", retryAfter: nil), "030172"), (nil, "0400"),
+        ]
+        for (outcome, hex) in answers { golden(BatchRelay.message(outcome, ticket: 6), "010600000000000000" + hex) }
+    }
+
+    @Test func `the rules that depend on a device`() throws {
+        let dependents = [Dependent("a", switchesRelay: true), Dependent("b", switchesRelay: false)]
+        let answer = golden(GatewayBackend.encode(dependents), "02016101016200")
+        #expect(try GatewayBackend.decodeDependents(answer) == dependents)
+    }
+
+    @Test func `the credentials of the web UI, a phone, and a revocation`() {
+        let key = String(repeating: "01", count: 32)
+        let certificate = """
+            308201073081ae020101300a06082a8648ce3d0403023010310e300c06035504030c05436f766579301e170d32363132\
+            33313132303730345a170d3237303133303132303730345a3010310e300c06035504030c05436f766579305930130607\
+            2a8648ce3d020106082a8648ce3d030107034200046ff03b949241ce1dadd43519e6960e0a85b41a69a05c328103aa2b\
+            ce1594ca163c4f753a55bf01dc53f6c0b0c7eee78b40c6ff7d25a96e2282b989cef71c144a300a06082a8648ce3d0403\
+            02034800304502202500d41755c5aace3dd1cd9a31d98df67d26c96e62845328fc8921f952a8c771022100a37e1526c6\
+            cafcb427aa6c5abddeb1dd96b1502a1a36a9bc6886003837150fbf
+            """
+        let credentials = #"{"read":"aa","control":"bb","key":"\#(key)","certificate":"\#(certificate)"}"#
+        let phones = [#"{"phone":"a","role":"read","token":"cc"}"#, #"{"phone":"b","role":"control","token":"dd"}"#]
+        let grants = WebListener.grants(in: [
+            ("999 6", credentials), ("1000 revoked", ""), ("1000 7", credentials), ("2000 8", phones[0]),
+            ("3000 9", phones[1]),
+        ])
+        #expect(grants.credentials.map(\.text) == [credentials])
+        #expect(grants.credentials.map(\.controlToken) == ["bb"])
+        #expect(grants.phones.map(\.text) == phones)
+        #expect(grants.phones.map(\.mayControl) == [false, true])
+    }
+
+    @Test func `the names that the web UI gives to a device`() {
+        let names = CatalogueTask.names(in: [("device/d%25", #"{"name":"n","group":"g","labels":{"m":"l"}}"#)])
+        #expect(names == [DeviceID("d%"): Catalogue.Names(device: "n", metrics: ["m": "l"])])
+    }
+
+    @Test func `an acknowledged alarm`() {
+        let entry = Acknowledgement.entry(of: Acknowledgement(metric: "a", author: "Anna", time: UnixTime(1234)))
+        #expect(entry.key == "1970-01-01T00:00:01.234Z 2o0ongoiv4rrg")
+        #expect(entry.text == #"{"alarm":"a","by":"Anna","t":1234}"#)
     }
 }
 

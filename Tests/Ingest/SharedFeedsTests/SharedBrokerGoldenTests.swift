@@ -115,6 +115,20 @@ struct SharedBrokerGoldenTests {
         #expect(losses.lastPeriod?.start == UnixTime(4000))
         #expect(losses.lastPeriod?.end == UnixTime(5000))
     }
+
+    @Test func `the key before each message`() {
+        golden(SharedBroker<Int>.seal([8, 9], key: 300), "2c010000000000000809")
+    }
+
+    /// `StampTests` has the text of a stamp, and the notice of 53a518a9.
+    @Test func `the notice of the plugin with the time of a loss`() {
+        let notice = Array("a1:b2:3000:4000:c5:2000".utf8).withUnsafeBytes { StampNotice($0) }
+        #expect(notice?.time == UnixTime(3000))
+        #expect(notice?.uptime == 4000)
+        #expect(notice?.boot == 0xC5)
+        #expect(notice?.lostSince == UnixTime(2000))
+        #expect(StampNotice.topic == "$SYS/covey/stamps")
+    }
 }
 
 /// Expects that `bytes` equal `hex`, and returns them for decoding.

@@ -123,6 +123,28 @@ struct StateGoldenTests {
         // Peers compare this digest in their heartbeats.
         golden(map.versionDigest.encoded, "e9faa7d6f6f3dab6a701")
     }
+
+    @Test func `the starts of peers`() throws {
+        var context = ReplicaContext(name: "n", seed: 1)
+        var starts = PeerStarts()
+        try starts.load(["starts": bytes("0108010203")])
+        starts.add([6: start], own: 5, in: epoch, &context)
+        let expected = try bytes("02060b0c0d08010203")
+        #expect(context.writes == ["starts": expected])
+    }
+
+    @Test func `the record of a writer`() throws {
+        // The upper 28 bits come from the name of the replica.
+        let id: UInt64 = 0x7EF6_7CE0_0000_0005
+        let record = try bytes("85808080809c9ffb7e")
+        var context = ReplicaContext(name: "n", seed: 1, peers: ["p"])
+        var writer = WriterIdentity()
+        try writer.load(["writer": record], name: "n")
+        writer.record([id: 6], of: "p")
+        let next = writer.nextDot(after: [id: 6], in: &context)
+        #expect(next.writer == id)
+        #expect(context.writes == ["writer": record])
+    }
 }
 
 /// Expects that `bytes` equal `hex`, and returns them for decoding.

@@ -94,7 +94,10 @@ package final class WebListener: Sendable {
                 .unavailable, "the page stays closed, as the card cannot store which tokens are revoked",
                 hint: "covey status shows its fault")
         }
-        let entries = try await bucket.entries()
+        return Self.grants(in: try await bucket.entries())
+    }
+
+    static func grants(in entries: [(key: String, text: String)]) -> Grants {
         let revoked = entries.filter { $0.key.hasSuffix(Self.revocation) }.map { Self.time(of: $0.key) }.max() ?? 0
         let valid = entries.filter { Self.time(of: $0.key) >= revoked }.sorted {
             Self.time(of: $0.key) < Self.time(of: $1.key)

@@ -174,7 +174,7 @@ extension GatewayCore {
     }
 
     /// Records which ranges of a copy this gateway must keep, as others rely on them.
-    private mutating func storeHold(_ id: HoldID, _ log: LogName, _ ranges: OffsetRanges, now: MonotonicInstant) {
+    mutating func storeHold(_ id: HoldID, _ log: LogName, _ ranges: OffsetRanges, now: MonotonicInstant) {
         var record: [UInt8] = []
         ranges.append(to: &record, limit: 16)
         guard let version = putState(StateKey(StateKind.hold, log.log.description), record) else { return }

@@ -35,7 +35,7 @@ extension GatewayCore {
 
     private static let stampedLog = StateKey(StateKind.stampedLog, "")
 
-    private static func record(_ log: LogID) -> [UInt8] {
+    static func record(_ log: LogID) -> [UInt8] {
         var record: [UInt8] = []
         record.append(fixed: log.rawValue)
         return record

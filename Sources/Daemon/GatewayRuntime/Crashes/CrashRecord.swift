@@ -108,7 +108,7 @@ package final class CrashRecord: Sendable {
     }
 
     /// A file has the topic in its first line, and then the payload.
-    private func keep(_ copies: [MessagesInProgress.Copy], of suspects: SuspectMessages) {
+    func keep(_ copies: [MessagesInProgress.Copy], of suspects: SuspectMessages) {
         guard !copies.isEmpty else { return }
         do {
             try File.makeDirectory(folder)

@@ -35,7 +35,7 @@ final class BatchRelay: Sendable {
         }
     }
 
-    private static func message(_ items: [NativeBatch.Item], of duty: DutyID, ticket: UInt64) -> [UInt8] {
+    static func message(_ items: [NativeBatch.Item], of duty: DutyID, ticket: UInt64) -> [UInt8] {
         var bytes: [UInt8] = [0]
         bytes.append(fixed: ticket)
         bytes.append(fixed: duty.rawValue)
@@ -75,6 +75,10 @@ final class BatchRelay: Sendable {
     }
 
     private func answer(_ outcome: SendOutcome?, _ ticket: UInt64, to peer: String) {
+        site.link.send(Self.message(outcome, ticket: ticket), on: .batches, to: peer)
+    }
+
+    static func message(_ outcome: SendOutcome?, ticket: UInt64) -> [UInt8] {
         let (code, reason): (UInt8, String) =
             switch outcome {
             case .accepted: (0, "")
@@ -88,6 +92,6 @@ final class BatchRelay: Sendable {
         bytes.append(fixed: ticket)
         bytes.append(code)
         bytes.append(text: String(reason.unicodeScalars.prefix(500)))
-        site.link.send(bytes, on: .batches, to: peer)
+        return bytes
     }
 }

@@ -252,7 +252,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
 
     // MARK: Messages
 
-    private static func seal(_ payload: [UInt8], key: UInt64) -> [UInt8] {
+    static func seal(_ payload: [UInt8], key: UInt64) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(8 + payload.count)
         bytes.append(fixed: key)
