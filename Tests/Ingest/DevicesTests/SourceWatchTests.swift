@@ -97,6 +97,14 @@ private struct WatchedDevice {
         #expect(decoder.decode(message(#"{"t":"\#(text)"}"#)).absent == ["t"])
     }
 
+    @Test func `a word in place of a number ends a value of LoRaWAN`() {
+        var device = WatchedDevice(.ttn)
+        let ends = ["1500 mm", "No Sensor"].map {
+            device.ends("v3/a/devices/d/up", #"{"uplink_message":{"decoded_payload":{"Distance":"\#($0)"}}}"#)
+        }
+        #expect(ends == [[], ["Distance"]])
+    }
+
     @Test func `a marker ends the value also if a declared limit excludes it`() {
         var rule = ValueRule("temp")
         rule.minimum = -30

@@ -52,4 +52,21 @@ import Testing
         #expect(stored("display", ["0H", "0A", "0A", "6L"]) == ["0H", "0A", "0A", "6L"].map(Value.text))
         #expect(stored("I", ["0A", "6A"]) == [0, 6].map(Value.number))
     }
+
+    @Test func `hexadecimal codes stay texts`() {
+        let codes = ["155455", "83008F", "B1E1EE"]
+        #expect(stored("Data", codes, earlier: .text("B1E1E7")) == codes.map(Value.text))
+        #expect(stored("t", ["E01", "215"]) == [.text("E01"), .number(215)])
+    }
+
+    @Test func `a map gets its keys also if they look like numbers`() {
+        var rule = ValueRule("Data")
+        rule.map = ["25140A": 1, "25140E": 0, "12": 2]
+        #expect(stored("Data", ["25140E", "25140A", "12"], rule: rule) == [0, 1, 2].map(Value.number))
+    }
+
+    @Test func `a URL with a password is not stored`() {
+        #expect(stored("stream", ["rtsp://cam:secret@host:8554/live"]) == [])
+        #expect(stored("stream", ["rtsp://host:8554/a@b"]).count == 1)
+    }
 }

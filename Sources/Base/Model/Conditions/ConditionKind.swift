@@ -306,7 +306,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let inputUnusable = ConditionKind(
         "input-unusable", .warning,
         "An alarm with a limit, or a derived series, gets texts in place of numbers; or a sum gets different quantities.",
-        remedy: "turn the texts into numbers with map in the rules of the device")
+        remedy: "in the rules of the device, give the metric a `map` for words, or a `unit` for digits")
     package static let retiredInUse = ConditionKind(
         "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",
         remedy: "give the rule another device, or run covey devices retire DEVICE --undo")

@@ -64,7 +64,7 @@ package struct TasmotaDecoder: Decoder {
     private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {
         var leaves = try LeafCollector.collect(payload, rules: rules)
         var time: UnixTime?
-        var units = PayloadUnits()
+        var units = TasmotaUnits()
         for remark in leaves.metadata {
             switch remark.path.suffix(4).elementsEqual("Time".utf8) {
             case true:
@@ -81,7 +81,7 @@ package struct TasmotaDecoder: Decoder {
 }
 
 /// The units of a Tasmota payload: those in the payload, and those that Tasmota's documentation specifies.
-private struct PayloadUnits {
+private struct TasmotaUnits {
     private var temperature: String?
     private var pressure: String?
     private var speed: String?

@@ -25,6 +25,7 @@ package enum Credentials {
     /// `true` for a series that no input may store. It is narrower than ``isSecret(_:)``, as `key` may be a button and
     /// `token` a count.
     static func isSecret(metric: String, value: Value) -> Bool {
+        if case .text(let text) = value, hasPassword(url: text) { return true }
         let levels = metric.split(separator: ".").map { lowercasedWords(of: $0) }.filter { !$0.isEmpty }
         // The name of a list or an object counts for its members.
         let names = levels.suffix(levels.last == ["value"] ? 2 : 1)
@@ -40,6 +41,12 @@ package enum Credentials {
                 return passwords.contains(last) || ["token", "tokens", "key"].contains(last) && isRandom
             }
         }
+    }
+
+    private static func hasPassword(url text: String) -> Bool {
+        guard let scheme = text.firstRange(of: "://") else { return false }
+        let authority = text[scheme.upperBound...].prefix { $0 != "/" && !$0.isWhitespace }
+        return authority.lastIndex(of: "@").map { authority[..<$0].contains(":") } ?? false
     }
 
     /// `true` for a text that a polled page or a form must not store, as these carry logins beside their values. States

@@ -334,8 +334,9 @@ package struct DeviceState: Sendable {
         let isNumber = if case .number = measurement.value { true } else { false }
         let refusal = isNumber ? nil : series.type(of: measurement.metric).refusal(of: measurement.value)
         // The series has no value while the device sends a word in its place.
-        if refusal != nil, case .text = measurement.value, !input.isQueued, measurement.timing == .current {
-            source.end(measurement.metric, at: input.stamp, series, &outcome.sourceReports)
+        if refusal != nil, case .text = measurement.value, !input.isQueued, measurement.timing != .history {
+            let time = measurement.timing == .current ? nil : MessageTimes.time(of: measurement, input)
+            source.end(measurement.metric, at: time?.stamp ?? input.stamp, series, &outcome.sourceReports)
         }
         switch refusal {
         case nil: break

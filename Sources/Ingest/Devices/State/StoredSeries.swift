@@ -20,6 +20,8 @@ struct StoredSeries: Sendable {
         }
     }
 
+    func value(of metric: String) -> Value? { values[metric]?.value }
+
     /// `nil` unless the last value was a number.
     func number(of metric: String) -> (value: Double, unit: String?)? {
         guard let last = values[metric], case .number(let number) = last.value else { return nil }

@@ -5,14 +5,18 @@ import Model
 ///
 /// | value | type |
 /// |---|---|
+/// | a key of its rule's `map` | text, for that map |
 /// | any, if a rule for exactly this metric computes with it | number |
 /// | `"123"` or `"5 d"`, if such values are already stored | the stored type |
 /// | `"05"` | number if it has a unit, the name of a quantity, or earlier numbers |
 /// | `"1,875"` | number if the series has had decimal commas |
-/// | `"0A"` | text after codes such as `"0H"`, or under a name that ends in `code` |
+/// | `"0A"`, `"155455"` | text after a code such as `"0H"` or `"B1E1E7"`; the first also under a name that ends in `code` |
 struct TypeResolver: Sendable {
     /// A longer code is an identifier even among numbers, as some cards' ids have no leading zero.
     private static let longestAmongNumbers = 6
+
+    /// Shorter ones may be the error of a sensor, such as `E01`, before its numbers.
+    private static let shortestHexCode = 6
 
     private var metricsWithDecimalComma: Set<String> = []
 
@@ -24,7 +28,9 @@ struct TypeResolver: Sendable {
             guard let spelling = measurements[index].spelling, let first = spelling.utf8.first,
                 !(0x3A...0x7F).contains(first)
             else { continue }
-            if case .number = measurements[index].value, !stored.hasNumericTexts, Self.isPlain(spelling) {
+            if case .number = measurements[index].value, !stored.hasNumericTexts, Self.isPlain(spelling),
+                rules.allSatisfy(\.map.isEmpty)
+            {
                 continue
             }
             resolve(&measurements[index], spelling, rule: rules.rule(for: measurements[index].metric), series, stored)
@@ -34,6 +40,7 @@ struct TypeResolver: Sendable {
     private mutating func resolve(
         _ found: inout Measurement, _ spelling: String, rule: ValueRule?, _ series: SeriesTable, _ stored: StoredSeries
     ) {
+        if rule?.map[spelling] != nil { return found.keepAsText(spelling) }
         let name = rule?.rename ?? found.metric
         let isDeclared = rule?.needsNumbers == true && rule?.pattern.pattern == found.metric
         let hasNumbers =
@@ -47,10 +54,9 @@ struct TypeResolver: Sendable {
                 found.value = .number(number)
                 found.unit = found.unit ?? unit
             } else if !hasNumbers && stored.hasTexts(like: spelling, in: name)
-                || Self.isLetterCode(spelling, of: name, series)
+                || Self.isCode(spelling, of: name, after: series.latest(metric: name)?.value ?? stored.value(of: name))
             {
-                found.value = .text(spelling)
-                if found.unit == unit { found.unit = nil }
+                found.keepAsText(spelling)
             }
         case .code(let number):
             let isAmongNumbers =
@@ -73,19 +79,25 @@ struct TypeResolver: Sendable {
     /// `true` for `21.5` and most other numbers, which need no second look.
     private static func isPlain(_ spelling: String) -> Bool {
         let bytes = spelling.utf8
-        return bytes.count < 16 && bytes.first != UInt8(ascii: "0") && bytes.allSatisfy { (0x2D...0x39).contains($0) }
+        guard bytes.first != UInt8(ascii: "0"), bytes.allSatisfy({ (0x2D...0x39).contains($0) }) else { return false }
+        return bytes.count < shortestHexCode || bytes.contains(UInt8(ascii: "."))
     }
 
-    private static func isLetterCode(_ spelling: String, of metric: String, _ series: SeriesTable) -> Bool {
-        func hasForm(_ text: String) -> Bool {
-            text.count > 1 && text.last?.isUppercase == true && text.dropLast().allSatisfy(\.isNumber)
+    private static func isCode(_ text: String, of metric: String, after last: Value?) -> Bool {
+        func endsInLetter(_ text: String) -> Bool {
+            text.last?.isUppercase == true && text.dropLast().allSatisfy(\.isNumber)
         }
-        guard hasForm(spelling) else { return false }
-        if case .text(let last) = series.latest(metric: metric)?.value, hasForm(last), last.count == spelling.count,
-            last.last != spelling.last || TextNumber(last) != .none
-        {
-            return true
-        }
-        return metric.lowercased().hasSuffix("code")
+        if endsInLetter(text), metric.lowercased().hasSuffix("code") { return true }
+        guard case .text(let earlier) = last, earlier.count == text.count else { return false }
+        if endsInLetter(text), endsInLetter(earlier) { return true }
+        return text.count >= shortestHexCode && (text + earlier).allSatisfy(\.isHexDigit)
+    }
+}
+
+extension Measurement {
+    /// Undoes the guess of a number, with the unit that was read from the text.
+    fileprivate mutating func keepAsText(_ spelling: String) {
+        if case .number(_, let written) = TextNumber(spelling), written == unit { unit = nil }
+        value = .text(spelling)
     }
 }
