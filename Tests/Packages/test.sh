@@ -122,9 +122,11 @@ TOML
     start_gateway
     stop_gateway
 
-    echo '# Edited for the new version.' >>"$configuration"
-    expect "apt returns to the old version" inside apt install --yes --allow-downgrades "covey=$version"
+    echo 'key_of_the_new_version = true' >>"$configuration"
+    expect_output "apt returns to the old version, and names the key that it refuses" key_of_the_new_version \
+        inside apt install --yes --allow-downgrades "covey=$version"
     cmp "$configuration.dpkg-$version" "$work/edited" || fail "$suite: the copy of the old version's configuration is lost"
+    cp "$work/edited" "$configuration"
     start_gateway
     stop_gateway
     after=$(stored)

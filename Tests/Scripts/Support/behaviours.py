@@ -12,11 +12,16 @@ import threading
 import urllib.parse
 
 import paho.mqtt.client
+import wire_formats
+from aiosmtpd.controller import Controller
+from aiosmtpd.handlers import Message
 from devices import covey, device, readings
-from gateways import Broker, Gateway, folder, program, until
+from gateways import Broker, Gateway, fix_date, folder, free_port, program, start, until
 from transcripts import RELEASES
-from uplinks import psql, start_postgres, uploads
+from uplinks import Link, psql, start_postgres, uploads
 
+# Some payloads have dates of 2026, whose age decides their quality.
+fix_date(1798372800)
 broker = Broker()
 # By the first level of the path.
 requests = collections.defaultdict(list)
@@ -33,7 +38,8 @@ SERVICES |= {"telegram": 'token_file = "read"\nchat = "42"', "pushover": 'token_
 class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         name = re.split("[/?]", self.path)[1]
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode(errors="replace")
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = wire_formats.protobuf(wire_formats.unsnappy(body)) if name == "prometheus" else body.decode()
         requests[name].append(dict(line=f"{self.command} {urllib.parse.unquote(self.path)}", type=self.headers["Content-Type"], body=body))
         kind, answer = ANSWERS.get(name, ("application/json", b'{"ok":true,"id":"1","status":1}'))
         self.send_response(200)
@@ -60,7 +66,7 @@ def table(section, name, *keys):
 def masked(value):
     """Without times and random ids."""
     text = json.dumps(value, ensure_ascii=False)
-    text = re.sub(r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+00)?", "TIME", text)
+    text = re.sub(r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[-+]\d\d:\d\d)?", "TIME", text)
     text = re.sub(r"\b\d{13}(\d{6})?\b", "0", text)
     return json.loads(re.sub(r"[0-9a-f]{16,}", "ID", text))
 
@@ -80,7 +86,11 @@ def publish(topic, payload):
 def subscribe(*filters):
     """Returns a dictionary that gets the last payload of each topic."""
     last, client = {}, paho.mqtt.client.Client()
-    client.on_message = lambda _, __, message: last.update({message.topic: message.payload.decode()})
+
+    def receive(_, __, message):
+        last[message.topic] = message.payload if message.topic.startswith("spBv1.0") else message.payload.decode()
+
+    client.on_message = receive
     client.connect("127.0.0.1", broker.port)
     client.subscribe([(each, 1) for each in filters])
     client.loop_start()
@@ -139,29 +149,51 @@ def polled_series():
     gateway.stop()
 
 
+def start_kafka():
+    """Returns the address of librdkafka's mock cluster."""
+    log = folder / "kafka.log"
+    start("kcat", "-P", "-b", "127.0.0.1:1", "-t", "idle", "-X", "test.mock.num.brokers=1", stdin=subprocess.PIPE, stderr=log.open("w"))
+    return until("Kafka runs", lambda: re.search(r"replaced with (127.0.0.1:\d+)\s", log.read_text()))[1]
+
+
 def sinks():
-    topics, database = subscribe("batches", "covey/sinks/air/#", "homeassistant/#", "v1/gateway/telemetry"), start_postgres()
+    topics = subscribe("batches", "covey/sinks/#", "homeassistant/#", "v1/gateway/telemetry", "devices/#", "spBv1.0/+/DBIRTH/#")
+    database, kafka = start_postgres(), start_kafka()
+    (folder / "azure").write_text("HostName=h;DeviceId=d;SharedAccessKey=MDEy\n")
+    # Each cloud needs an address of its own.
+    thingsboard, azure, aws = (f'url = "mqtt://{Link(broker.port).address}"' for _ in range(3))
     keys = {
         "http": f'url = "{URL}/http"', "influx": f'url = "{URL}/influx/write?db=site"', "mqtt": 'topic = "batches"', "homeassistant": "",
         "file": f'path = "{folder}/archive.jsonl"', "postgres": f'url = "postgresql://postgres@127.0.0.1:{database}/postgres"',
-        "thingsboard": f'url = "mqtt://127.0.0.1:{broker.port}"\ntoken_file = "read"',
+        "thingsboard": f'{thingsboard}\ntoken_file = "read"', "azure": f'{azure}\npassword_file = "azure"', "aws": aws, "sparkplug": "",
+        "prometheus": f'url = "{URL}/prometheus/api/v1/write"', "kafka": f'servers = "{kafka}"',
     }
     toml = "".join(table("upload", sink, f'sink = "{sink}"', more) for sink, more in keys.items())
     toml += table("upload", "columns", 'sink = "http"', 'format = "columns"', f'url = "{URL}/columns"')
     toml += table("upload", "markup", 'sink = "http"', f'url = "{URL}/markup"')
     gateway = Gateway("sinks", broker.toml + toml + table("state", "locks", 'model = "linearizable"'))
     values = dict(temperature="21.5 °C", energy="4 kWh", winddir=200, door=True, mode="eco")
+    until("Sparkplug has its session", lambda: any("/NBIRTH/" in topic for topic, _ in broker.messages))
     gateway.send("air", **values)
     until("all is uploaded", lambda: all(each["uploaded"] == len(values) for name, each in uploads(gateway).items() if name != "markup"))
-    for name in "http", "columns", "influx":
+    for name in "http", "columns", "influx", "prometheus":
         yield f"sink {name}", masked(requests[name][-1])
     yield "sink file", masked((folder / "archive.jsonl").read_text())
     rows = [json.loads(row) for row in psql(database, "SELECT row_to_json(r) FROM readings r ORDER BY metric")]
     yield "sink postgres", [{key: value for key, value in masked(row).items() if value is not None and key not in ("node", "log")} for row in rows]
     until("the answer with markup is judged", lambda: uploads(gateway)["markup"]["uploaded"] or len(requests["markup"]) > 2)
     yield "sink that answers with markup has all", uploads(gateway)["markup"]["uploaded"] == len(values)
-    for topic in ["batches", "v1/gateway/telemetry", *(f"covey/sinks/air/{metric}" for metric in values)]:
+    for topic in ["batches", "v1/gateway/telemetry", "covey/sinks/readings", *(f"covey/sinks/air/{metric}" for metric in values)]:
         yield f"topic {topic}", masked(until(topic, lambda topic=topic: topics.get(topic)))
+    records = subprocess.check_output(["kcat", "-Cq", "-b", kafka, "-t", "readings", "-c", str(len(values)), "-f", "%k %s\n"], text=True)
+    yield "sink kafka", masked(sorted(set(records.splitlines())))
+    yield "sink azure", masked(until("Azure", lambda: [each for each in list(topics.items()) if each[0].startswith("devices/")])[0])
+
+    def birth():
+        found = [(topic, wire_formats.protobuf(payload)["2"]) for topic, payload in list(topics.items()) if topic.startswith("spBv1.0")]
+        return [each for each in found if len(each[1]) == len(values)]
+
+    yield "sink sparkplug", masked(until("the device is born with all values", birth))
 
     def announced(metric):
         return [topic for topic, payload in list(topics.items()) if payload and topic.endswith("/config") and metric in topic]
@@ -188,13 +220,22 @@ def commands(gateway):
         yield f"columns of {words}", run(words)[1].splitlines()[0].split()
 
 
+class Mailbox(Message):
+    def handle_message(self, message):
+        lines = [line for line in message.get_payload(decode=True).decode().splitlines() if not line.startswith("id:")]
+        requests["mail"].append([message["To"], message["Subject"], *lines])
+
+
 def notifiers():
+    mail = Controller(Mailbox(), "127.0.0.1", free_port(), server_hostname="localhost", ready_timeout=200)
+    mail.start()
     topics = subscribe("alarms")
     toml = table("notify", "webhook", f'url = "{URL}/webhook"') + table("notify", "topic", 'topic = "alarms"')
     toml += "".join(table("notify", name, f'service = "{name}"', f'url = "{URL}/{name}/site"', more) for name, more in SERVICES.items())
+    toml += table("notify", "mail", f'url = "smtp://127.0.0.1:{mail.port}"', 'to = "grower@example.org"')
     gateway = Gateway("notifiers", broker.toml + toml + FROST)
     gateway.send("bed", t=1)
-    for name in SERVICES:
+    for name in [*SERVICES, "mail"]:
         yield f"notifier {name}", masked(until(name, lambda name=name: requests[name])[0])
     bodies = dict(webhook=until("webhook", lambda: requests["webhook"])[0]["body"], topic=until("topic", lambda: topics.get("alarms")))
     for name, body in bodies.items():
