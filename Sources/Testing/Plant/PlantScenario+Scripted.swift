@@ -10,7 +10,7 @@ extension PlantScenario {
     ]
     /// With those that need what only the simulator has.
     package static let all =
-        scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses]
+        scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip]
 
     /// Nothing fails, so every property must hold with any gateway.
     package static var calm: PlantScenario {
@@ -304,6 +304,16 @@ extension PlantScenario {
                 }
             }
         }
+        scenario.wait(100)
+        return scenario
+    }
+
+    /// The relay of a running pump loses its power for an instant.
+    package static var powerDip: PlantScenario {
+        var scenario = PlantScenario("power-dip", boards: 1)
+        scenario.add(.set(Plant.tank.sensor, 15))
+        scenario.wait(10)
+        scenario.during(.deviceOff(.pump)) { _ in }
         scenario.wait(100)
         return scenario
     }

@@ -21,6 +21,10 @@ extension World {
                 site.note("\(event)")
                 site.judge.apply(event)
                 for gateway in gateways { followFaults(of: gateway, site) }
+                // A relay reconnects after any power cut, also after one that ends within this step.
+                for relay in site.plant.networkDevices where relay.usesMQTT && !site.plant.hasPower(relay) {
+                    connect(relay, site)
+                }
                 passToGateway(event, site)
             }
             readings = site.judge.advance(by: .nanoseconds(Self.plantStep))
