@@ -157,7 +157,10 @@ package final class Notifier: Sendable {
     private func attempt(_ delivery: Delivery, for duty: Duty, _ schedule: inout RetrySchedule) async throws -> Bool? {
         let answer = await send(delivery.members, for: duty)
         if case .page(let signature) = answer.doubt {
-            await outbox.handle(.responded(delivery, notifier: duty.id, identifyResponder(page: signature)))
+            // If a repeat gets a page right after a receipt, that is the receiver's own answer to such messages.
+            let isReceiver = delivery.isRepeat && state.withLock { $0.responder == .receiver }
+            let responder = isReceiver ? .receiver : await identifyResponder(page: signature)
+            await outbox.handle(.responded(delivery, notifier: duty.id, responder))
             giveUp(schedule.finished(delivery))
             return false
         }
@@ -170,6 +173,7 @@ package final class Notifier: Sendable {
         }
         guard isDelivered else {
             try Task.checkCancellation()
+            state.withLock { $0.responder = .unknown(signatures: []) }
             schedule.failed(delivery, retryAfter: wait, now: site.clock.uptime)
             return nil
         }

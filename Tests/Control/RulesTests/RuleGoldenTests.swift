@@ -206,7 +206,7 @@ struct RuleGoldenTests {
         rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [35, 36])))
         rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [300])))
         let members = ["?id": "i", "?text": "t", "order": "1", "attempts": "2", "signatures": "z 10 8c"]
-        let expected = SiteNotification(notifier: phone, notifierName: "", alarm: nil, members: members)
+        let expected = SiteNotification(notifier: phone, notifierName: "phone", alarm: nil, members: members)
         #expect(rules.machine.ledger.index.sent.map(\.content) == [expected])
     }
 }

@@ -46,4 +46,14 @@ import Testing
         _ = deliver(&rules, to: page, at: 0)
         #expect(deliver(&rules, to: .receiver, at: 9) == ["cleared", "active", "cleared"])
     }
+
+    @Test func `a notifier whose settings are corrected keeps its messages`() {
+        var rules = LoneRules(alarms: [LoneRules.frost])
+        _ = deliver(&rules, to: page, at: 0)
+        let corrected = LoneRules.duty("corrected")
+        rules.offer(["frost", "corrected"])
+        rules.reload { $0.notifiers = [RuleSet.Notifier("phone", duty: corrected)] }
+        rules.run(5, at: 0)
+        #expect(rules.machine.nextUnconfirmed(for: corrected, after: otherPage, at: rules.stamp) != nil)
+    }
 }

@@ -13,6 +13,9 @@ package struct Delivery: Sendable {
     /// It is the same in all attempts.
     package var id: String { members["id"] ?? "" }
 
+    /// `true` for one of the ``UnconfirmedMessages``, which has left the queue.
+    package var isRepeat: Bool { ids.isEmpty }
+
     /// `true` if the earlier message must not arrive after this one.
     func replaces(_ earlier: Delivery) -> Bool {
         !alarms.isDisjoint(with: earlier.alarms) || faults.contains { earlier.faults.contains(where: $0.isSame) }

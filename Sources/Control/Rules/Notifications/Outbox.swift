@@ -143,7 +143,15 @@ struct Outbox: Sendable {
             step.remove([entry])
         }
         for notification in moved.reversed() { step.add(.notification(notification)) }
-        step.remove(step.index.sent.filter(isGone).map(\.entry))
+        for (entry, sent) in step.index.sent.filter(isGone) {
+            step.remove([entry])
+            // The page may have come from a wrong `url`, which is corrected now.
+            guard sent.isUnconfirmed, let successor = Self.successor(for: sent, step) else { continue }
+            step.add(
+                .sent(
+                    SiteNotification(
+                        notifier: successor.duty, notifierName: successor.name, alarm: nil, members: sent.members)))
+        }
         conditions = step.rules.notifiers.compactMap { notifier in
             guard let budget = notifier.policy.budget, step.duties.holds(notifier.duty) else { return nil }
             let waiting = NotificationQueue(

@@ -95,7 +95,8 @@ struct UnconfirmedMessages {
     }
 
     private func keep(_ message: Message, _ step: inout Step) {
-        step.add(.sent(SiteNotification(notifier: notifier, notifierName: "", alarm: nil, members: message.stored)))
+        let name = step.rules.notifiers.first { $0.duty == notifier }?.name ?? ""
+        step.add(.sent(SiteNotification(notifier: notifier, notifierName: name, alarm: nil, members: message.stored)))
     }
 }
 
