@@ -99,8 +99,10 @@ private struct WatchedDevice {
 
     @Test func `a word in place of a number ends a value of LoRaWAN`() {
         var device = WatchedDevice(.ttn)
+        let sender = #""end_device_ids":{"device_id":"d"},"received_at":"2026-03-01T08:00:00Z""#
         let ends = ["1500 mm", "No Sensor"].map {
-            device.ends("v3/a/devices/d/up", #"{"uplink_message":{"decoded_payload":{"Distance":"\#($0)"}}}"#)
+            device.ends(
+                "v3/a/devices/d/up", #"{\#(sender),"uplink_message":{"decoded_payload":{"Distance":"\#($0)"}}}"#)
         }
         #expect(ends == [[], ["Distance"]])
     }

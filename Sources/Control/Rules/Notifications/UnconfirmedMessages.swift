@@ -26,8 +26,10 @@ struct UnconfirmedMessages {
         /// Its place among the messages of its notifier.
         let order: Int
         var attempts = 0
-        /// Of those who have answered it. Without any, it is due.
+        /// Of those who have answered it.
         var signatures: [UInt64] = []
+        /// `true` if an earlier one about its alarm is sent after it.
+        var isOvertaken = false
 
         func concernsSame(as other: Message) -> Bool {
             members["alarm"] == other.members["alarm"] && members["series"] == other.members["series"]
@@ -56,7 +58,7 @@ struct UnconfirmedMessages {
 
     func next(for responder: Responder, age: (RuleLedger.Entry) -> Duration) -> Delivery? {
         let due = items.first { entry, message in
-            guard case .unknown(let signatures) = responder, !message.signatures.isEmpty else { return true }
+            guard case .unknown(let signatures) = responder, !message.isOvertaken else { return true }
             if !signatures.allSatisfy(message.signatures.contains) { return message.attempts < Self.attemptLimit }
             guard Self.pauses.indices.contains(message.attempts - 1) else { return false }
             return age(entry) >= Self.pauses[message.attempts - 1] && successors(of: message).isEmpty
@@ -70,11 +72,12 @@ struct UnconfirmedMessages {
         var message =
             own.first?.message ?? Message(members: delivery.members, order: (items.last?.message.order ?? 0) &+ 1)
         step.remove(own.map(\.entry))
-        for var later in successors(of: message) where !later.message.signatures.isEmpty {
+        for var later in successors(of: message) where !later.message.isOvertaken {
             step.remove([later.entry])
-            later.message.signatures = []
+            later.message.isOvertaken = true
             keep(later.message, &step)
         }
+        message.isOvertaken = responder == .receiver
         switch responder {
         case .unknown(let signatures):
             message.attempts = min(message.attempts, Self.attemptLimit) + 1
@@ -108,7 +111,8 @@ extension UnconfirmedMessages.Message {
         self.init(
             members: Dictionary(own.map { (String($0.key.dropFirst()), $0.value) }) { $1 },
             order: Int(stored["order"] ?? "") ?? 0, attempts: Int(UInt8(stored["attempts"] ?? "") ?? 0),
-            signatures: (stored["signatures"] ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) })
+            signatures: (stored["signatures"] ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) },
+            isOvertaken: stored["overtaken"] != nil)
     }
 
     fileprivate var stored: [String: String] {
@@ -116,6 +120,7 @@ extension UnconfirmedMessages.Message {
         stored["order"] = String(order)
         stored["attempts"] = String(attempts)
         stored["signatures"] = signatures.map { String($0, radix: 36) }.joined(separator: " ")
+        if isOvertaken { stored["overtaken"] = "true" }
         return stored
     }
 }
