@@ -31,6 +31,14 @@ import Testing
         #expect(rules.isOn)
     }
 
+    @Test func `a word does not end an alarm below zero`() {
+        var frost = LoneRules.frost
+        frost.below = 0
+        var rules = LoneRules(alarms: [frost])
+        for value in [Value.number(-3), .text("offline")] { send(value, &rules) }
+        #expect(rules.states() == ["active"])
+    }
+
     @Test func `a probe that is offline has no temperature`() {
         var rules = LoneRules(alarms: [LoneRules.frost], controls: [LoneRules.thermostat])
         send(.text("offline"), &rules)

@@ -20,9 +20,12 @@ extension AlarmRule {
         case .timeAbove, .timeBelow: value.number(comparedWith: [threshold])
         case .increase, .known: value.asNumber
         case .mean, .min, .max, .change, .average:
-            hasThreshold ? value.number(comparedWith: [above, below].compactMap(\.self)) : value.asNumber
+            value.asNumber ?? (separatesStates ? value.number(comparedWith: [above, below].compactMap(\.self)) : nil)
         }
     }
+
+    /// `false` for `below = 0`, which is a frost alarm that no word may end.
+    private var separatesStates: Bool { isViolated(by: 0, isActive: false) != isViolated(by: 1, isActive: false) }
 }
 
 extension Comparison {
