@@ -1,5 +1,6 @@
 import Model
-import Rules
+
+@testable import Rules
 import Testing
 
 @Suite struct UnconfirmedTests {
@@ -55,5 +56,15 @@ import Testing
         rules.reload { $0.notifiers = [RuleSet.Notifier("phone", duty: corrected)] }
         rules.run(5, at: 0)
         #expect(rules.machine.nextUnconfirmed(for: corrected, after: otherPage, at: rules.stamp) != nil)
+    }
+
+    @Test func `faults are not repeated after the end of one of them`() {
+        var rules = LoneRules()
+        for (series, state) in [("a, b", "active"), ("a", "cleared")] {
+            let members = ["id": state, "alarm": "(faults)", "series": series, "state": state]
+            let delivery = Delivery(ids: [], members: members, isCritical: false, alarms: [], faults: [])
+            rules.step(.responded(delivery, notifier: phone, page))
+        }
+        #expect(deliver(&rules, to: page, at: 9) == ["cleared", "cleared"])
     }
 }

@@ -32,7 +32,9 @@ struct UnconfirmedMessages {
         var isOvertaken = false
 
         func concernsSame(as other: Message) -> Bool {
-            members["alarm"] == other.members["alarm"] && members["series"] == other.members["series"]
+            guard members["alarm"] == other.members["alarm"] else { return false }
+            // Faults that begin in one message may end in several.
+            return members["alarm"] == FaultMachine.name || members["series"] == other.members["series"]
         }
     }
 
