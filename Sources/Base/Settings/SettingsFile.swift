@@ -12,10 +12,13 @@ package struct SettingsFile {
     package let bytes: [UInt8]
     /// Relative paths in the file are relative to the folder of this one.
     private let path: String
+    private let pendingFiles: [String: [UInt8]]
 
-    package init(bytes: [UInt8], path: String) {
+    /// - Parameter pendingFiles: See ``Findings/pendingFiles``.
+    package init(bytes: [UInt8], path: String, pendingFiles: [String: [UInt8]] = [:]) {
         self.bytes = bytes
         self.path = path
+        self.pendingFiles = pendingFiles
     }
 
     package init(path: String) throws(ConfigurationFaults) {
@@ -52,6 +55,7 @@ package struct SettingsFile {
         guard let root = text.root else { throw failure(text.faults) }
         let findings = Findings(files: files, repairedLines: text.lines, faults: text.faults)
         findings.attachments = attachments
+        findings.pendingFiles = pendingFiles
         let document = DocumentReader(
             root, purpose: describes ? .describing : .reading, findings: findings, folder: Paths.folder(of: path),
             isWhole: text.isWhole)

@@ -35,8 +35,8 @@ package struct GatewayConfiguration: Hashable, Sendable {
     package var siteElements: Set<ElementName> = []
     /// The text of each notifier of `covey.toml`. Gateways share the work of those that are equal.
     @Incidental package var fingerprints: [ElementName: String] = [:]
-    /// The passwords, tokens, certificates and keys that the settings name, sorted.
-    package var files: [String] = []
+    /// All files that the settings depend on.
+    @Incidental package var namedFiles: [NamedFile] = []
     /// Notes that are not faults, in the order of the file.
     package var notes: [Fault] = []
     /// The notes about the site file.
@@ -64,7 +64,7 @@ package struct GatewayConfiguration: Hashable, Sendable {
         ) {
             HTTPSinkConfiguration($0, example: "http://127.0.0.1:4318/v1/traces")
         }
-        files = document.findings.namedFiles.sorted()
+        namedFiles = document.findings.namedFiles
         folder = document.folder
         fingerprints = elements.fingerprints
         adopt(elements, document.findings)
@@ -72,6 +72,14 @@ package struct GatewayConfiguration: Hashable, Sendable {
 }
 
 extension GatewayConfiguration {
+    /// The passwords, tokens, certificates and keys that the settings name, sorted.
+    package var files: [String] { paths(of: .credential) }
+
+    /// The paths of the named files with this role, sorted and distinct.
+    package func paths(of role: NamedFile.Role) -> [String] {
+        Set(namedFiles.filter { $0.role == role }.map(\.path)).sorted()
+    }
+
     /// The MQTT devices that are read from this broker.
     package func sources(at broker: String) -> [MQTTSource] {
         let feed = BrokerConfiguration.feed(of: broker)

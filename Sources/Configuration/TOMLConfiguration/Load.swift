@@ -17,10 +17,13 @@ extension GatewayConfiguration {
     }
 
     /// Reads a configuration's text as if it were the file at `path`.
+    ///
+    /// - Parameter pendingFiles: See ``Findings/pendingFiles``.
     package static func load(
-        text: String, path: String, files: FileCheck = .fault
+        text: String, path: String, files: FileCheck = .fault, pendingFiles: [String: [UInt8]] = [:]
     ) -> Result<GatewayConfiguration, ConfigurationFaults> {
-        load(bytes: Array(text.utf8), path: path, files: files)
+        let file = SettingsFile(bytes: Array(text.utf8), path: path, pendingFiles: pendingFiles)
+        return Result { () throws(ConfigurationFaults) in try load(file, files) { _ in [] } }
     }
 
     /// Reads a configuration's text as if it were the file at `path`. Accepts any bytes.
@@ -37,6 +40,13 @@ extension GatewayConfiguration {
         var configuration = contents.value
         configuration.notes = contents.notes
         return configuration
+    }
+
+    /// The files that a configuration names, even if it has faults because they are missing.
+    package static func namedFiles(in file: SettingsFile) -> [NamedFile] {
+        var named: [NamedFile] = []
+        _ = try? file.read(files: .none) { document in named = GatewayConfiguration(document) { _ in [] }.namedFiles }
+        return named
     }
 
     /// The configuration as TOML, with all defaults written out. Reading it gives the same configuration. It contains

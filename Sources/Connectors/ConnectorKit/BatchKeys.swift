@@ -27,7 +27,9 @@ extension TableReader {
     /// The key `url` of a cloud service's broker.
     package func cloudURL(example: String) -> (address: HostPort, isTLS: Bool)? {
         let url = required(
-            "url", ValueType(ValueForm("`mqtts://HOST[:PORT]` or `mqtt://HOST[:PORT]`"), read: Address.broker),
+            "url",
+            ValueType(
+                ValueForm("`mqtts://HOST[:PORT]` or `mqtt://HOST[:PORT]`", disclosure: .server), read: Address.broker),
             example: "\"\(example)\"", inSite: true, "The default port is 8883, or 1883 without TLS.")
         show("url", url.map { TOMLText.quoted("\($0.isTLS ? "mqtts" : "mqtt")://\($0.address)") })
         guard let url else { return nil }

@@ -3,6 +3,7 @@ import GatewaySite
 import Glibc
 package import Model
 import Posix
+import Settings
 package import TOMLConfiguration
 
 /// Writes the backup of a gateway, which may run meanwhile.
@@ -73,8 +74,36 @@ package struct BackupWriter {
         let passwords = SiteConfiguration.Login.allCases.flatMap {
             [$0.boardPasswordFile(in: local.folder), local.site?.address?.passwordFiles[$0]].compactMap(\.self)
         }
-        let named = local.files + [local.cluster?.keyFile].compactMap(\.self)
+        let named = local.files + local.paths(of: .input).filter { Self.obstacle(toSaving: $0) == nil }
         return Set(named + passwords).filter { access($0, F_OK) == 0 || errno != ENOENT }.sorted()
+    }
+
+    /// The files that the configuration depends on and that the backup lacks, each with the reason.
+    package var omittedFiles: [(path: String, reason: String)] {
+        // Arguments of programs are also ports, folders and other words that begin with a slash.
+        let external = local.paths(of: .external).filter { !$0.hasPrefix("/") || Self.size(ofFile: $0) != nil }
+        var omitted = external.map { (path: $0, reason: "install or copy it yourself after a restore") }
+        SiteStore.open(of: local) { _ in
+            for path in local.paths(of: .input) + local.files.filter({ access($0, F_OK) != 0 && errno == ENOENT }) {
+                if let reason = Self.obstacle(toSaving: path) { omitted.append((path, reason)) }
+            }
+        }
+        return omitted
+    }
+
+    /// Why a file cannot be saved; `nil` if it can. The file of an adapter must not prevent the backup of all others.
+    private static func obstacle(toSaving path: String) -> String? {
+        if access(path, F_OK) != 0, errno == ENOENT { return "it does not exist" }
+        guard let size = size(ofFile: path), Paths.readability(of: path) == nil else {
+            return "it is not a file that the gateway's user can read"
+        }
+        return size > fileLimit ? "it has more than 4 MiB" : nil
+    }
+
+    /// `nil` for anything but a regular file.
+    private static func size(ofFile path: String) -> Int? {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? Int(status.st_size) : nil
     }
 
     private func read(_ path: String) throws -> [UInt8] {

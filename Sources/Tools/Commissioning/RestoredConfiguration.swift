@@ -11,10 +11,14 @@ package struct RestoredConfiguration: Sendable {
     ///   - text: The configuration of the gateway that is replaced.
     ///   - node: `nil` if the data directory has it.
     ///   - path: The new file, for relative paths.
+    ///   - files: The contents of the files that are restored with it, by their paths. Its templates are among them.
     /// - Returns: `nil` if the text cannot be used, for example one of a later version.
-    package init?(text: String, name: String, node: NodeID?, path: String) {
+    package init?(text: String, name: String, node: NodeID?, path: String, files: [String: [UInt8]] = [:]) {
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-        guard case .success(var configuration) = GatewayConfiguration.load(text: text, path: path, files: .none) else {
+        guard
+            case .success(var configuration) = GatewayConfiguration.load(
+                text: text, path: path, files: .none, pendingFiles: files)
+        else {
             return nil
         }
         // The name may have been the host name, and the node id is in the lost data directory.
@@ -35,7 +39,7 @@ package struct RestoredConfiguration: Sendable {
             }
             guard
                 case .success(let changed) = GatewayConfiguration.load(
-                    text: lines.joined(separator: "\n"), path: path, files: .none),
+                    text: lines.joined(separator: "\n"), path: path, files: .none, pendingFiles: files),
                 changed.gateway.name == name, node == nil || changed.gateway.node == node
             else { return nil }
             configuration = changed

@@ -1,100 +1,150 @@
 import Devices
+import GatewaySite
 import Model
 import Settings
+import TOMLConfiguration
 
-/// Removes secrets from the texts of a bug report. It learns them from files and configurations first, as servers and
-/// programs repeat them in their errors. It also masks those that a name or a place gives away.
+/// Removes secrets from the findings, status and logs of a bug report. Servers and programs repeat secrets in their
+/// errors, so the mask first learns all files and values that the configuration declares secret.
 struct SecretMask {
-    /// Their values are free text, or identify a person.
-    private static let privateKeys = [
-        "headers", "properties", "body", "environment", "verbs", "chat", "user", "to", "from",
-    ]
-    /// Shorter ones would match other words.
+    /// Shorter secrets would match parts of other words.
     private static let shortest = 6
+    /// Longer runs of letters are more likely a generated secret than a word.
+    private static let longestWord = 14
 
-    /// The longest first.
-    private var secrets: [Substring] = []
+    /// By their first bytes, as a large configuration has thousands, and the logs may have megabytes.
+    private var secrets: [ArraySlice<UInt8>: Set<[UInt8]>] = [:]
+    /// Parts of passwords, which are masked where they stand as whole words, however short they are.
+    private var fragments: Set<Substring> = []
+    /// `LINE:COLUMN: message` of the notes that may be shown.
+    private var harmlessNotes: Set<String> = []
 
-    /// Learns the words of a password, token, key or URL file.
+    // MARK: Learning
+
+    /// Learns the contents of a secret file.
     mutating func learn(file contents: [UInt8]) {
         let text = String(decoding: contents, as: UTF8.self)
-        guard !text.contains("BEGIN CERTIFICATE") || text.contains("PRIVATE KEY") else { return }
-        // The password file of the sensors also names their users.
-        learn(text.split(whereSeparator: \.isWhitespace).filter { !$0.hasPrefix("sensor") })
-        learn(text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("user sensor") })
-        learn(url: text, isWebhook: true)
+        // The password file of the sensors also names their users, which the broker's log must keep.
+        if let users = try? BrokerUser.all(in: contents, of: .sensor), users.contains(where: { $0.name != "sensor" }) {
+            return insert(users.map(\.password))
+        }
+        for line in text.split(whereSeparator: \.isNewline) {
+            insert([String(line)] + line.split(whereSeparator: \.isWhitespace).map(String.init))
+            insert(Self.secretParts(ofURL: String(line)))
+        }
     }
 
-    private mutating func learn(_ words: [Substring]) {
-        secrets = Set(secrets + words.filter { $0.count >= Self.shortest }).sorted { $0.count > $1.count }
-    }
-
-    /// - Parameter isWebhook: `true` if the last level of its path may be a secret by itself.
-    private mutating func learn(url: String, isWebhook: Bool) {
-        guard let scheme = url.firstRange(of: "://") else { return }
-        let tail = url[scheme.upperBound...].drop { $0 != "/" && $0 != "?" }.prefix { !$0.isWhitespace }
-        let path = tail.prefix { $0 != "?" }
-        let values = tail.dropFirst(path.count).split(separator: "&").compactMap { $0.split(separator: "=").last }
-        learn([path] + values + (isWebhook ? path.split(separator: "/").suffix(1) : []))
-    }
-
-    // MARK: Configurations
-
-    /// Returns a TOML file without comments and private values, and learns these.
-    mutating func masking(configuration text: [UInt8]) -> String {
-        guard let root = TOMLTable(text) else { return "it is missing, or is no TOML" }
-        var lines: [String] = []
-        for section in root.entries {
-            for table in section.item.tables {
-                lines.append("[\(section.key)]")
-                for entry in table.entries { lines.append("    " + masking(entry, in: section.key)) }
+    /// Learns the values that these files hide.
+    mutating func learn(_ files: [RedactedFile]) {
+        // A user name that equals the gateway's name, for example, is in the report anyway.
+        var known = RedactedFile.declaredNames.union(SiteConfiguration.Login.allCases.map(\.rawValue))
+        for file in files { known.formUnion(file.shownTexts) }
+        for file in files {
+            var texts = file.hiddenTexts.filter { !Self.isOption($0) }.flatMap { [$0] + Self.unusualWords(in: $0) }
+            for url in file.urls {
+                texts += Self.secretParts(ofURL: url)
+                guard RedactedFile.hasBrokenLogin(url), let (_, authority, path) = Address.parts(url) else { continue }
+                let login = authority + String(path[..<(path.lastIndex(of: "@") ?? path.endIndex)])
+                fragments.formUnion(login.drop { $0 != ":" }.split { !Self.isInWord($0) })
             }
-        }
-        return lines.joined(separator: "\n")
-    }
-
-    private mutating func masking(_ entry: TOMLTable.Entry, in section: String) -> String {
-        let isProgram = section == "device" && entry.key == "command"
-        guard isProgram || Self.privateKeys.contains(entry.key) else {
-            return "\(entry.key) = \(masking(entry.item, in: section))"
-        }
-        let texts = Self.texts(in: entry.item).dropFirst(isProgram ? 1 : 0)
-        learn(texts.flatMap { $0.split { $0.isWhitespace || "=\"',{}".contains($0) } })
-        return "\(entry.key) = \(Credentials.mask)"
-    }
-
-    private mutating func masking(_ item: TOMLItem, in section: String) -> String {
-        switch item.value {
-        case .table(let table): return "{ \(table.entries.map { masking($0, in: section) }.joined(separator: ", ")) }"
-        case .array(let items): return "[\(items.map { masking($0, in: section) }.joined(separator: ", "))]"
-        case .string(let text):
-            learn(url: text, isWebhook: section == "notify")
-            return text.debugDescription
-        case .integer(let number): return "\(number)"
-        case .float(let number): return "\(number)"
-        case .boolean(let flag): return "\(flag)"
-        case .dateTime: return item.description
+            insert(texts.filter { !known.contains($0) })
+            harmlessNotes.formUnion(file.harmlessNotes.map { String($0.text(path: "").dropFirst()) })
         }
     }
 
-    private static func texts(in item: TOMLItem) -> [String] {
-        switch item.value {
-        case .table(let table): table.entries.flatMap { texts(in: $0.item) }
-        case .array(let items): items.flatMap(texts)
-        case .string(let text): [text]
-        default: []
+    private mutating func insert(_ texts: [String]) {
+        for text in texts where text.utf8.count >= Self.shortest {
+            let bytes = Array(text.utf8)
+            secrets[bytes.prefix(Self.shortest), default: []].insert(bytes)
         }
     }
 
-    // MARK: Other texts
+    private static func secretParts(ofURL url: String) -> [String] {
+        guard let (_, _, tail) = Address.parts(url) else { return [] }
+        let parts = tail.split { $0 == "?" || $0 == "&" }.map(String.init)
+        return [tail] + parts + unusualWords(in: tail)
+    }
+
+    /// The words of a hidden text that an error may repeat alone, such as a key in the `body` of a webhook. Ordinary
+    /// words are masked only as a part of the whole text, as they also occur in every log.
+    private static func unusualWords(in text: String) -> [String] {
+        let words = text.split { $0.isWhitespace || "=\"',{}[]()<>&?:;/@".contains($0) }
+        return words.map(String.init).filter { word in
+            let isOrdinary =
+                word.count <= longestWord && word.first?.isLetter == true
+                && word.dropFirst().allSatisfy { $0.isLowercase || "_.!".contains($0) }
+            return !isOrdinary && !isOption(word)
+        }
+    }
+
+    /// `true` for an option of a program, such as `--points`, which the program's advice names.
+    private static func isOption(_ word: String) -> Bool {
+        word.hasPrefix("--") && word.allSatisfy { $0.isLowercase || $0 == "-" }
+    }
+
+    private static func isInWord(_ character: Character) -> Bool { character.isLetter || character.isNumber }
+
+    // MARK: Masking
 
     func masking(_ text: String) -> String {
-        var text = text.maskingURLs(.pathAndQuery)
-        for secret in secrets { text.replace(secret, with: Credentials.mask) }
-        return text.split(separator: "\n", omittingEmptySubsequences: false).map {
-            Credentials.hidden(in: Array($0.utf8))
+        text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+            let masked = maskingLearned(maskingFault(in: line).maskingURLs(.pathAndQuery))
+            return Credentials.hidden(in: Array(maskingFragments(in: masked).utf8))
         }
         .joined(separator: "\n")
+    }
+
+    /// Masks only the learned secrets. That suffices for a ``RedactedFile``, whose harmless values may repeat one.
+    func maskingLearned(_ text: String) -> String {
+        var shown: [UInt8] = []
+        var rest = Array(text.utf8)[...]
+        while let first = rest.first {
+            let lengths = secrets[rest.prefix(Self.shortest)]?.filter { rest.starts(with: $0) }.map(\.count)
+            if let length = lengths?.max() {
+                shown += Credentials.mask.utf8
+                rest = rest.dropFirst(length)
+            } else {
+                shown.append(first)
+                rest = rest.dropFirst()
+            }
+        }
+        return String(decoding: shown, as: UTF8.self)
+    }
+
+    private func maskingFragments(in text: String) -> String {
+        guard !fragments.isEmpty else { return text }
+        var shown = ""
+        var rest = text[...]
+        while !rest.isEmpty {
+            let word = rest.prefix(max(1, rest.prefix(while: Self.isInWord).count))
+            shown += fragments.contains(word) ? Credentials.mask : String(word)
+            rest = rest[word.endIndex...]
+        }
+        return shown
+    }
+
+    /// Reduces `FILE:LINE:COLUMN: message` to its place and its key. Messages quote values, and those in the logs and
+    /// the status may be about an earlier file, whose secrets cannot be learned.
+    private func maskingFault(in line: Substring) -> String {
+        let parts = line.split(separator: ":", omittingEmptySubsequences: false)
+        for index in parts.indices.dropLast(3) {
+            guard UInt(parts[index + 1]) != nil, UInt(parts[index + 2]) != nil, parts[index + 3].first == " ",
+                Self.endsWithFile(parts[index])
+            else { continue }
+            if harmlessNotes.contains(String(line[parts[index + 1].startIndex...])) { break }
+            let start = parts[index + 3].startIndex
+            let key = String(line[start...].trimmingPrefix(" `").prefix { $0 != "`" })
+            let subject = RedactedFile.declaredNames.contains(key) ? " `\(key)` " : " "
+            return String(line[..<start]) + subject + Credentials.mask
+        }
+        return String(line)
+    }
+
+    /// `false` for the start of a time, a MAC address or an IPv6 address, which also have numbers between colons.
+    private static func endsWithFile(_ text: Substring) -> Bool {
+        let word = text.split(omittingEmptySubsequences: false) { " [".contains($0) }.last ?? ""
+        let isDate = word.count == "2026-01-01T12".count && word.allSatisfy { $0.isNumber || "-T".contains($0) }
+        return !isDate && !(word.count <= 4 && word.allSatisfy(\.isHexDigit))
     }
 
     /// The result is still JSON.

@@ -24,24 +24,39 @@ package struct SupportBundle {
     private static let targets = ["/v1/status", "/v1/site", "/v1/peers", "/v1/devices"]
 
     private var mask = SecretMask()
+    private var configurations: [(title: String, file: RedactedFile)] = []
     private var sections: [(title: String, text: String)] = []
     private var documents: [(title: String, json: JSONValue)] = []
 
     /// Collects all but the findings. Call it before ``examine(configuration:)``, as only root may read the logs.
     package init(configuration path: String) {
-        sections.append((path, mask.masking(configuration: (try? File.read(path, limit: 4 << 20)) ?? [0])))
+        guard let bytes = try? File.read(path, limit: 4 << 20) else {
+            sections.append((path, "it cannot be read"))
+            return
+        }
+        let file = RedactedFile(configuration: bytes, path: path)
+        configurations.append((path, file))
         // The secrets of a configuration with faults are not known, so the logs could not be cleaned of them.
-        guard case .success(let local) = GatewayConfiguration.load(path: path, files: .note) else { return }
+        guard case .success(let local) = GatewayConfiguration.load(bytes: bytes, path: path, files: .note) else {
+            return
+        }
         SiteStore.open(of: local) { store in
             let passwords = SiteConfiguration.Login.allCases.map { $0.boardPasswordFile(in: local.folder) }
-            for file in local.files + passwords { mask.learn(file: (try? File.read(file, limit: 1 << 20)) ?? []) }
-            let versions = store.headers.compactMap { store.version($0.key) }
-            for contents in versions.flatMap(\.files.values) { mask.learn(file: contents) }
-            // The logs may have the secrets of earlier versions.
-            let texts = versions.map {
-                (title: "site file \($0.header.key)", text: mask.masking(configuration: $0.text))
+            for path in Set(local.namedFiles.filter(\.isSecret).map(\.path) + passwords) {
+                mask.learn(file: (try? File.read(path, limit: 1 << 20)) ?? [])
             }
-            sections += texts.prefix(1)
+            // The logs may have the secrets of earlier versions.
+            var siteFiles: [(title: String, file: RedactedFile)] = []
+            for version in store.headers.compactMap({ store.version($0.key) }) {
+                let site = RedactedFile(siteFile: version.text, attachments: Set(version.files.keys), local: local)
+                for (name, contents) in version.files {
+                    let declared = site.namedFiles.filter { $0.path == name }
+                    if declared.isEmpty || declared.contains(where: \.isSecret) { mask.learn(file: contents) }
+                }
+                siteFiles.append(("site file \(version.header.key)", site))
+            }
+            mask.learn([file] + siteFiles.map(\.file))
+            configurations += siteFiles.prefix(1)
         }
         let client = DaemonClient(path: local.api.socket, timeout: .seconds(5))
         documents = Self.targets.map { ($0, (try? client.json($0)) ?? .text("no answer")) }
@@ -61,8 +76,10 @@ package struct SupportBundle {
     }
 
     package func text(findings: String) -> String {
-        let texts = [("covey \(programVersion) doctor", findings)] + sections
-        let masked = texts.map { ($0.0, mask.masking($0.1)) } + documents.map { ($0.title, mask.masking($0.json)) }
+        var masked = [("covey \(programVersion) doctor", mask.masking(findings))]
+        masked += configurations.map { ($0.title, mask.maskingLearned($0.file.lines.joined(separator: "\n"))) }
+        masked += sections.map { ($0.title, mask.masking($0.text)) }
+        masked += documents.map { ($0.title, mask.masking($0.json)) }
         return masked.map { "===== \($0.0)\n\($0.1)\n\n" }.joined()
     }
 }

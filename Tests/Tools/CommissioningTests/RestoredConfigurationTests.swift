@@ -27,4 +27,13 @@ import Testing
             #expect(RestoredConfiguration(text: text, name: "shed", node: node, path: "/x.toml") == nil)
         }
     }
+
+    @Test("A configuration is checked with the template of its backup, which is not written yet")
+    func template() {
+        let text = "[[device]]\nid = 'meter'\ndriver = 'modbus'\nhost = '10.0.0.8'\ntemplate = 'meter.toml'\n"
+        let files = ["/absent/meter.toml": Array("registers.power = { address = 4 }\n".utf8)]
+        #expect(RestoredConfiguration(text: text, name: "shed", node: nil, path: "/absent/covey.toml") == nil)
+        #expect(
+            RestoredConfiguration(text: text, name: "shed", node: nil, path: "/absent/covey.toml", files: files) != nil)
+    }
 }

@@ -2,8 +2,13 @@
 package final class Findings {
     package private(set) var faults: [Fault] = []
     package private(set) var notes: [Fault] = []
-    /// Passwords, tokens, certificates and keys.
-    package var namedFiles: Set<String> = []
+    /// In the order in which they were read. A path may occur several times.
+    package var namedFiles: [NamedFile] = []
+    /// What a bug report may show of each valid value, by the position of its key. It is filled only while a file is
+    /// described.
+    package internal(set) var disclosures: [TextPosition: Disclosure] = [:]
+    /// The contents of files that are not written yet, by their paths. They take the place of the files on the disk.
+    package internal(set) var pendingFiles: [String: [UInt8]] = [:]
     /// The effect of a missing file.
     package let files: FileCheck
     /// Set for a file that is meant for other machines. It has no paths: the files that it names travel with it, and

@@ -18,10 +18,13 @@ package struct ValueForm: Sendable {
     /// The type and its limits: `duration, 5 s to 18 h`.
     package let text: String
     package let shape: Shape
+    package let disclosure: Disclosure
 
-    package init(_ text: String, _ shape: Shape = .text) {
+    /// - Parameter disclosure: By default, a shape with free text is secret, and all others are harmless.
+    package init(_ text: String, _ shape: Shape = .text, disclosure: Disclosure? = nil) {
         self.text = text
         self.shape = shape
+        self.disclosure = disclosure ?? (shape.hasFreeText ? .secret : .harmless)
     }
 }
 

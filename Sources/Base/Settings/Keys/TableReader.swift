@@ -11,7 +11,7 @@
 package final class TableReader {
     enum Purpose {
         case reading
-        /// Also collects the value in effect of each key, for `covey check --show`.
+        /// Also collects the value in effect of each key, for `covey check --show`, and its disclosure.
         case describing
         /// Collects the declarations of all keys.
         case declaring
@@ -113,7 +113,8 @@ package final class TableReader {
         _ key: String, example: String, isRequired: Bool = false, inSite: Bool = false, _ help: String,
         _ body: (_ name: String, TableReader) -> Part?
     ) -> [Part] {
-        let type = ValueType<[TOMLTable.Entry]>(ValueForm("table of tables", .table(.anything))) { item in
+        let form = ValueForm("table of tables", .table(.anything), disclosure: .members)
+        let type = ValueType<[TOMLTable.Entry]>(form) { item in
             guard case .table(let table) = item.value, (1...Bounds.metrics).contains(table.entries.count) else {
                 throw InvalidValue("must contain 1 to \(Bounds.metrics) tables", suggestion: "for example \(example)")
             }
@@ -151,7 +152,9 @@ package final class TableReader {
         known.append(key)
         guard let entry = table[key], !findings.repairedLines.contains(entry.keyPosition.line) else { return nil }
         do {
-            return try type.read(entry.item, key, self)
+            let value = try type.read(entry.item, key, self)
+            if purpose == .describing { findings.disclosures[entry.keyPosition] = type.form().disclosure }
+            return value
         } catch {
             let fault = error as? InvalidValue ?? InvalidValue("is invalid: \(error)")
             findings.fault(

@@ -2,19 +2,30 @@ import Model
 
 extension ValueType<String> {
     /// A text of a special form. `read` throws ``InvalidValue``.
-    package static func text(_ form: String, read: @escaping (TOMLItem) throws -> String) -> ValueType {
-        ValueType(ValueForm(form), write: TOMLText.quoted, read: read)
+    package static func text(
+        _ form: String, disclosure: Disclosure = .secret, read: @escaping (TOMLItem) throws -> String
+    ) -> ValueType {
+        ValueType(ValueForm(form, disclosure: disclosure), write: TOMLText.quoted, read: read)
     }
 
+    /// Free text, which a bug report does not show.
     package static var text: ValueType { text("text", read: Read.text) }
-    package static var name: ValueType { text("name", read: Names.plain) }
-    package static var topicLevel: ValueType { text("one level of a topic", read: Names.topicLevel) }
-    package static var metric: ValueType { text.checked("name of a metric", Names.checkMetric) }
-    package static var unit: ValueType { text.checked("text of up to \(Limits.unitBytes) bytes", Names.checkUnit) }
+    /// Any text that only identifies something, such as a series, a pattern or a table. A bug report shows it.
+    package static var identifier: ValueType { text.disclosing(.harmless) }
+    /// Any text, of which a bug report shows the scheme, host and port.
+    package static var url: ValueType { text.disclosing(.server) }
+    package static var name: ValueType { text("name", disclosure: .harmless, read: Names.plain) }
+    package static var topicLevel: ValueType {
+        text("one level of a topic", disclosure: .harmless, read: Names.topicLevel)
+    }
+    package static var metric: ValueType { identifier.checked("name of a metric", Names.checkMetric) }
+    package static var unit: ValueType {
+        identifier.checked("text of up to \(Limits.unitBytes) bytes", Names.checkUnit)
+    }
 
     /// A topic without wildcards.
     package static var topic: ValueType {
-        text.checked("topic") { topic in
+        identifier.checked("topic") { topic in
             guard !topic.contains(where: "+#{".contains) else {
                 throw InvalidValue("must be one topic without '+', '#' and braces, not \(quoted(topic))")
             }
@@ -23,7 +34,7 @@ extension ValueType<String> {
 
     /// The absolute path of a file that need not exist.
     package static var path: ValueType {
-        ValueType(form: { ValueForm("path") }, write: TOMLText.quoted) { item, key, table in
+        ValueType(form: { ValueForm("path", disclosure: .harmless) }, write: TOMLText.quoted) { item, key, table in
             guard table.findings.attachments == nil else {
                 throw InvalidValue(
                     "is a path, which a site file may not have", suggestion: "move this section to covey.toml")
@@ -59,12 +70,12 @@ extension ValueType<String> {
 
     /// The absolute path of a file that must be readable.
     private static func file(_ form: String, isSecret: Bool, _ fault: @escaping (String) -> String?) -> ValueType {
-        ValueType(form: { ValueForm(form) }, write: TOMLText.quoted) { item, key, table in
+        ValueType(form: { ValueForm(form, disclosure: .existingFile) }, write: TOMLText.quoted) { item, key, table in
             let findings = table.findings
             let found =
                 try findings.attachments.map { try $0(attachmentName(item)) } ?? ValueType.path.read(item, key, table)
             guard let path = found else { throw InvalidValue("names a file that has not come with the site file") }
-            findings.namedFiles.insert(path)
+            findings.namedFiles.append(NamedFile(path, .credential, isSecret: isSecret))
             // A file that the gateway has already is not on this machine.
             guard findings.files != .none, path != Paths.keptAttachment else { return path }
             if let problem = Paths.readability(of: path) ?? fault(path) {

@@ -44,11 +44,24 @@ package struct ValueType<Value> {
     ///
     /// - Parameter text: Describes the values in the manual.
     package func checked(_ text: String, _ check: @escaping (Value) throws -> Void) -> ValueType {
-        ValueType(form: { ValueForm(text, form().shape) }, write: write) { item, key, table in
+        func renamed() -> ValueForm {
+            let original = form()
+            return ValueForm(text, original.shape, disclosure: original.disclosure)
+        }
+        return ValueType(form: renamed, write: write) { item, key, table in
             let value = try read(item, key, table)
             try check(value)
             return value
         }
+    }
+
+    /// The same type with another disclosure.
+    package func disclosing(_ disclosure: Disclosure) -> ValueType {
+        func changed() -> ValueForm {
+            let original = form()
+            return ValueForm(original.text, original.shape, disclosure: disclosure)
+        }
+        return ValueType(form: changed, write: write, read: read)
     }
 
     /// The same type with a special correction for some words, which are not valid.
@@ -138,7 +151,7 @@ extension ValueType<Rate> {
 extension ValueType<HostPort> {
     /// - Parameter example: For the message about a wrong value.
     package static func hostPort(example: String) -> ValueType {
-        ValueType(ValueForm("`HOST:PORT`"), write: { TOMLText.quoted($0.description) }) {
+        ValueType(ValueForm("`HOST:PORT`", disclosure: .harmless), write: { TOMLText.quoted($0.description) }) {
             try Read.hostPort($0, example: example)
         }
     }
@@ -149,7 +162,9 @@ extension ValueType<[String]> {
     package static func list(of element: ValueType<String> = .text, limit: Int = Bounds.listed) -> ValueType {
         func form() -> ValueForm {
             let one = element.form()
-            return ValueForm("\(one.text), or an array of up to \(limit)", .anyOf([one.shape, .array(one.shape)]))
+            return ValueForm(
+                "\(one.text), or an array of up to \(limit)", .anyOf([one.shape, .array(one.shape)]),
+                disclosure: one.disclosure)
         }
         return ValueType(form: form, write: { TOMLText.array($0.map(TOMLText.quoted)) }) { item, key, table in
             try Names.list(item, limit: limit) { try element.read($0, key, table) }

@@ -46,7 +46,7 @@ package enum TOMLText {
         "{ " + members.map { "\(quoted($0.key)) = \($0.value)" }.joined(separator: ", ") + " }"
     }
 
-    static func text(of item: TOMLItem) -> String {
+    package static func text(of item: TOMLItem) -> String {
         switch item.value {
         case .table(let found): table(found.entries.map { ($0.key, text(of: $0.item)) })
         case .array(let items): array(items.map(text(of:)))

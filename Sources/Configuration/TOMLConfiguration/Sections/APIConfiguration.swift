@@ -44,7 +44,7 @@ extension APIConfiguration {
         )
         certFile = table.optional("cert_file", .certificateFile, "The server's certificate, for TLS.")
         keyFile = table.optional("key_file", .privateKeyFile, "The key of that certificate.")
-        let hostName = ValueType.text.checked("name or address") { name in
+        let hostName = ValueType.identifier.checked("name or address") { name in
             guard name.isEmpty || name.contains(where: "/* ".contains) else { return }
             throw InvalidValue(
                 "cannot have \(quoted(name))", suggestion: "write only the name or the address, such as \"localhost\"")

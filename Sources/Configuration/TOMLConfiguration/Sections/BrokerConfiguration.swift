@@ -60,13 +60,15 @@ extension BrokerConfiguration {
             "name", .name, example: #""local""#, inSite: true,
             "The name by which devices and uploads refer to the broker.")
         let url = table.required(
-            "url", ValueType(ValueForm("`mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`"), read: Address.broker),
+            "url",
+            ValueType(
+                ValueForm("`mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`", disclosure: .server), read: Address.broker),
             example: #""mqtt://127.0.0.1:1883""#, inSite: true, "The default port is 1883, or 8883 with TLS.")
         table.show("url", url.map { TOMLText.quoted("\($0.isTLS ? "mqtts" : "mqtt")://\($0.address)") })
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         alpn = table.when(url?.isTLS ?? true, "with mqtts://") {
             table.optional(
-                "alpn", .text, inSite: true,
+                "alpn", .identifier, inSite: true,
                 "The protocol name for TLS ports with several protocols, such as 443 of AWS IoT.")
         }
         if url?.isTLS == false {
@@ -141,7 +143,7 @@ extension BrokerConfiguration {
     }
 
     private static var clientName: ValueType<String> {
-        ValueType.text.checked("text of up to \(Bounds.nameBytes) bytes") { text in
+        ValueType.identifier.checked("text of up to \(Bounds.nameBytes) bytes") { text in
             if text.utf8.count > Bounds.nameBytes { throw InvalidValue("must have at most \(Bounds.nameBytes) bytes") }
         }
     }

@@ -47,7 +47,7 @@ extension ClusterConfiguration {
             "Finds gateways with the same key on the local network, and announces this one. Needs avahi-daemon and libavahi-client3."
         )
         keyFile = table.optional(
-            "key_file", .path,
+            "key_file", ValueType.path.disclosing(.existingFile),
             "The cluster's key, the same on all gateways: `covey key generate FILE`. Required except on a loopback address."
         )
         certificates = Self.certificates(table)
@@ -55,7 +55,7 @@ extension ClusterConfiguration {
             "replicas", Self.replicaCount, default: .all,
             "How many gateways store each log. `all` means all of up to five gateways, and three of more.")
         if let keyFile {
-            table.findings.namedFiles.insert(keyFile)
+            table.findings.namedFiles.append(NamedFile(keyFile, .credential, isSecret: true))
             Self.report(.clusterKey(keyFile), inspect, table)
         }
         if let files = certificates,
@@ -77,7 +77,7 @@ extension ClusterConfiguration {
 
     private static var seedList: ValueType<[HostPort]> {
         ValueType(
-            ValueForm("array of up to \(seedLimit) `HOST:PORT`", .array(.text)),
+            ValueForm("array of up to \(seedLimit) `HOST:PORT`", .array(.text), disclosure: .harmless),
             write: { TOMLText.array($0.map { TOMLText.quoted($0.description) }) }
         ) { item in
             guard case .array(let items) = item.value else {

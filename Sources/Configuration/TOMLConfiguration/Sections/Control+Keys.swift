@@ -12,11 +12,11 @@ extension ControlRule {
                 "name", .name, example: #""heating""#, inSite: true, "The name in the status and in notifications.")
                 ?? "",
             devices: table.required(
-                "device", .list(limit: Self.relayLimit), example: #""heater""#, inSite: true,
+                "device", .list(of: .identifier, limit: Self.relayLimit), example: #""heater""#, inSite: true,
                 "The relay: a GPIO output, or a device with `commands`. Several take turns, and replace each other.")
                 ?? [])
         series = table.optional(
-            "series", .text, unset: "only the schedule counts", inSite: true, "The sensor, as `DEVICE/METRIC`.")
+            "series", .identifier, unset: "only the schedule counts", inSite: true, "The sensor, as `DEVICE/METRIC`.")
         let onBelow = table.optional(
             "on_below", .threshold, inSite: true, "For heating and filling: switches on below this value.")
         let offAbove = table.optional("off_above", .threshold, inSite: true, "Switches off again above this value.")

@@ -102,7 +102,9 @@ extension DeviceConfiguration {
             mayRepeat: { first, other in areOneDevice(first, other, document.findings) }
         ) { table in
             let id = table.required(
-                "id", .text("text of up to \(Limits.deviceNameBytes) bytes", read: Names.deviceID), example: #""door""#,
+                "id",
+                .text("text of up to \(Limits.deviceNameBytes) bytes", disclosure: .harmless, read: Names.deviceID),
+                example: #""door""#,
                 inSite: true,
                 "The name of the device. With `{device}` in it, each sender becomes a device of its own.")
             let source = table.select("driver", among: drivers, corrections: corrections, "How the device is read.")

@@ -33,7 +33,7 @@ extension IdentityConfiguration {
     }
 
     private static var nodeID: ValueType<NodeID> {
-        ValueType(ValueForm("32 hexadecimal digits")) { item in
+        ValueType(ValueForm("32 hexadecimal digits", disclosure: .harmless)) { item in
             let text = try Read.text(item)
             guard let node = NodeID(hex: text) else {
                 throw InvalidValue(

@@ -25,7 +25,7 @@ extension TableReader {
     /// Reads `adjust_daily`.
     func adjustDaily(of schedule: Schedule?) -> ClosedRange<Duration>? {
         let type = ValueType<ClosedRange<Duration>>(
-            ValueForm("array of the shortest and the longest time", .array(.text))
+            ValueForm("array of the shortest and the longest time", .array(.text), disclosure: .harmless)
         ) {
             try Self.range($0, example: #"["5 min", "1 h"]"#) { try Read.duration($0, in: .zero ... .seconds(86_400)) }
         }

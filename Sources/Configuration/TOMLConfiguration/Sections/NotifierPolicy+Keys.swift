@@ -48,7 +48,7 @@ extension NotifierPolicy {
     }
 
     private static var budgetType: ValueType<Budget> {
-        ValueType(ValueForm(#"such as `"20/d"` or `"5/h"`"#)) { item in
+        ValueType(ValueForm(#"such as `"20/d"` or `"5/h"`"#, disclosure: .harmless)) { item in
             let parts = try Read.text(item).filter { $0 != " " }.split(separator: "/")
             let periods: [Substring: Duration] = ["h": .seconds(3600), "d": .seconds(86_400), "day": .seconds(86_400)]
             guard parts.count == 2, let messages = Int(parts[0]), (1...Budget.largest).contains(messages),

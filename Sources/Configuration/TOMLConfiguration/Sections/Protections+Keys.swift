@@ -15,7 +15,9 @@ extension Protections {
         minimumOff = table.value("min_off", time, default: .zero, inSite: true, "The same for switching on.")
         interlock =
             table.optional(
-                "interlock", .list(of: .text("id", read: Names.deviceID), limit: commandDeviceLimit), inSite: true,
+                "interlock",
+                .list(of: .text("id", disclosure: .harmless, read: Names.deviceID), limit: commandDeviceLimit),
+                inSite: true,
                 "Relays that are never on together with this one.") ?? []
         interlockPause = table.value(
             "interlock_pause", time, default: .zero, inSite: true,

@@ -11,7 +11,8 @@ extension ValueType<Duration> {
 
 extension ValueType<Threshold> {
     static var threshold: ValueType {
-        ValueType(ValueForm("number, or `\"BUCKET/KEY\"`", .anyOf([.number(nil), .text]))) { item in
+        ValueType(ValueForm("number, or `\"BUCKET/KEY\"`", .anyOf([.number(nil), .text]), disclosure: .harmless)) {
+            item in
             if case .string(let text) = item.value {
                 if let threshold = Threshold(key: text) { return threshold }
                 // A number in quotes gets the advice for numbers.
@@ -26,7 +27,7 @@ extension ValueType<Threshold> {
 
 extension ValueType<String> {
     fileprivate static var period: ValueType {
-        ValueType(ValueForm("`\"[DAYS] HH:MM-HH:MM\"`"), write: TOMLText.quoted) { item in
+        ValueType(ValueForm("`\"[DAYS] HH:MM-HH:MM\"`", disclosure: .harmless), write: TOMLText.quoted) { item in
             let text = try Read.text(item)
             guard Schedule.Period(text) != nil else {
                 throw InvalidValue(
@@ -38,7 +39,8 @@ extension ValueType<String> {
     }
 
     fileprivate static var comparison: ValueType {
-        ValueType(ValueForm("condition, such as `\"well/level > 20\"`"), write: TOMLText.quoted) { item in
+        ValueType(ValueForm("condition, such as `\"well/level > 20\"`", disclosure: .harmless), write: TOMLText.quoted)
+        { item in
             let text = try Read.text(item)
             do throws(Comparison.SyntaxError) { _ = try Comparison(text) } catch {
                 // The text begins after its quotation mark.

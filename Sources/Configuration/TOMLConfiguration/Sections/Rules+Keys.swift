@@ -8,10 +8,12 @@ extension AlarmRule {
         self.init(
             name: table.required("name", .name, example: #""frost""#, inSite: true, "The name in notifications.") ?? "",
             series: table.required(
-                "series", .text, example: #""soil-*/temperature""#, inSite: true,
+                "series", .identifier, example: #""soil-*/temperature""#, inSite: true,
                 "A pattern of `DEVICE/METRIC`. Upper and lower case differ.") ?? "")
         table.noteForeignSyntax(in: [series.pattern], key: "series")
-        let patterns = table.optional("except", .list(), inSite: true, "Patterns of series that have no alarm.") ?? []
+        let patterns =
+            table.optional("except", .list(of: .identifier), inSite: true, "Patterns of series that have no alarm.")
+            ?? []
         table.noteForeignSyntax(in: patterns, key: "except")
         for pattern in patterns where !pattern.contains(where: "/*".contains) {
             table.note(
@@ -152,7 +154,7 @@ extension AlarmRule {
 
     private static var notifierNames: ValueType<[String]> {
         ValueType(
-            ValueForm("name, or an array of names", .anyOf([.text, .array(.text)])),
+            ValueForm("name, or an array of names", .anyOf([.text, .array(.text)]), disclosure: .harmless),
             write: { TOMLText.array($0.map(TOMLText.quoted)) }
         ) { item in
             if case .array(let names) = item.value, names.isEmpty { return [] }
@@ -161,7 +163,8 @@ extension AlarmRule {
     }
 
     private static var commandWords: ValueType<[String]> {
-        ValueType(ValueForm("array of device, verb and perhaps an argument", .array(.text))) { item in
+        ValueType(ValueForm("array of device, verb and perhaps an argument", .array(.text), disclosure: .firstWord)) {
+            item in
             guard case .array(let items) = item.value, (2...3).contains(items.count) else {
                 throw InvalidValue(
                     "must be an array of device, verb and perhaps an argument",
@@ -183,7 +186,7 @@ extension DerivedSeries {
             )
                 ?? .sum,
             inputs: table.required(
-                "series", .list(), example: #"["meter-1/power", "meter-2/power"]"#, inSite: true,
+                "series", .list(of: .identifier), example: #"["meter-1/power", "meter-2/power"]"#, inSite: true,
                 "The inputs, each as `DEVICE/METRIC`.") ?? [])
         interval = table.value("interval", .ruleTime, default: interval, inSite: true, "The time between two results.")
         maximumAge = table.value(

@@ -69,9 +69,10 @@ package struct UploadConfiguration: Hashable, Sendable {
             sinkConnectors.filter { isException($0.defaults) }.map { "`\($0.name)`" }.joined(separator: ", ")
         }
         let only = table.optional(
-            "only", .list(), unset: "all series", inSite: true,
+            "only", .list(of: .identifier), unset: "all series", inSite: true,
             "Patterns of `DEVICE` or `DEVICE/METRIC` to send, such as `soil-*`.")
-        let except = table.optional("except", .list(), inSite: true, "Patterns to leave out, also of those in `only`.")
+        let except = table.optional(
+            "except", .list(of: .identifier), inSite: true, "Patterns to leave out, also of those in `only`.")
         table.noteForeignSyntax(in: only ?? [], key: "only")
         table.noteForeignSyntax(in: except ?? [], key: "except")
         filter = SeriesFilter(only: (only ?? []).map(Glob.init), except: (except ?? []).map(Glob.init))
@@ -134,7 +135,7 @@ extension UploadConfiguration {
     private static let reservedTags = ["device", "gateway", "metric", "quality", "time", "unit"]
 
     fileprivate static var tagTable: ValueType<UploadTags> {
-        ValueType(ValueForm("table of up to \(tagLimit) texts", .table(.text))) { item in
+        ValueType(ValueForm("table of up to \(tagLimit) texts", .table(.text), disclosure: .harmless)) { item in
             guard case .table(let table) = item.value, table.entries.count <= tagLimit else {
                 throw InvalidValue(
                     "must be a table of up to \(tagLimit) texts", suggestion: #"tags = { customer = "miller" }"#)
@@ -162,7 +163,7 @@ extension UploadConfiguration {
     }
 
     fileprivate static var time: ValueType<UnixTime> {
-        ValueType(ValueForm(#"such as `"2026-03-01"` or `"2026-03-01T08:00+01:00"`"#)) { item in
+        ValueType(ValueForm(#"such as `"2026-03-01"` or `"2026-03-01T08:00+01:00"`"#, disclosure: .harmless)) { item in
             guard case .string(let text) = item.value, let time = UnixTime(iso8601: text) else {
                 throw InvalidValue(
                     #"must be a date in quotes, such as "2026-03-01" or "2026-03-01T08:00+01:00", not \#(item.description)"#
@@ -179,7 +180,7 @@ extension UploadConfiguration.Windows {
             "every", .duration(.seconds(1) ... .seconds(7 * 86_400)), unset: "each reading is sent", inSite: true,
             "Sends windows of this length in place of readings, as `METRIC@15min.average`.")
         let choices = Aggregate.allCases.filter { $0 != .timeAbove && $0 != .timeBelow }.map(\.rawValue)
-        let names = ValueType.list(of: .text, limit: choices.count).checked("aggregates of queries") { names in
+        let names = ValueType.list(of: .identifier, limit: choices.count).checked("aggregates of queries") { names in
             guard !names.isEmpty, names.allSatisfy(choices.contains) else {
                 throw InvalidValue(
                     "must be some of \(choices.joined(separator: ", "))", suggestion: #"aggregates = ["average"]"#)

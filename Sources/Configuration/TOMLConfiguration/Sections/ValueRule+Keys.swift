@@ -58,7 +58,7 @@ extension ValueRule {
     }
 
     private static var numbers: ValueType<[String: Double]> {
-        ValueType(ValueForm("table of numbers", .table(.number(nil)))) { item in
+        ValueType(ValueForm("table of numbers", .table(.number(nil)), disclosure: .harmless)) { item in
             guard case .table(let table) = item.value, table.entries.count <= Bounds.metrics else {
                 throw InvalidValue(
                     "must be a table of up to \(Bounds.metrics) texts", suggestion: "map = { low = 0, high = 1 }")

@@ -105,7 +105,7 @@ extension SiteConfiguration {
     }
 
     private static var pageURL: ValueType<String> {
-        ValueType.text.checked("`https://HOST[:PORT][/PATH]`") { text in
+        ValueType.url.checked("`https://HOST[:PORT][/PATH]`") { text in
             guard text.hasPrefix("https://"), (9...200).contains(text.count),
                 text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#?@".utf8.contains($0) })
             else { throw InvalidValue("must be an address such as \"https://farm.example\", not \(quoted(text))") }
@@ -113,7 +113,7 @@ extension SiteConfiguration {
     }
 
     private static var ipv4: ValueType<String> {
-        ValueType.text.checked("IPv4 address") { text in
+        ValueType.identifier.checked("IPv4 address") { text in
             guard isHost(text) else {
                 throw InvalidValue(
                     "must be an IPv4 address in the boards' network, such as \"192.168.1.50\", not \(quoted(text))")

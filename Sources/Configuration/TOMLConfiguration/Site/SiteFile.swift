@@ -31,7 +31,7 @@ extension GatewayConfiguration {
             merged.adopt(merger.merge(self, shared, comparable: comparable), document.findings)
             merged.siteElements = merger.names
             merged.fingerprints = fingerprints.filter { !merger.names.contains($0.key) }
-            merged.files = document.findings.namedFiles.union(self.files).sorted()
+            merged.namedFiles += document.findings.namedFiles
             return merged
         }
         var merged = contents.value

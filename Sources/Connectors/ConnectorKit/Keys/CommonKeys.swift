@@ -11,7 +11,7 @@ extension TableReader {
     package func broker() -> String? {
         let (names, isComplete) = document.names(of: "broker")
         let have = names.isEmpty ? "describe one with [[broker]]" : "have: " + names.joined(separator: ", ")
-        let type = ValueType.text.checked("name") { name in
+        let type = ValueType.identifier.checked("name") { name in
             guard isComplete, !names.contains(name) else { return }
             throw InvalidValue(
                 "names no [[broker]] of this file: \(quoted(name))",
@@ -83,7 +83,7 @@ extension Names {
 extension ValueType<String> {
     /// The absolute path of a character device.
     package static var deviceFile: ValueType {
-        text.checked("path below `/dev`") { path in
+        identifier.checked("path below `/dev`") { path in
             guard path.hasPrefix("/") else {
                 throw InvalidValue("must be a path such as \"/dev/ttyUSB0\", not \(quoted(path))")
             }

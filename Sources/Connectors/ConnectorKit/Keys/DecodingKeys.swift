@@ -39,7 +39,9 @@ extension TableReader {
     package func devicePath() -> [String]? {
         let limit = 4
         let type = ValueType<[String]>(
-            ValueForm("path in the payload, or an array of up to \(limit)", .anyOf([.text, .array(.text)]))
+            ValueForm(
+                "path in the payload, or an array of up to \(limit)", .anyOf([.text, .array(.text)]),
+                disclosure: .harmless)
         ) { item in
             guard case .array(let items) = item.value else { return [try PathSetting.path(item)] }
             guard (1...limit).contains(items.count) else { throw InvalidValue("must contain 1 to \(limit) paths") }
@@ -134,12 +136,14 @@ extension TableReader {
         noteForeignSyntax(inPaths: settings.paths.map(\.path), key: "paths")
         noteForeignSyntax(inPaths: settings.timePath.map { [$0] } ?? [], key: DecoderKind.Key.timePath.rawValue)
         settings.tags = read(.tags) {
-            optional($0, .list(), unset: "all tags", inSite: true, "The tags whose values become a part of the names.")
+            optional(
+                $0, .list(of: .identifier), unset: "all tags", inSite: true,
+                "The tags whose values become a part of the names.")
         }
         let usualBase = settings.baseTopic
         settings.baseTopic =
             read(.baseTopic) {
-                value($0, .text, default: usualBase, inSite: true, "As in the settings of Zigbee2MQTT.")
+                value($0, .identifier, default: usualBase, inSite: true, "As in the settings of Zigbee2MQTT.")
             } ?? usualBase
         return settings
     }
@@ -153,7 +157,10 @@ extension TableReader {
     }
 
     private static var columns: ValueType<[String]> {
-        ValueType(ValueForm("array of texts", .array(.text)), write: { TOMLText.array($0.map(TOMLText.quoted)) }) {
+        ValueType(
+            ValueForm("array of texts", .array(.text), disclosure: .harmless),
+            write: { TOMLText.array($0.map(TOMLText.quoted)) }
+        ) {
             item in
             guard case .array(let items) = item.value, (1...Bounds.metrics).contains(items.count) else {
                 throw InvalidValue(
@@ -168,7 +175,7 @@ extension TableReader {
     }
 
     private static var units: ValueType<[String: String]> {
-        ValueType(ValueForm("table of texts", .table(.text))) { item in
+        ValueType(ValueForm("table of texts", .table(.text), disclosure: .harmless)) { item in
             guard case .table(let table) = item.value else {
                 throw InvalidValue(
                     "must be a table, not \(item.description)", suggestion: "units = { temperature = \"°C\" }")
@@ -196,7 +203,8 @@ extension PathSetting {
     fileprivate static var list: ValueType<[PathSetting]> {
         ValueType(
             ValueForm(
-                "array of paths, or table by metric", .anyOf([.array(.text), .table(.anyOf([.text, .table(.text)]))]))
+                "array of paths, or table by metric", .anyOf([.array(.text), .table(.anyOf([.text, .table(.text)]))]),
+                disclosure: .harmless)
         ) { item in
             let paths =
                 switch item.value {
@@ -247,7 +255,7 @@ extension PathSetting {
 extension ValueType<TimeZoneRules> {
     package static var zone: ValueType<TimeZoneRules> {
         ValueType(
-            ValueForm("`\"UTC\"`, `\"local\"`, `\"+02:00\"` or `\"Europe/Berlin\"`"),
+            ValueForm("`\"UTC\"`, `\"local\"`, `\"+02:00\"` or `\"Europe/Berlin\"`", disclosure: .harmless),
             write: { TOMLText.quoted($0.name) }
         ) { item in
             let text = try Read.text(item)

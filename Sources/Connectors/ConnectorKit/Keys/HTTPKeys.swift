@@ -15,7 +15,7 @@ extension HTTPSinkConfiguration {
         _ table: TableReader, example: String, mayCompress: Bool = true, mayConfirm: Bool = true,
         service: (url: String, token: String)? = nil
     ) {
-        let type = ValueType(ValueForm("`http://…` or `https://…`"), read: Address.http)
+        let type = ValueType(ValueForm("`http://…` or `https://…`", disclosure: .server), read: Address.http)
         let address =
             if let service {
                 table.optional("url", type, inSite: true, service.url)
@@ -35,7 +35,7 @@ extension HTTPSinkConfiguration {
         certFile = tls?.certFile
         keyFile = tls?.keyFile
         proxy = table.optional(
-            "proxy", .text("`http://HOST:PORT`", read: Address.proxy), inSite: true,
+            "proxy", .text("`http://HOST:PORT`", disclosure: .server, read: Address.proxy), inSite: true,
             "`http_proxy` in the environment is ignored.")
         proxyUsername = table.optional("proxy_username", .text, inSite: true, "For a proxy that requires a login.")
         proxyPasswordFile = table.optional(

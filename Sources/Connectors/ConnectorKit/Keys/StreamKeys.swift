@@ -27,7 +27,8 @@ package enum StreamAddress: Hashable, Sendable {
 
     private static func server(_ defaultPort: Int?) -> ValueType<HostPort> {
         let form = defaultPort == nil ? "HOST:PORT" : "HOST[:PORT]"
-        return ValueType(ValueForm("`\(form)`"), write: { TOMLText.quoted($0.description) }) { item in
+        return ValueType(ValueForm("`\(form)`", disclosure: .harmless), write: { TOMLText.quoted($0.description) }) {
+            item in
             let text = try Read.text(item)
             guard let (host, given) = Address.split(text), let port = given ?? defaultPort else {
                 throw InvalidValue("must be \(form), not \(quoted(text))")

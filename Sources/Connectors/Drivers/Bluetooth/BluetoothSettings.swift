@@ -16,12 +16,12 @@ struct BluetoothSettings: DriverConnector {
     var interval: Duration
 
     init(_ table: TableReader) {
-        let adapterName = ValueType.text.checked("`hci` and a number") { name in
+        let adapterName = ValueType.identifier.checked("`hci` and a number") { name in
             guard UInt8(name.dropFirst(3)).map({ "hci\($0)" }) == name else {
                 throw InvalidValue("must be a name such as \"hci0\", not \(quoted(name))")
             }
         }
-        let address = ValueType.text("address") { item in
+        let address = ValueType.text("address", disclosure: .harmless) { item in
             let address = try Read.text(item).uppercased()
             let bytes = address.split(separator: ":", omittingEmptySubsequences: false)
             guard bytes.count == 6, bytes.allSatisfy({ $0.count == 2 && $0.allSatisfy(\.isHexDigit) }) else {

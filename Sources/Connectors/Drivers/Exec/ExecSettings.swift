@@ -51,10 +51,9 @@ struct ExecSettings: DriverConnector {
             "In a site, only one of the gateways that have a shared device with this `id` runs the program.")
         table.requireNaming(format)
         if command.isEmpty { return nil }
-        if command.contains(where: Self.isAdapter) { checkAdapter(table) }
+        if command.contains(where: CommandFiles.isAdapter) { checkAdapter(table) }
+        CommandFiles(words: command, table: table).declare()
     }
-
-    private static func isAdapter(_ word: String) -> Bool { word.split(separator: "/").last == "covey-adapter" }
 
     private func checkAdapter(_ table: TableReader) {
         if table.peek("decoder") != "points" {
@@ -71,7 +70,10 @@ struct ExecSettings: DriverConnector {
     }
 
     private static var words: ValueType<[String]> {
-        ValueType(ValueForm("array of texts", .array(.text)), write: { TOMLText.array($0.map(TOMLText.quoted)) }) {
+        ValueType(
+            ValueForm("array of texts", .array(.text), disclosure: .firstWord),
+            write: { TOMLText.array($0.map(TOMLText.quoted)) }
+        ) {
             item in
             guard case .array(let items) = item.value, (1...Bounds.listed).contains(items.count) else {
                 throw InvalidValue("must be an array of a program and its arguments", suggestion: example)
@@ -89,7 +91,7 @@ struct ExecSettings: DriverConnector {
 
     var sandbox: SandboxNeeds {
         // Our own adapters work in the sandbox as it is.
-        if Self.isAdapter(command[0]), devices.isEmpty {
+        if CommandFiles.isAdapter(command[0]), devices.isEmpty {
             return SandboxNeeds(files: command)
         }
         // Node.js, Java and Python's foreign function interface generate code. libusb watches for devices by netlink.

@@ -25,7 +25,7 @@ package struct GPIOSource: DriverConnector {
 
     package init?(_ table: TableReader) {
         let chip = table.value(
-            "chip", ValueType.text.checked("name, label or path", Self.checkChip), default: "gpiochip0",
+            "chip", ValueType.identifier.checked("name, label or path", Self.checkChip), default: "gpiochip0",
             "A label such as `pinctrl-bcm2835` stays the same if the kernel numbers the chips anew.")
         let number = table.required(
             "line", Self.lineName, example: #"3, or its name: line = "DOOR""#,
@@ -99,7 +99,8 @@ package struct GPIOSource: DriverConnector {
     }
 
     private static var lineName: ValueType<GPIOSettings.Line> {
-        ValueType(ValueForm("0 to 1023, or a name", .anyOf([.integer(0...1023), .text]))) { item in
+        ValueType(ValueForm("0 to 1023, or a name", .anyOf([.integer(0...1023), .text]), disclosure: .harmless)) {
+            item in
             switch item.value {
             case .integer: return .number(UInt32(try Read.integer(item, in: 0...1023)))
             case .string:

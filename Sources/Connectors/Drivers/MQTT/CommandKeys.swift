@@ -29,7 +29,7 @@ extension MQTTOutput {
             "state_topic", .topic, unset: "it follows from command_topic, except with template", inSite: true,
             "Where the device reports its state.")
         let path = table.optional(
-            "state_path", .text, unset: "the whole payload", inSite: true, "The state's path in a JSON payload.")
+            "state_path", .identifier, unset: "the whole payload", inSite: true, "The state's path in a JSON payload.")
         output.customReport = stateTopic.map { Report($0, path) }
         output.customVerbs =
             table.optional(

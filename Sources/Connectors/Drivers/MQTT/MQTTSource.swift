@@ -103,8 +103,11 @@ package struct MQTTSource: DriverConnector {
             }
             return text
         }
-        return ValueType(ValueForm("topic filter, or an array of up to \(topicLimit)", .anyOf([.text, .array(.text)])))
-        { item in
+        return ValueType(
+            ValueForm(
+                "topic filter, or an array of up to \(topicLimit)", .anyOf([.text, .array(.text)]),
+                disclosure: .harmless)
+        ) { item in
             guard case .array(let items) = item.value else { return [try filter(item)] }
             guard (1...topicLimit).contains(items.count) else {
                 throw InvalidValue("must contain 1 to \(topicLimit) topics")

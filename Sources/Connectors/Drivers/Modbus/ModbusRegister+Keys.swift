@@ -137,7 +137,7 @@ extension ModbusRegister {
     }
 
     private static var codeNames: ValueType<[Int128: String]> {
-        ValueType(ValueForm("table of texts", .table(.text))) { item in
+        ValueType(ValueForm("table of texts", .table(.text), disclosure: .harmless)) { item in
             guard case .table(let table) = item.value, (1...Bounds.metrics).contains(table.entries.count) else {
                 throw InvalidValue(
                     "must be a table of 1 to \(Bounds.metrics) texts", suggestion: #"{ 0 = "off", 1 = "heating" }"#)

@@ -21,7 +21,14 @@ struct ModbusTemplate {
         var text = ShippedTemplates.all[name] ?? []
         if isFile {
             path = name
-            do { text = try File.read(name, limit: Self.fileBytes + 1) } catch {
+            table.findings.namedFiles.append(NamedFile(name, .input))
+            do throws(SystemError) {
+                if let pending = table.findings.pendingFiles[name] {
+                    text = pending
+                } else {
+                    text = try File.read(name, limit: Self.fileBytes + 1)
+                }
+            } catch {
                 table.fault("template", "cannot be read: \(error)")
                 return nil
             }
@@ -40,7 +47,7 @@ struct ModbusTemplate {
     }
 
     private static var shipped: ValueType<String> {
-        ValueType.text.checked("name or path") { name in
+        ValueType.identifier.checked("name or path") { name in
             let names = ShippedTemplates.all.keys.sorted()
             guard !names.contains(name) else { return }
             throw InvalidValue(

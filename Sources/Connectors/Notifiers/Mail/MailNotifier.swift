@@ -21,7 +21,7 @@ struct MailNotifier: NotifierConnector {
 
     init?(_ table: TableReader) {
         let url = table.required(
-            "url", ValueType.text.checked("`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`", Self.checkURL),
+            "url", ValueType.url.checked("`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`", Self.checkURL),
             example: #""smtp://mail.example:587""#, inSite: true,
             "`smtp` uses STARTTLS if there is a `username` or a `ca_file`.")
         let address = ValueType.text.checked("address", Self.checkAddress)

@@ -47,7 +47,8 @@ struct SMSNotifier: NotifierConnector {
             let settings = HTTPSinkConfiguration(
                 table, example: "http://192.168.1.1", mayCompress: false, mayConfirm: false)
             let modem = table.optional(
-                "modem", .text, unset: "the first", inSite: true, "The router's name for it, such as `1-1` or `lte1`.")
+                "modem", .identifier, unset: "the first", inSite: true,
+                "The router's name for it, such as `1-1` or `lte1`.")
             return settings.map { Router(maker: maker, settings: $0, modem: modem) }
         }
         guard way == .modemmanager || router != nil else { return nil }

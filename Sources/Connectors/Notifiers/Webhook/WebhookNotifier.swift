@@ -38,7 +38,7 @@ struct WebhookNotifier: NotifierConnector {
         contentType =
             table.when(table.has("body") || table.has("content_type"), "with body") {
                 table.value(
-                    "content_type", ValueType.text.checked("text", Self.checkType), default: "application/json",
+                    "content_type", ValueType.identifier.checked("text", Self.checkType), default: "application/json",
                     inSite: true,
                     "The type of `body`.")
             } ?? "application/json"

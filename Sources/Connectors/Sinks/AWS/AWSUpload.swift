@@ -28,7 +28,7 @@ struct AWSUpload: SinkConnector {
         let url = table.cloudURL(example: Self.exampleURL)
         tls = table.tlsFiles(isTLS: url?.isTLS ?? true, scheme: "mqtts://")
         clientID = table.value(
-            "client_id", .text, default: "{gateway}", inSite: true,
+            "client_id", .identifier, default: "{gateway}", inSite: true,
             "The policy must allow `iot:Connect` for it. Each gateway needs its own; `{gateway}` is replaced, by `SITE:GATEWAY` with `shared_backend`."
         )
         topic = table.value(

@@ -94,7 +94,7 @@ package struct HomeAssistantClasses: Hashable, Sendable {
 
     /// A table from patterns to `DEVICE_CLASS [STATE_CLASS]`. The first pattern that fits counts.
     package static var type: ValueType<HomeAssistantClasses> {
-        ValueType(ValueForm("table of texts", .table(.text))) { item in
+        ValueType(ValueForm("table of texts", .table(.text), disclosure: .harmless)) { item in
             let example = #"classes = { "meter/volume" = "water total_increasing" }"#
             guard case .table(let table) = item.value, table.entries.count <= Bounds.listed else {
                 throw InvalidValue("must be a table of up to \(Bounds.listed) texts", suggestion: example)

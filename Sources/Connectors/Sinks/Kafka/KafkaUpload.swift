@@ -19,10 +19,12 @@ struct KafkaUpload: SinkConnector {
     let timeout: Duration
 
     init?(_ table: TableReader) {
-        let server = ValueType.text("`HOST:PORT`") { try Read.hostPort($0, example: "10.0.0.5:9092").description }
+        let server = ValueType.text("`HOST:PORT`", disclosure: .harmless) {
+            try Read.hostPort($0, example: "10.0.0.5:9092").description
+        }
         let servers = table.required(
             "servers", .list(of: server), example: #"["10.0.0.5:9092"]"#, inSite: true, "The bootstrap servers.")
-        topic = table.value("topic", .text, default: "readings", inSite: true, "The topic of the records.")
+        topic = table.value("topic", .identifier, default: "readings", inSite: true, "The topic of the records.")
         properties =
             table.optional(
                 "properties", Self.propertyTable, inSite: true, "Properties of librdkafka, such as `security.protocol`."
@@ -41,9 +43,20 @@ struct KafkaUpload: SinkConnector {
                 at: table.valuePosition("properties"), "\(name) has no effect",
                 suggestion: "`servers` and `timeout` decide")
         }
+        for (name, isSecret) in Self.fileProperties {
+            // `probe` makes librdkafka search for the authorities of the system.
+            guard let path = properties[name], path != "probe" else { continue }
+            table.declareInput(path, in: "properties", isSecret: isSecret)
+        }
         guard let servers else { return nil }
         self.servers = servers
     }
+
+    /// Properties of librdkafka that name a file.
+    private static let fileProperties: [(name: String, isSecret: Bool)] = [
+        ("ssl.ca.location", false), ("ssl.certificate.location", false), ("ssl.crl.location", false),
+        ("ssl.key.location", true), ("ssl.keystore.location", true), ("sasl.kerberos.keytab", true),
+    ]
 
     private static var propertyTable: ValueType<[String: String]> {
         ValueType(ValueForm("table of texts", .table(.text))) { item in

@@ -29,7 +29,7 @@ struct MQTTUpload: SinkConnector {
         self.topic = topic
     }
 
-    static var topicType: ValueType<String> { ValueType.text.checked("topic", check) }
+    static var topicType: ValueType<String> { ValueType.identifier.checked("topic", check) }
 
     private static func check(_ topic: String) throws {
         guard !topic.contains("+"), !topic.contains("#"), topic.utf8.count <= 1024 else {

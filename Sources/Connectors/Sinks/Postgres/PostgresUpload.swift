@@ -19,18 +19,29 @@ struct PostgresUpload: SinkConnector {
 
     init?(_ table: TableReader) {
         let url = table.required(
-            "url", ValueType.text.checked("`postgresql://USER@HOST[:PORT]/DATABASE`", Self.checkURL),
+            "url", ValueType.url.checked("`postgresql://USER@HOST[:PORT]/DATABASE`", Self.checkURL),
             example: #""postgresql://covey@127.0.0.1/site""#, inSite: true,
             "A connection URI of libpq, without a password.")
         tableName = table.value(
-            "table", ValueType.text.checked("`NAME` or `SCHEMA.NAME`", Self.checkTable), default: "readings",
+            "table", ValueType.identifier.checked("`NAME` or `SCHEMA.NAME`", Self.checkTable), default: "readings",
             inSite: true,
             "It is created if it is missing.")
         passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password of the user.")
         timeout = table.timeout()
         guard let url else { return nil }
         self.url = url
+        for parameter in url.drop(while: { $0 != "?" }).dropFirst().split(separator: "&") {
+            let parts = parameter.split(separator: "=", maxSplits: 1).map(String.init)
+            // `system` stands for the authorities of the system.
+            guard parts.count == 2, let isSecret = Self.fileParameters[parts[0]], parts[1] != "system" else { continue }
+            table.declareInput(parts[1], in: "url", isSecret: isSecret)
+        }
     }
+
+    /// Parameters of libpq that name a file, with `true` for secret ones.
+    private static let fileParameters = [
+        "sslrootcert": false, "sslcert": false, "sslcrl": false, "sslkey": true, "passfile": true,
+    ]
 
     /// The messages do not quote the URL, as it may contain a password.
     private static func checkURL(_ url: String) throws {

@@ -16,7 +16,7 @@ struct SparkplugUpload: SinkConnector {
     let needsSubscriber: Bool
 
     init?(_ table: TableReader) {
-        let level = ValueType.text.checked("one level of a topic") { name in
+        let level = ValueType.identifier.checked("one level of a topic") { name in
             if name.contains(where: "+#/".contains) { throw InvalidValue("must not contain '+', '#' and '/'") }
         }
         let broker = table.broker()

@@ -35,9 +35,11 @@ struct BackupCommand: ParsableCommand {
         Progress.begin("writing the backup")
         defer { Progress.end() }
         func write(to descriptor: Int32, name: String) throws {
-            try BackupWriter(path: config, local: local).write(
+            let writer = BackupWriter(path: config, local: local)
+            try writer.write(
                 to: descriptor, name: name, withReadings: !noReadings, peers: peers ?? [],
                 now: SystemClock(trust: .always).stamp.wall)
+            for (path, reason) in writer.omittedFiles { printMessage("the backup lacks \(path): \(reason)") }
         }
         guard file != "-" else {
             guard isatty(STDOUT_FILENO) == 0 else {

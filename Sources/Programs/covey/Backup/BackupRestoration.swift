@@ -87,19 +87,20 @@ struct BackupRestoration {
     /// Returns the configuration's text, and the contents of its files by their paths. Nothing is written outside the
     /// folder of the configuration, whatever paths the backup has.
     private func placeFiles(of backup: BackupFile) -> (String, [String: [UInt8]]) {
-        var text = backup.configuration
+        var relocation = FileRelocation(text: backup.configuration, path: absolutePath(options.output))
         var files: [String: [UInt8]] = [:]
         for (index, (name, contents)) in zip(backup.manifest.files, backup.files).enumerated() {
             let levels = name.split(separator: "/")
             if !name.hasPrefix("/"), !levels.contains("..") {
                 files["\(folder)/\(name)"] = contents
+                relocation.moveWithConfiguration(name, saved: backup.manifest.files)
             } else if (try? File.read(name, limit: 4 << 20)) != contents {
                 let path = "\(folder)/restored-\(index)-\(levels.last ?? "")"
                 files[path] = contents
-                for quote in ["\"", "'"] { text.replace(quote + name + quote, with: quote + path + quote) }
+                relocation.move(name, to: path)
             }
         }
-        return (text, files)
+        return (relocation.text, files)
     }
 
     /// The addresses of the other gateways that answer. Throws if the restored one would disturb a living site.
