@@ -136,7 +136,7 @@ package final class DiscoveryLinks: Sendable {
             self.send(Message(topic: topic, payload: []), to: name)
         } notReadyReason: { _ in
         }
-        listener.payloadBytes = AnnouncementSource.payloadBytes
+        listener.payloadBytes = AnnouncementLimits.payloadBytes
         link.listen(listener)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {

@@ -47,6 +47,51 @@ import Testing
         #expect(catalog.feeds.isEmpty)
     }
 
+    @Test func `an expose is refused before its property is copied for each feature, and others are read`() {
+        let features = (0..<6000).map { #"{"property":"f\#($0)","unit":"W"}"# }.joined(separator: ",")
+        let large = #"{"property":"\#(String(repeating: "a", count: 100_000))","features":[\#(features)]}"#
+        let json = #"[{"friendly_name":"a","definition":{"exposes":[\#(large)]}},{"friendly_name":"b"}]"#
+        var catalog = DeviceCatalog(AnnouncementSource(.zigbee2mqtt, base: "z"))
+        #expect(catalog.receive(message(json, topic: "z/bridge/devices")).map(\.reason) == [.tooLarge])
+        #expect(Set(catalog.feeds.map(\.device)) == ["a", "b"])
+    }
+
+    @Test(arguments: AnnouncementSource.Format.allCases)
+    func `an announcement with too many JSON values is refused`(format: AnnouncementSource.Format) {
+        var catalog = DeviceCatalog(AnnouncementSource(format, base: "a"))
+        let json = "[" + String(repeating: "0,", count: AnnouncementLimits.jsonValues) + "0]"
+        let topic = catalog.source.filters[0].replacing("+", with: "x")
+        #expect(catalog.receive(message(json, topic: topic)).map(\.reason) == [.tooLarge])
+    }
+
+    @Test func `values beyond the limit are one rejection, and an empty announcement frees the room`() {
+        let devices = (0...AnnouncementLimits.values).map { #"{"friendly_name":"d\#($0)"}"# }.joined(separator: ",")
+        let empty = DeviceCatalog(AnnouncementSource(.zigbee2mqtt, base: "z"))
+        var catalog = empty
+        #expect(catalog.receive(message("[\(devices)]", topic: "z/bridge/devices")).map(\.reason) == [.tooManySeries])
+        #expect(catalog.feeds.count == AnnouncementLimits.values)
+        #expect(catalog.receive(message("", topic: "z/bridge/devices")).isEmpty && catalog == empty)
+    }
+
+    @Test func `a Sparkplug birth beyond the limit is named`() {
+        var host = SparkplugHost()
+        let metrics = (0..<4000).map { SparkplugPayload.Metric(name: "m\($0)") }
+        let payload = SparkplugPayload(time: nil, metrics: metrics).encoded
+        let reasons = (0...AnnouncementLimits.birthMetrics / metrics.count).flatMap { node in
+            let birth = Message(topic: "spBv1.0/g/NBIRTH/n\(node)", payload: payload)
+            let decoder = host.receive(birth, now: MonotonicInstant(nanoseconds: 0), wall: UnixTime(0)).decoder
+            return decoder.decode(birth).rejections.map(\.reason)
+        }
+        #expect(reasons == [.tooManySeries])
+    }
+
+    @Test(arguments: ["a/#\u{301}", "a/+\u{301}"])
+    func `a combining mark hides no wildcard in an announced topic`(topic: String) {
+        var catalog = DeviceCatalog(AnnouncementSource(.homeAssistant, base: "ha"))
+        let rejections = catalog.receive(message(#"{"stat_t":"\#(topic)"}"#, topic: "ha/sensor/x/config"))
+        #expect(rejections.map(\.reason) == [.badName])
+    }
+
     @Test(arguments: [DecoderKind.number, .form])
     func `a rejection does not quote a secret`(kind: DecoderKind) {
         let rejections = kind.makeDecoder(DecoderSettings()).decode(message(#"{"token":"s3cr3t"}"#, topic: "a"))

@@ -17,9 +17,6 @@ package struct AnnouncementSource: Hashable, Sendable {
         }
     }
 
-    /// Zigbee2MQTT describes all its devices in one message, with some 10 KiB for each.
-    package static let payloadBytes = 4 << 20
-
     package let format: Format
     package let base: String
 
@@ -59,22 +56,17 @@ package struct DeviceCatalog: Equatable, Sendable {
         }
     }
 
-    static let entityLimit = 8192
-    private static let entityBytes = 4096
-    private static let totalBytes = 8 << 20
-
     package let source: AnnouncementSource
     /// By the topic of their announcement.
     private var entities: [String: [Entity]] = [:]
-    private var count = 0
-    private var bytes = 0
+    private var size = AnnouncedValues.Size()
 
     /// Parts of `saved` that cannot be read are left out; they return with the next announcement.
     package init(_ source: AnnouncementSource, saved: [UInt8] = []) {
         self.source = source
         for member in JSONValue(saved)?.members ?? [] {
             let found = member.value.elements.compactMap { Entity(texts: $0.elements.map { $0.elements.map(\.plain) }) }
-            _ = replace(member.name, with: found)
+            _ = replace(member.name) { values in for entity in found { values.add(entity) } }
         }
     }
 
@@ -111,81 +103,37 @@ package struct DeviceCatalog: Equatable, Sendable {
     /// Applies an announcement, and ignores other messages. Returns what cannot be used of it.
     package mutating func receive(_ message: Message) -> [Rejection] {
         guard source.filters.contains(where: { (try? TopicFilter($0))?.match(message.topic) != nil }) else { return [] }
-        if message.payload.isEmpty { return replace(message.topic, with: []) }
-        guard message.payload.count <= AnnouncementSource.payloadBytes else {
-            return [Rejection(.tooLarge, "an announcement has at most \(AnnouncementSource.payloadBytes) bytes")]
+        if message.payload.isEmpty { return replace(message.topic) { _ in } }
+        let json: JSONValue
+        do { json = try AnnouncementLimits.document(message.payload) } catch { return [error] }
+        let base = source.base
+        switch source.format {
+        case .zigbee2mqtt: return replace(message.topic) { $0.add(zigbee2mqtt: json, base: base) }
+        case .tasmota: return receive(tasmota: json, at: message.topic)
+        case .homeAssistant:
+            let levels = TopicFilter.split(message.topic).dropFirst(TopicFilter.split(base).count).dropLast()
+            return replace(message.topic) { HomeAssistantAnnouncement.read(json, levels: Array(levels), into: &$0) }
         }
-        guard let json = JSONValue(message.payload) else { return [Rejection(.malformed, "the payload is not JSON")] }
-        if source.format == .zigbee2mqtt { return replace(message.topic, with: zigbeeEntities(json)) }
-        if source.format == .tasmota { return receive(tasmota: json, at: message.topic) }
-        let levels = TopicFilter.split(message.topic).dropFirst(TopicFilter.split(source.base).count).dropLast()
-        let announcement = HomeAssistantAnnouncement(levels: Array(levels), json)
-        return announcement.rejections + replace(message.topic, with: announcement.entities)
     }
 
     private mutating func receive(tasmota json: JSONValue, at topic: String) -> [Rejection] {
-        do {
-            let new = try [Entity](tasmota: json)
-            let isTaken = entities.contains { $0.key != topic && $0.value.first?.topic == new[0].topic }
-            let fault =
-                "another device is announced with \(excerpt(new[0].topic.utf8)): give each its own Topic, or remove the old announcement"
-            return replace(topic, with: new) + (isTaken ? [Rejection(.badName, fault)] : [])
-        } catch {
-            return replace(topic, with: []) + [error]
+        let new: [Entity]
+        do { new = try [Entity](tasmota: json) } catch { return replace(topic) { $0.reject(error) } }
+        let isTaken = entities.contains { $0.key != topic && $0.value.first?.topic == new[0].topic }
+        let fault =
+            "another device is announced with \(excerpt(new[0].topic.utf8)): give each its own Topic, or remove the old announcement"
+        return replace(topic) { values in
+            for entity in new { values.add(entity) }
+            if isTaken { values.reject(Rejection(.badName, fault)) }
         }
     }
 
-    private mutating func replace(_ topic: String, with new: [Entity]) -> [Rejection] {
-        for entity in entities.removeValue(forKey: topic) ?? [] {
-            count -= 1
-            bytes -= entity.bytes + topic.utf8.count
-        }
-        var rejections: [Rejection] = []
-        for entity in new {
-            let isPlain = { (text: String) in
-                !text.unicodeScalars.contains { $0 == "{" || $0 == "}" || $0.properties.generalCategory == .control }
-            }
-            let size = entity.bytes + topic.utf8.count
-            guard count < Self.entityLimit, bytes < Self.totalBytes else {
-                return rejections + [
-                    Rejection(
-                        .tooManySeries, "more than \(Self.entityLimit) announced values, or \(Self.totalBytes) bytes")
-                ]
-            }
-            if size > Self.entityBytes {
-                rejections.append(Rejection(.tooLarge, "the names of a value exceed \(Self.entityBytes) bytes"))
-            } else if DeviceID(validating: entity.device) == nil || !isPlain(entity.device) {
-                rejections.append(Rejection(.badName, "\(excerpt(entity.device.utf8)) is not a valid device name"))
-            } else if !isPlain(entity.topic) || entity.topic.contains("#")
-                || entity.topic.prefix(while: { $0 != "/" }) == "$share"
-                || (try? TopicFilter(entity.topic)) == nil
-            {
-                rejections.append(Rejection(.badName, "\(excerpt(entity.topic.utf8)) is not the topic of one device"))
-            } else {
-                entities[topic, default: []].append(entity)
-                count += 1
-                bytes += size
-            }
-        }
-        return rejections
-    }
-
-    private func zigbeeEntities(_ devices: JSONValue) -> [Entity] {
-        devices.elements.filter { $0.text("type") != "Coordinator" && $0["disabled"] != .flag(true) }.flatMap {
-            device in
-            let name = device.text("friendly_name")
-            let topic = source.base + "/" + name
-            func units(_ features: JSONValue?, prefix: String) -> [Entity] {
-                (features?.elements ?? []).flatMap { feature -> [Entity] in
-                    let path = prefix + feature.text("property")
-                    guard let unit = Units.announced(feature["unit"]?.string) else {
-                        return units(feature["features"], prefix: path == prefix ? prefix : path + ".")
-                    }
-                    return [Entity(device: name, metric: path, source: .init(topic: topic, unit: unit))]
-                }
-            }
-            return [topic, topic + "/availability"].map { Entity(device: name, metric: "", source: .init(topic: $0)) }
-                + units(device["definition"]?["exposes"], prefix: "")
-        }
+    /// Replaces the values of one announcement by those that `read` adds. Returns the rejected ones.
+    private mutating func replace(_ topic: String, read: (inout AnnouncedValues) -> Void) -> [Rejection] {
+        var values = AnnouncedValues(topic: topic, replacing: entities[topic] ?? [], in: size)
+        read(&values)
+        entities[topic] = values.entities.isEmpty ? nil : values.entities
+        size = values.size
+        return values.rejections
     }
 }

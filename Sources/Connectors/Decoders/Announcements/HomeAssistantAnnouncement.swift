@@ -4,14 +4,9 @@ import Model
 
 /// A message of Home Assistant's MQTT discovery: `PREFIX/COMPONENT/[NODE/]OBJECT/config`, for one entity or, with the
 /// component `device`, for several.
-struct HomeAssistantAnnouncement {
-    private(set) var entities: [Entity] = []
-    private(set) var rejections: [Rejection] = []
-
-    private static let sharedBytes = 512
-
+enum HomeAssistantAnnouncement {
     /// `levels`: those between the prefix and `config`; two or three.
-    init(levels: [Substring], _ json: JSONValue) {
+    static func read(_ json: JSONValue, levels: [Substring], into announced: inout AnnouncedValues) {
         // Reading what a gateway has announced would store its readings again.
         guard json.setting("origin o")?.text("name") != "Covey" else { return }
         let device = json.setting("device dev")
@@ -22,46 +17,47 @@ struct HomeAssistantAnnouncement {
             device?.setting("identifiers ids") ?? device?.setting("connections cns")?.elements.first?.elements.last
         common.deviceIdentity = (identifiers?.elements.first ?? identifiers)?.plain ?? ""
         guard levels[0] == "device" else {
-            add(String(levels[0]), object: String(levels[levels.count - 1]), common, json)
             // Without a node, the name from the topic is that of the entity.
-            for index in entities.indices
-            where name == nil && levels.count == 2 && !entities[index].isBasic && !common.deviceIdentity.isEmpty {
-                entities[index].device = common.deviceIdentity
+            let lacksName = name == nil && levels.count == 2 && !common.deviceIdentity.isEmpty
+            for var entity in entities(
+                of: String(levels[0]), object: String(levels[levels.count - 1]), common, json, &announced)
+            {
+                if lacksName, !entity.isBasic { entity.device = common.deviceIdentity }
+                announced.add(entity)
             }
             return
         }
-        let shared = json.members.filter { ["~", "state_topic", "stat_t"].contains($0.name) }.prefix(3)
-        let parts = json.setting("components cmps")?.members ?? []
         // Each component gets a copy of the shared topics.
-        guard parts.count <= DeviceCatalog.entityLimit,
-            shared.allSatisfy({ $0.value.plain.utf8.count <= Self.sharedBytes })
-        else {
-            let limits = "\(DeviceCatalog.entityLimit) components, and shared topics of \(Self.sharedBytes) bytes"
-            rejections = [Rejection(.tooLarge, "an announcement has at most \(limits)")]
-            return
-        }
-        for part in parts {
+        let shared = json.members.filter { ["~", "state_topic", "stat_t"].contains($0.name) }.prefix(3)
+        guard shared.allSatisfy({ announced.admits(shared: $0.value.plain) }) else { return }
+        for part in json.setting("components cmps")?.members ?? [] where !announced.isFull {
             // An entry with only its platform removes the entity.
             guard part.value.members.count > 1 else { continue }
-            add(
-                part.value.setting("platform p")?.string ?? "", object: part.name, common,
-                .object(part.value.members + shared))
+            let component = part.value.setting("platform p")?.string ?? ""
+            let settings = JSONValue.object(part.value.members + shared)
+            for entity in entities(of: component, object: part.name, common, settings, &announced) {
+                announced.add(entity)
+            }
         }
     }
 
-    private mutating func add(_ component: String, object: String, _ common: Entity, _ json: JSONValue) {
-        guard !ComponentValue.withoutValues.contains(component) else { return }
+    /// The values of one component. Its faults go to `announced`.
+    private static func entities(
+        of component: String, object: String, _ common: Entity, _ json: JSONValue, _ announced: inout AnnouncedValues
+    ) -> [Entity] {
+        guard !ComponentValue.withoutValues.contains(component) else { return [] }
         // Its topic is not even subscribed to.
-        if component == "text", json["mode"] == .text("password") { return }
+        if component == "text", json["mode"] == .text("password") { return [] }
         guard let values = ComponentValue.all(of: component, json) else {
-            return rejections.append(
-                Rejection(.malformed, "entities of the kind \(excerpt(component.utf8)) are not read"))
+            announced.reject(Rejection(.malformed, "entities of the kind \(excerpt(component.utf8)) are not read"))
+            return []
         }
         // Switches and the like may only take commands.
         if component.hasSuffix("sensor"), json.setting("state_topic stat_t") == nil {
-            rejections.append(Rejection(.missingPath, "the sensor has no state_topic"))
+            announced.reject(Rejection(.missingPath, "the sensor has no state_topic"))
         }
         let name = json["name"]?.string.flatMap { $0.isEmpty ? nil : $0 } ?? object
+        var entities: [Entity] = []
         for value in values {
             do throws(Rejection) {
                 guard let source = try Self.source(of: value, json) else { continue }
@@ -74,9 +70,10 @@ struct HomeAssistantAnnouncement {
                 entity.isBasic = ComponentValue.basic.contains(component) && source.template == nil
                 entities.append(entity)
             } catch {
-                rejections.append(error)
+                announced.reject(error)
             }
         }
+        return entities
     }
 
     private static func traits(of value: ComponentValue, in component: String, _ json: JSONValue) -> SeriesTraits {

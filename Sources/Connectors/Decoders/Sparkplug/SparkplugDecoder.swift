@@ -32,8 +32,11 @@ struct SparkplugTopic {
 struct SparkplugDecoder: Decoder {
     private var byName: [String: SparkplugPayload.Metric] = [:]
     private var byAlias: [UInt64: String] = [:]
+    /// Why the birth that it decodes is not kept.
+    private let fault: Rejection?
 
-    init(birth: [SparkplugPayload.Metric] = []) {
+    init(birth: [SparkplugPayload.Metric] = [], fault: Rejection? = nil) {
+        self.fault = fault
         for var metric in birth {
             guard let name = metric.name else { continue }
             metric.content = .null
@@ -52,7 +55,7 @@ struct SparkplugDecoder: Decoder {
         guard let topic = SparkplugTopic(message.topic) else { return Decoded() }
         return Decoded { () throws(Rejection) in
             let payload = try SparkplugPayload(message.payload)
-            var decoded = Decoded()
+            var decoded = Decoded(rejections: fault.map { [$0] } ?? [])
             decoded.sentOnChange = .all
             for metric in payload.metrics where topic.kind != .death {
                 if case .null = metric.content, let name = metric.name ?? definition(of: metric)?.name {

@@ -22,7 +22,7 @@ package struct SparkplugHost: Sendable {
     private static let askInterval = Duration.seconds(30)
 
     private var nodes: [String: Node] = [:]
-    /// Metrics of all births; at most ``Limits/series``.
+    /// Metrics of all births; at most ``AnnouncementLimits/birthMetrics``.
     private var size = 0
     /// Devices of all nodes; at most ``Limits/devices``.
     private var deviceCount = 0
@@ -83,7 +83,11 @@ package struct SparkplugHost: Sendable {
         if topic.kind == .birth {
             size -= node.births.removeValue(forKey: topic.name)?.count ?? 0
             let birth = SparkplugDecoder(birth: payload.metrics)
-            if birth.count > 0, size + birth.count <= Limits.series {
+            guard size + birth.count <= AnnouncementLimits.birthMetrics else {
+                let limit = "the births at this broker have more than \(AnnouncementLimits.birthMetrics) metrics"
+                return (SparkplugDecoder(fault: Rejection(.tooManySeries, limit)), nil)
+            }
+            if birth.count > 0 {
                 node.births[topic.name] = birth
                 size += birth.count
             }

@@ -45,7 +45,8 @@ package struct TopicFilter: Hashable, Sendable {
         case "#": throw TopicFilterError("'#' is only allowed as the last level of '\(text)'")
         default: break
         }
-        for wildcard in ["+", "#", "{device}", "{metric}"] where part.contains(wildcard) {
+        // A broker also finds a wildcard before a combining mark.
+        for wildcard in ["+", "#", "{device}", "{metric}"] where part.utf8.firstRange(of: wildcard.utf8) != nil {
             throw TopicFilterError("'\(wildcard)' must be a whole level of '\(text)', not a part of '\(part)'")
         }
         if part.contains("{") || part.contains("}") {
