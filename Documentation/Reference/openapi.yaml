@@ -1125,7 +1125,8 @@ components:
         device: { type: string }
         t: { type: integer }
         successor: { type: [string, 'null'] }
-        notes: { type: array, items: { type: string }, description: 'In the answer to PUT: what is left to do' }
+        by: { type: string, description: 'The phone that has ordered it' }
+        notes: { type: array, items: { type: string }, description: 'In the answer to PUT: the alarms that end, and what is left to do' }
     Ring:
       type: object
       required: [gateway, node, bytes, segment_bytes, readings, copies, blocks, bytes_per_reading, oldest_t, newest_t, segments, logs, recovery, repair, index, statistics]

@@ -5,10 +5,13 @@ package struct Retirement: Hashable, Sendable {
     package let time: UnixTime
     /// The device that continues its history from ``time`` on.
     package let successor: DeviceID?
+    /// The name of the phone that has ordered it.
+    package let author: String?
 
-    package init(at time: UnixTime, successor: DeviceID? = nil) {
+    package init(at time: UnixTime, successor: DeviceID? = nil, by author: String? = nil) {
         self.time = time
         self.successor = successor
+        self.author = author
     }
 
     /// The form in which gateways share it.
@@ -17,9 +20,8 @@ package struct Retirement: Hashable, Sendable {
         json.object { json in
             json.key("t")
             json.integer(time.rawValue)
-            guard let successor else { return }
-            json.key("successor")
-            json.string(successor.rawValue)
+            if let successor { json.member("successor", successor.rawValue) }
+            if let author { json.member("by", author) }
         }
         return String(decoding: json.bytes, as: UTF8.self)
     }
@@ -28,7 +30,8 @@ package struct Retirement: Hashable, Sendable {
         guard let json = JSONValue(Array(text.utf8)), let time = json["t"]?.integer, time.magnitude < 1 << 53 else {
             return nil
         }
-        self.init(at: UnixTime(time), successor: json["successor"]?.string.flatMap { DeviceID(validating: $0) })
+        let successor = json["successor"]?.string.flatMap { DeviceID(validating: $0) }
+        self.init(at: UnixTime(time), successor: successor, by: json["by"]?.string)
     }
 }
 

@@ -34,22 +34,24 @@ extension GatewayBackend {
                 throw ControlError(.notFound, "\(device) is not retired")
             }
             try await set(nil, of: device)
-            logger.notice("device \(device) is in service again, as requested")
+            logger.notice(
+                "device \(device) is in service again, as requested\(request.author.map { " by \($0)" } ?? "")")
             return .json(["device": device.rawValue])
         }
         let name = parameters.text("successor")
         let time = try parameters.integer("t", in: 0...parts.clock.stamp.wall.rawValue + 60_000).map(UnixTime.init)
         try parameters.finish()
         let successor: DeviceID? = if let name { try await knownDevice(name) } else { nil }
-        return try await retire(device, for: successor, at: time)
+        return try await retire(device, for: successor, at: time, by: request.author)
     }
 
-    private func retire(_ device: DeviceID, for successor: DeviceID?, at time: UnixTime?) async throws(ControlError)
+    private func retire(_ device: DeviceID, for successor: DeviceID?, at time: UnixTime?, by author: String?)
+        async throws(ControlError)
         -> ResourceResponse
     {
         if let successor { try check(successor, replacing: device) }
         var notes: [String] = []
-        let dependents = try await dependentsInCluster(of: device, notes: &notes)
+        let (dependents, alarms) = try await readersInCluster(of: device, notes: &notes)
         let blocking = Set(dependents.filter(\.switchesRelay).map(\.text)).sorted()
         guard blocking.isEmpty else {
             throw ControlError(
@@ -58,6 +60,9 @@ extension GatewayBackend {
                     "first give these rules another device; an alarm with a pattern can leave this one out with `except`"
             )
         }
+        // A successor continues the alarms.
+        let ending = successor == nil ? Set(alarms).sorted() : []
+        notes += ending.map { "alarm \($0) no longer watches \(device)" }
         notes += Set(dependents.map(\.text)).sorted().map {
             "\($0) still reads \(device): change it in the configuration"
         }
@@ -66,7 +71,7 @@ extension GatewayBackend {
         let last = successor == nil ? nil : readings.map { UnixTime($0.time.rawValue + 1) }.max()
         let earlier = parts.context.sharedCatalogue.retirements[device]?.time
         let now = parts.clock.stamp.wall
-        let end = Retirement(at: time ?? min(last ?? now, earlier ?? now, now), successor: successor)
+        let end = Retirement(at: time ?? min(last ?? now, earlier ?? now, now), successor: successor, by: author)
         if let successor {
             let metrics = Set(await newestReadings(of: successor).map(\.series.metric))
             let missing = Set(readings.map(\.series.metric)).subtracting(metrics).sorted()
@@ -77,7 +82,8 @@ extension GatewayBackend {
             }
         }
         try await set(end, of: device)
-        logger.notice("device \(device) is \(successor.map { "replaced by \($0)" } ?? "retired"), as requested")
+        let result = successor.map { "replaced by \($0)" } ?? "retired"
+        logger.notice("device \(device) is \(result), as requested\(author.map { " by \($0)" } ?? "")")
         return .json(Self.document(of: device, end, notes: notes))
     }
 
@@ -105,6 +111,7 @@ extension GatewayBackend {
             $0.device = device.rawValue
             $0.time = retirement.time
             $0.successor = retirement.successor?.rawValue
+            $0.author = retirement.author
             $0.notes = notes
         }
     }
@@ -141,35 +148,46 @@ extension GatewayBackend {
 
     // MARK: Rules that read a device
 
-    private func dependents(of device: DeviceID) async -> [Dependent] {
-        parts.live.current.ruleSet.dependents(on: device, series: await newestReadings(of: device).map(\.series))
+    /// The rules that would lack an input, and the names of the alarms that end with the device.
+    typealias Readers = (dependents: [Dependent], alarms: [String])
+
+    private func readers(of device: DeviceID) async -> Readers {
+        let series = await newestReadings(of: device).map(\.series)
+        // Alarms may have been made in the web UI, or may follow a device that this one has replaced.
+        var rules = parts.live.adjusted.ruleSet
+        rules.adopt(parts.context.catalogue)
+        return (rules.dependents(on: device, series: series), rules.alarms(endingWith: device, series: series))
     }
 
-    func dependentsDocument(of device: DeviceID) async -> [UInt8] { Self.encode(await dependents(of: device)) }
+    func dependentsDocument(of device: DeviceID) async -> [UInt8] { Self.encode(await readers(of: device)) }
 
-    static func encode(_ dependents: [Dependent]) -> [UInt8] {
+    /// The alarms come last, where earlier versions neither write nor read them.
+    static func encode(_ readers: Readers) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.append(list: dependents) { bytes, dependent in
+        bytes.append(list: readers.dependents) { bytes, dependent in
             bytes.append(text: dependent.text)
             bytes.append(flag: dependent.switchesRelay)
         }
+        if !readers.alarms.isEmpty { bytes.append(list: readers.alarms) { $0.append(text: $1) } }
         return bytes
     }
 
-    static func decodeDependents(_ bytes: [UInt8]) throws -> [Dependent] {
+    static func decodeReaders(_ bytes: [UInt8]) throws -> Readers {
         var reader = ByteReader(bytes)
-        return try reader.list(limit: 4096, "rules") {
+        let dependents = try reader.list(limit: 4096, "rules") {
             Dependent(try $0.text(limit: 1024, "rule"), switchesRelay: try $0.flag())
         }
+        guard !reader.isAtEnd else { return (dependents, []) }
+        return (dependents, try reader.list(limit: 4096, "alarms") { try $0.text(limit: 1024, "alarm") })
     }
 
     /// A dead gateway is no obstacle, as its rules for relays go on with a retired device. A live one without an answer
     /// may be too old to end the alarms.
-    private func dependentsInCluster(of device: DeviceID, notes: inout [String]) async throws(ControlError)
-        -> [Dependent]
+    private func readersInCluster(of device: DeviceID, notes: inout [String]) async throws(ControlError)
+        -> Readers
     {
-        var all = await dependents(of: device)
-        let own = Set(all)
+        let own = await readers(of: device)
+        var all = own
         let answers = await withTaskGroup(of: (peer: String, answer: [UInt8]?).self) {
             [calls = parts.control.calls] group in
             for peer in parts.control.link.names.known {
@@ -178,7 +196,7 @@ extension GatewayBackend {
             return await group.reduce(into: []) { $0.append($1) }
         }
         for (peer, answer) in answers.sorted(by: { $0.peer < $1.peer }) {
-            let theirs = try? Self.decodeDependents(answer ?? [])
+            let theirs = try? Self.decodeReaders(answer ?? [])
             if theirs == nil {
                 guard !parts.control.link.names.alive.contains(peer) else {
                     throw ControlError(
@@ -187,9 +205,10 @@ extension GatewayBackend {
                 }
                 notes.append("gateway \(peer) is away, so the rules of its own file were not checked")
             }
-            all += (theirs ?? []).filter { !own.contains($0) }.map {
+            all.dependents += (theirs?.dependents ?? []).filter { !own.dependents.contains($0) }.map {
                 Dependent("\($0.text) (on \(peer))", switchesRelay: $0.switchesRelay)
             }
+            all.alarms += (theirs?.alarms ?? []).filter { !own.alarms.contains($0) }.map { "\($0) (on \(peer))" }
         }
         return all
     }

@@ -35,6 +35,8 @@ struct CatalogueGoldenTests {
         let retirement = Retirement(at: UnixTime(1_794_412_800_001), successor: DeviceID("new-meter"))
         #expect(retirement.json == json)
         #expect(Retirement(json: json) == retirement)
+        let ordered = Retirement(at: UnixTime(1), by: "Anna")
+        #expect(ordered.json == #"{"t":1,"by":"Anna"}"# && Retirement(json: ordered.json) == ordered)
     }
 }
 

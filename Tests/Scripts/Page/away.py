@@ -328,6 +328,7 @@ assert south.covey("site", "undo", "alarm", "Too-warm").returncode == 0
 
 signed_out = south.covey("web", "--revoke", "Anna").stdout
 assert "still in force: control watering: 11:00-11:30" in signed_out, signed_out
+assert any("still in force: the replacement of old-" in line and line.endswith(", by Anna") for line in signed_out.splitlines()), signed_out
 see("Sign in", "h1")
 browser.driver.get("about:blank")
 browser.driver.get(other["link"])

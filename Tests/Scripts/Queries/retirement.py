@@ -115,7 +115,7 @@ assert refusal.returncode != 0 and "heating" in refusal.stdout, refusal.stdout
 assert south.covey("devices", "retire", "frigde").returncode != 0
 north.put("/v1/page/device%2Ffridge", json.dumps({"name": "Milk"}))
 until("its name is known", lambda: "fridge" in north.covey("latest", "Milk").stdout)
-output(north, "devices", "retire", "Milk")
+assert "alarm too-warm no longer watches fridge" in output(north, "devices", "retire", "Milk")
 until("its alarm ends", lambda: not any("fridge" in alarms(board) for board in boards))
 assert "fridge" in output(south, "devices", "retire")
 output(south, "devices", "retire", "fridge", "--undo")

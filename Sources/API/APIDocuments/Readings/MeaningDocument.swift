@@ -34,6 +34,7 @@ package struct RetirementDocument: Document {
     package var device = ""
     package var time = UnixTime(0)
     package var successor: String?
+    package var author: String?
     package var notes: [String]?
 
     package init() {}
@@ -42,6 +43,7 @@ package struct RetirementDocument: Document {
         member("device", &device)
         member("t", &time)
         member("successor", &successor)
-        member.ifPresent("notes", &notes, "In the answer to PUT: what is left to do")
+        member.ifPresent("by", &author, "The phone that has ordered it")
+        member.ifPresent("notes", &notes, "In the answer to PUT: the alarms that end, and what is left to do")
     }
 }

@@ -19,9 +19,7 @@ extension RuleSet {
     /// - Parameter known: The series that the device has had.
     package func dependents(on device: DeviceID, series known: [Series]) -> [Dependent] {
         let isOfDevice = { (name: String) in name.hasPrefix(device.rawValue + "/") }
-        var found = readers(of: isOfDevice, relay: device.rawValue) { rule in
-            known.isEmpty ? rule.mayMatch(device) : known.contains(where: rule.matches)
-        }
+        var found = readers(of: isOfDevice, relay: device.rawValue) { $0.watches(device, series: known) }
         var affected: [Series] = []
         // A derived series may be the input of another.
         while let next = derived.map(\.rule).first(where: { rule in
@@ -36,6 +34,13 @@ extension RuleSet {
             }
         }
         return found
+    }
+
+    /// The names of the alarms that only notify, and so stop watching the device when it is retired.
+    ///
+    /// - Parameter known: The series that the device has had.
+    package func alarms(endingWith device: DeviceID, series known: [Series]) -> [String] {
+        alarms.map(\.rule).filter { !$0.switchesDevice && $0.watches(device, series: known) }.map(\.name)
     }
 
     private func readers(of isInput: (String) -> Bool, relay: String?, watches: (AlarmRule) -> Bool) -> [Dependent] {
@@ -53,5 +58,11 @@ extension RuleSet {
         return controls.map { Dependent("control \($0.name)", switchesRelay: true) }
             + protected.map { Dependent("the protection of \($0.device)", switchesRelay: true) }
             + alarms.map { Dependent("alarm \($0.name)", switchesRelay: $0.switchesDevice) }
+    }
+}
+
+extension AlarmRule {
+    fileprivate func watches(_ device: DeviceID, series known: [Series]) -> Bool {
+        known.isEmpty ? mayMatch(device) : known.contains(where: matches)
     }
 }

@@ -141,10 +141,15 @@ struct WebCommand: ParsableCommand {
         let relays = (try? daemon.client.relays().relays) ?? []
         let silences = (try? daemon.client.document("/v1/alarms", as: AlarmsDocument.self).silences) ?? []
         let adjustments = (try? daemon.client.rules().adjustments) ?? []
+        let retirements = (try? daemon.client.document("/v1/retired", as: [RetirementDocument].self)) ?? []
         var orders = relays.compactMap { relay in
             relay.overrideEnd.map { "the override of \(relay.device), until \($0.iso8601)" }
         }
         orders += silences.map { "the silence of \($0.pattern), until \($0.until.iso8601)" }
+        orders += retirements.map { retirement in
+            let action = retirement.successor == nil ? "retirement" : "replacement"
+            return "the \(action) of \(retirement.device)" + (retirement.author.map { ", by \($0)" } ?? "")
+        }
         return (orders + adjustments.map(\.text)).map { printable($0) }
     }
 
