@@ -7,6 +7,8 @@ import Synchronization
 package final class FileDisk: Disk {
     package let path: String
     package let size: Int
+    /// Set if an overlay keeps all writes in memory.
+    package let overlay: OverlaidFile?
     /// Always an open file. ``reopen(where:)`` replaces the file behind the descriptor, so that a call on another
     /// thread uses either the old or the new one.
     private let descriptor: Int32
@@ -17,6 +19,8 @@ package final class FileDisk: Disk {
     package init(path: String, size wanted: Int, readOnly: Bool = false) throws(SystemError) {
         self.path = path
         closed = Mutex(nil)
+        overlay = OverlaidFile(path)
+        if !readOnly { overlay?.markIfMissing() }
         let flags = (readOnly ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC
         descriptor = open(path, flags, 0o640)
         guard descriptor >= 0 else { throw SystemError("open", path) }
@@ -50,6 +54,7 @@ package final class FileDisk: Disk {
     ) throws(SystemError) {
         self.path = path
         closed = Mutex(DiskError(.readOnly, reason))
+        overlay = OverlaidFile(path)
         var status = stat()
         let file = isUnusable ? -1 : open(path, O_RDONLY | O_CLOEXEC)
         if file >= 0, fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0 {
@@ -74,12 +79,15 @@ package final class FileDisk: Disk {
         self.path = path
         self.size = size
         self.descriptor = descriptor
+        overlay = nil
         closed = Mutex(nil)
     }
 
     deinit { close(descriptor) }
 
     package func reopen(where isOurs: (any Disk) -> Bool) throws(DiskError) {
+        if let reason = closed.withLock({ $0 }), overlay?.isInLowerLayer == true { throw reason }
+        overlay?.markIfMissing()
         let isClosed = closed.withLock { $0 != nil }
         let found = open(path, O_RDWR | O_CLOEXEC | (isClosed ? O_CREAT : 0), 0o640)
         // If there is no file, the one that is open may become usable again.

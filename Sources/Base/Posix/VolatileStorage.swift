@@ -5,21 +5,19 @@ import Glibc
 package enum VolatileStorage {
     private static let tmpfs = 0x0102_1994
     private static let ramfs = 0x8584_58F6
-    private static let overlay = 0x794C_7630
+    private static let overlayKind = 0x794C_7630
 
-    /// `true` if `path` is on a tmpfs, or on an overlay that writes to one, which `raspi-config` sets up to protect the
-    /// card.
-    package static func holds(_ path: String) -> Bool {
-        switch kind(of: path) {
-        case tmpfs, ramfs: return true
-        case overlay:
-            guard let upper = upperFolder(of: path) else { return false }
-            let kind = kind(of: upper)
-            // `raspi-config` mounts the upper folder before it changes the root, so it is not visible from the new
-            // root.
-            return [tmpfs, ramfs].contains(kind) || (kind == 0 && isOverlayBoot)
-        default: return false
-        }
+    /// `true` if `path` is on a tmpfs, or on an overlay that writes to one.
+    package static func holds(_ path: String) -> Bool { isMemory(path) || overlay(of: path) != nil }
+
+    /// The mount point of the overlay that has `path`, if that overlay writes to memory.
+    ///
+    /// `raspi-config` protects the card with `overlayroot`, whose upper folder is on a tmpfs at `/media/root-rw`. The
+    /// upper folder of a container is not visible from inside, and counts as a disk.
+    package static func overlay(of path: String) -> String? {
+        guard kind(of: path) == overlayKind, let mount = overlayMount(of: File.resolved(path)), isMemory(mount.upper)
+        else { return nil }
+        return mount.point
     }
 
     /// Free bytes; 0 if unknown.
@@ -32,25 +30,21 @@ package enum VolatileStorage {
     /// The kernel's number for the file system; 0 if there is no such path.
     private static func kind(of path: String) -> Int { covey_file_system_kind(path) }
 
-    /// `true` if the kernel was started with the parameter that `raspi-config` sets for an overlay in memory.
-    private static var isOverlayBoot: Bool {
-        let parameters = (try? File.readText("/proc/cmdline", limit: 65_536)) ?? ""
-        return parameters.split(whereSeparator: \.isWhitespace).contains("boot=overlay")
-    }
+    private static func isMemory(_ path: String) -> Bool { [tmpfs, ramfs].contains(kind(of: path)) }
 
-    /// The folder to which the overlay at `path` writes. The overlay is the one with the longest mount point above
-    /// `path`.
-    private static func upperFolder(of path: String) -> String? {
+    /// The overlay with the longest mount point above the absolute `path`, and the folder to which it writes.
+    private static func overlayMount(of path: String) -> (point: String, upper: String)? {
         guard let mounts = try? File.readText("/proc/self/mounts", limit: 1 << 20) else { return nil }
-        var best: (point: Substring, upper: Substring)?
+        let levels = path.split(separator: "/")
+        var best: (point: String, upper: String)?
         for line in mounts.split(separator: "\n") {
             let fields = line.split(separator: " ")
-            guard fields.count > 3, fields[2] == "overlay", path.hasPrefix(fields[1]),
+            guard fields.count > 3, fields[2] == "overlay", levels.starts(with: fields[1].split(separator: "/")),
                 fields[1].count >= best?.point.count ?? 0,
                 let upper = fields[3].split(separator: ",").first(where: { $0.hasPrefix("upperdir=") })
             else { continue }
-            best = (fields[1], upper.dropFirst("upperdir=".count))
+            best = (String(fields[1]), String(upper.dropFirst("upperdir=".count)))
         }
-        return best.map { String($0.upper) }
+        return best
     }
 }

@@ -255,6 +255,7 @@ package struct GatewayBackend: ControlBackend {
                     discovery: link.watch?.state, certificateRemark: link.certificateRemark)
             },
             control: parts.control.snapshot, monitoring: monitoring, recovery: parts.findings,
+            overlay: parts.disk.overlay?.mountPoint,
             configuration: configuration, references: references + idle + certificates, monitor: parts.conditions,
             now: parts.clock.now,
             wall: parts.clock.stamp.wall)

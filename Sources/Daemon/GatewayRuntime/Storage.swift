@@ -61,6 +61,10 @@ package struct Storage: Sendable {
         _ configuration: GatewayConfiguration, now: MonotonicInstant, wasUsed: Bool, _ findings: inout [String]
     ) throws(GatewayError) -> (FileDisk, RingLog) {
         let path = configuration.gateway.dataDirectory + "/ring"
+        if let overlay = OverlaidFile(path), overlay.isInLowerLayer {
+            let reason = "the overlay at \(overlay.mountPoint) would copy all of \(path) into memory"
+            return try openClosed(path, configuration.storage, because: reason, now: now, &findings)
+        }
         do {
             return try openWritable(path, configuration.storage, wasUsed: wasUsed, &findings)
         } catch {
@@ -164,6 +168,8 @@ package struct Storage: Sendable {
         if VolatileStorage.holds(folder) {
             let room = max(VolatileStorage.freeBytes(folder) / memoryShare, least)
             size = min(size, room / Geometry.standard.segmentBytes * Geometry.standard.segmentBytes)
+            var status = stat()
+            if stat(path, &status) == 0, status.st_size > 0 { size = Int(status.st_size) }
             findings.append(
                 "\(folder) is in memory: a restart of the machine loses what is not uploaded by then, and a ring of "
                     + "\(ByteCount(Int64(size))) takes RAM; put data_dir on flash or disk")

@@ -39,6 +39,8 @@ package final class StatusSnapshot: Sendable {
     package let monitoring: MonitoringSnapshot
     /// The findings of the start, and files that were set aside.
     let recovery: [String]
+    /// The mount point of an overlay that keeps the changes of the data directory in memory.
+    let overlay: String?
     let configuration: RunningConfiguration
     package let now: MonotonicInstant
     /// The most severe come first. Only `init` sets them.
@@ -49,7 +51,8 @@ package final class StatusSnapshot: Sendable {
         cardBytesPerDay: Double?, commitAge: Duration?,
         tree: TreeNode, brokers: [BrokerSnapshot], devices: DeviceFaults, uploads: [String: UploadFigures],
         cluster: ClusterSnapshot?, control: ControlSnapshot, monitoring: MonitoringSnapshot,
-        recovery: [String], configuration: RunningConfiguration, references: [Condition], monitor: ConditionMonitor,
+        recovery: [String], overlay: String?, configuration: RunningConfiguration, references: [Condition],
+        monitor: ConditionMonitor,
         now: MonotonicInstant, wall: UnixTime
     ) {
         self.gateway = gateway
@@ -68,6 +71,7 @@ package final class StatusSnapshot: Sendable {
         self.control = control
         self.monitoring = monitoring
         self.recovery = recovery
+        self.overlay = overlay
         self.configuration = configuration
         self.now = now
         let present = presentConditions + references

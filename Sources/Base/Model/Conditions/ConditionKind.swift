@@ -18,6 +18,11 @@ package struct ConditionKind: Hashable, Sendable {
     package static let diskNotWritable = ConditionKind(
         "disk-not-writable", .failed, "The ring cannot be written, so readings stay in memory.",
         remedy: "check the card: it may be full, read-only or worn out")
+    package static let dataInOverlay = ConditionKind(
+        "data-in-overlay", .degraded,
+        "An overlay keeps all changes of `data_dir` in memory. With an older ring, the gateway is `failed`.",
+        remedy: "disable the overlay in raspi-config; or put data_dir on another partition, "
+            + "and set overlayroot=tmpfs:recurse=0 in cmdline.txt")
     package static let diskHung = ConditionKind(
         "disk-hung", .failed, "A commit has taken more than 5 s.",
         remedy: "check the card: it may be full, read-only or worn out")
@@ -321,7 +326,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "send less, or thin the series out with rules")
 
     package static let all: [ConditionKind] = [
-        diskNotWritable, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
+        diskNotWritable, dataInOverlay, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
         subscriptionRefused,
         brokerSilent,
         messagesDoubled, messagesLost, deviceUnreadable, loopFailed, sinkUnavailable, backlogGrowing, uploadBudgetLow,

@@ -60,7 +60,13 @@ extension StatusSnapshot {
     private var ringConditions: [Condition] {
         let ring = core.ring.statistics
         var conditions: [Condition] = []
-        if let reason = ring.memoryOnlyReason {
+        if let overlay {
+            // The card is sound, so this replaces `disk-not-writable`.
+            let cause = ring.memoryOnlyReason ?? "the overlay at \(overlay) keeps all changes of data_dir in memory"
+            var condition = Condition(.dataInOverlay, "", "each restart of the machine loses the new data: \(cause)")
+            if ring.memoryOnlyReason != nil { condition.severity = .failed }
+            conditions.append(condition)
+        } else if let reason = ring.memoryOnlyReason {
             conditions.append(Condition(.diskNotWritable, "", "readings stay in memory: \(reason)"))
         }
         if let commitAge, commitAge > Self.hungDisk {
