@@ -153,7 +153,7 @@ package struct MQTTOutput: Hashable, Sendable {
         switch dialect {
         // In older firmware, POWER without a payload cancels a running PulseTime (arendst/Tasmota#9325).
         case .tasmota: tasmotaRelay == nil ? nil : (base + "/STATE", "")
-        case .zigbee2mqtt: topic.hasSuffix("/set") ? (base + "/get", #"{"\#(stateKey)":""}"#) : nil
+        case .zigbee2mqtt: topic.hasSuffix("/set") ? (base + "/get", #"{\#(Escaped.json(stateKey)):""}"#) : nil
         case .shelly: (topic, shellyRequest("Switch.GetStatus", id: 0, parameters: #"{"id":\#(channel)}"#))
         case .template: nil
         }
@@ -175,10 +175,7 @@ package struct MQTTOutput: Hashable, Sendable {
     }
 
     private func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
-        var source = JSONWriter()
-        source.string(shellySource)
-        let name = String(decoding: source.bytes, as: UTF8.self)
-        return #"{"id":\#(id),"src":\#(name),"method":"\#(method)","params":\#(parameters)}"#
+        #"{"id":\#(id),"src":\#(Escaped.json(shellySource)),"method":"\#(method)","params":\#(parameters)}"#
     }
 
     /// `true` if it has the verbs on and off.
@@ -192,7 +189,7 @@ package struct MQTTOutput: Hashable, Sendable {
         let word = on ? "ON" : "OFF"
         switch dialect {
         case .tasmota: return Verb(payload: word, state: word)
-        case .zigbee2mqtt: return Verb(payload: #"{"\#(stateKey)":"\#(word)"}"#, state: word)
+        case .zigbee2mqtt: return Verb(payload: #"{\#(Escaped.json(stateKey)):"\#(word)"}"#, state: word)
         case .shelly:
             let timer = on && deadManTimer != nil ? #","toggle_after":{timer}"# : ""
             let parameters = #"{"id":\#(channel),"on":\#(on)\#(timer)}"#

@@ -63,7 +63,7 @@ package struct CatalogueTask: Sendable {
             return text?.allSatisfy(\.isWhitespace) == false ? text : nil
         }
         var names: [DeviceID: Catalogue.Names] = [:]
-        for (key, text) in entries where key.hasPrefix("device/") {
+        for (key, text) in entries {
             guard let json = JSONValue(Array(text.utf8)), let device = DeviceID(bucketKey: key) else { continue }
             let labels = json["labels"]?.members.compactMap { member in name(member.value).map { (member.name, $0) } }
             names[device] = Catalogue.Names(device: name(json["name"]), metrics: Dictionary(labels ?? []) { $1 })
@@ -161,14 +161,12 @@ package struct CatalogueTask: Sendable {
 
 extension DeviceID {
     /// Its key in a built-in bucket. Keys must not contain + or #, which names of devices may.
-    package var bucketKey: String {
-        "device/" + rawValue.replacing("%", with: "%25").replacing("+", with: "%2B").replacing("#", with: "%23")
-    }
+    package var bucketKey: String { "device/" + rawValue.replacingScalars(["%": "%25", "+": "%2B", "#": "%23"]) }
 
     fileprivate init?(bucketKey key: String) {
-        let name = key.dropFirst("device/".count)
-        self.init(
-            validating: String(name.replacing("%2B", with: "+").replacing("%23", with: "#").replacing("%25", with: "%"))
-        )
+        guard key.utf8.starts(with: "device/".utf8) else { return nil }
+        var name = Array(key.utf8.dropFirst("device/".utf8.count))
+        for (code, plain) in [("%2B", "+"), ("%23", "#"), ("%25", "%")] { name.replace(code.utf8, with: plain.utf8) }
+        self.init(validating: String(decoding: name, as: UTF8.self))
     }
 }

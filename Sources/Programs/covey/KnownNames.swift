@@ -66,7 +66,7 @@ struct KnownNames {
         let isWord = name.unicodeScalars.allSatisfy { scalar in
             scalar.properties.isAlphabetic || ("0"..."9").contains(scalar) || "-._/:@%+".unicodeScalars.contains(scalar)
         }
-        return isWord ? name : "'" + name.replacing("'", with: "'\\''") + "'"
+        return isWord ? name : Escaped.shell(name)
     }
 
     private static func list(_ names: [String]) -> String {

@@ -81,11 +81,11 @@ struct ListOptions: ParsableArguments {
         func field(_ value: JSONValue?) -> String {
             switch value {
             case nil, .null: ""
-            case .text(let text): ReadingRow.escapedForSpreadsheet(text)
+            case .text(let text): Escaped.formula(text)
             case let other?: String(decoding: other.payload, as: UTF8.self)
             }
         }
         let rows = elements.map { element in names.map { field(element[$0]) } }
-        return (names.isEmpty ? [] : [names] + rows).map { $0.map(ReadingRow.quotedForCSV).joined(separator: ",") }
+        return (names.isEmpty ? [] : [names] + rows).map { $0.map { Escaped.csv($0) }.joined(separator: ",") }
     }
 }

@@ -2,6 +2,7 @@ package import ConnectorKit
 import Console
 import Devices
 import Glibc
+import Model
 import Posix
 package import TOMLConfiguration
 
@@ -87,7 +88,7 @@ package struct DriverDropIn {
         let major = status.st_rdev >> 8 & 0xFFF
         // A number also holds before the driver is loaded. Those from 234 on are assigned at each boot.
         let isFixed = major < 234 && major != 1 && major != 10
-        lines.insert("DeviceAllow=" + (isFixed ? "char-\(major) rw" : "\"\(path)\" rw"))
+        lines.insert("DeviceAllow=" + (isFixed ? "char-\(major) rw" : "\(Escaped.systemd(path)) rw"))
         guard status.st_gid != 0, let group = getgrgid(status.st_gid) else { return }
         lines.insert("SupplementaryGroups=" + String(cString: group.pointee.gr_name))
     }

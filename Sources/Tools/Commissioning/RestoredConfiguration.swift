@@ -23,7 +23,7 @@ package struct RestoredConfiguration: Sendable {
         }
         // The name may have been the host name, and the node id is in the lost data directory.
         var added: [String] = []
-        if configuration.gateway.name != name { added.append("name = \"\(name)\"") }
+        if configuration.gateway.name != name { added.append("name = \(TOMLText.quoted(name))") }
         if let node, configuration.gateway.node != node { added.append("node = \"\(node)\"") }
         if !added.isEmpty {
             let header = lines.firstIndex { line in

@@ -119,25 +119,25 @@ extension SetupPlan {
             text += "\n[cluster]\n"
             text +=
                 cluster.seeds.isEmpty
-                ? "mdns = true\n" : "seeds = [\(cluster.seeds.map(Self.quoted).joined(separator: ", "))]\n"
-            text += "key_file = \(Self.quoted(cluster.keyFile))\n"
+                ? "mdns = true\n" : "seeds = [\(cluster.seeds.map(TOMLText.quoted).joined(separator: ", "))]\n"
+            text += "key_file = \(TOMLText.quoted(cluster.keyFile))\n"
         }
         return text
     }
 
     private static func section(_ header: String, _ members: [(key: String, value: String?)]) -> String {
         members.reduce("\n\(header)\n") { text, member in
-            text + (member.value.map { "\(member.key) = \(quoted($0))\n" } ?? "")
+            text + (member.value.map { "\(member.key) = \(TOMLText.quoted($0))\n" } ?? "")
         }
     }
 
     private static func section(_ device: ProposedDevice, of broker: String?) -> String {
-        let topics = device.topics.map(quoted)
+        let topics = device.topics.map(TOMLText.quoted)
         var text = section("[[device]]", [("id", device.id), ("driver", "mqtt"), ("broker", broker)])
         text += "topic = \(topics.count == 1 ? topics[0] : "[" + topics.joined(separator: ", ") + "]")\n"
-        text += "decoder = \(quoted(device.decoder.name))\n"
-        if let metric = device.metric { text += "metric = \(quoted(metric))\n" }
-        if let base = device.baseTopic { text += "base_topic = \(quoted(base))\n" }
+        text += "decoder = \(TOMLText.quoted(device.decoder.name))\n"
+        if let metric = device.metric { text += "metric = \(TOMLText.quoted(metric))\n" }
+        if let base = device.baseTopic { text += "base_topic = \(TOMLText.quoted(base))\n" }
         return text
     }
 
@@ -147,15 +147,8 @@ extension SetupPlan {
             [("id", line.device), ("driver", "gpio"), ("chip", line.chip == usualChip ? nil : line.chip)])
         switch line.line {
         case .number(let number): text += "line = \(number)\n"
-        case .name(let name): text += "line = \(quoted(name))\n"
+        case .name(let name): text += "line = \(TOMLText.quoted(name))\n"
         }
         return text
-    }
-
-    /// A basic string of TOML, which has the escapes of JSON. Only DEL must be escaped in addition.
-    private static func quoted(_ text: String) -> String {
-        var writer = JSONWriter()
-        writer.string(text)
-        return String(decoding: writer.bytes, as: UTF8.self).replacing("\u{7F}", with: "\\u007F")
     }
 }

@@ -1,4 +1,5 @@
 import APIDocuments
+import Model
 
 /// The end of `Documentation/Reference/openapi.yaml`: a schema for each document.
 package func apiSchemas() -> String {
@@ -26,7 +27,7 @@ private struct APISchemas {
         let members = document.members
         let required = members.filter(\.isAlwaysWritten).map(\.name).joined(separator: ", ")
         let properties = members.map { member in
-            let note = member.note.isEmpty ? "" : ", description: " + Self.quoted(member.note)
+            let note = member.note.isEmpty ? "" : ", description: " + Escaped.yaml(member.note)
             return "    \(member.name): { \(keywords(of: member.schema))\(note) }"
         }
         lines[name] = ["\(name):", "  type: object", "  required: [\(required)]", "  properties:"] + properties
@@ -36,7 +37,7 @@ private struct APISchemas {
     private mutating func keywords(of schema: Schema) -> String {
         switch schema {
         case .flag, .integer, .number, .text, .null: return "type: \(Self.plainType(of: schema) ?? "")"
-        case .words(let words): return "enum: [\(words.map(Self.quoted).joined(separator: ", "))]"
+        case .words(let words): return "enum: [\(words.map(Escaped.yaml).joined(separator: ", "))]"
         case .array(let element): return "type: array, items: { \(keywords(of: element)) }"
         case .map(let value): return "type: object, additionalProperties: { \(keywords(of: value)) }"
         case .document(let document): return "$ref: '#/components/schemas/\(add(document))'"
@@ -58,6 +59,4 @@ private struct APISchemas {
         default: nil
         }
     }
-
-    private static func quoted(_ text: String) -> String { "'" + text.replacing("'", with: "''") + "'" }
 }

@@ -163,6 +163,9 @@ struct GatewayGoldenTests {
     }
 
     @Test func `the names that the web UI gives to a device`() {
+        let marked = DeviceID("\u{301}a+\u{301}")
+        #expect(marked.bucketKey == "device/\u{301}a%2B\u{301}")
+        #expect(CatalogueTask.names(in: [(marked.bucketKey, "{}")]).keys.first == marked)
         let names = CatalogueTask.names(in: [("device/d%25", #"{"name":"n","group":"g","labels":{"m":"l"}}"#)])
         #expect(names == [DeviceID("d%"): Catalogue.Names(device: "n", metrics: ["m": "l"])])
     }

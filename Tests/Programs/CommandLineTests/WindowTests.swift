@@ -19,6 +19,11 @@ import Testing
             FakeDaemon(readings: readings), ["query"] + arguments, environment: environment)
     }
 
+    @Test func `a string stays in its cell if a combining mark follows its quote`() async throws {
+        let outcome = try await ask([reading("door", 1, #""a\"\u0301,b""#)], ["--format", "csv"])
+        #expect(outcome.output.contains(",\"a\"\"\u{301},b\","))
+    }
+
     @Test func `each series has one line per window in which it has readings`() async throws {
         let readings = [
             reading("tide", 600_000, "1"), reading("tide", 700_000, "4"), reading("door", 700_001, "true"),

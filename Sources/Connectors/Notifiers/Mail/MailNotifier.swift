@@ -1,5 +1,6 @@
 import ConnectorKit
 import HTTPClient
+import Model
 import Settings
 import Uploads
 
@@ -30,9 +31,11 @@ struct MailNotifier: NotifierConnector {
             ?? []
         account = MailAccount(
             url: url ?? "",
-            from: table.value(
-                "from", address, default: to.first ?? "", shown: "the first of `to`", inSite: true, "The sender."),
-            to: to, username: table.optional("username", .text, inSite: true, "The user at the mail server."),
+            from: Escaped.header(
+                table.value(
+                    "from", address, default: to.first ?? "", shown: "the first of `to`", inSite: true, "The sender.")),
+            to: to.map(Escaped.header),
+            username: table.optional("username", .text, inSite: true, "The user at the mail server."),
             passwordFile: table.optional("password_file", .secretFile, inSite: true, "The password of that user."),
             caFile: table.optional(
                 "ca_file", .certificateFile, unset: "those of the system", inSite: true,

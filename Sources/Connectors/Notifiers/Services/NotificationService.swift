@@ -54,14 +54,15 @@ enum NotificationService: String, CaseIterable {
         case .ntfy:
             let slash = base.lastIndex(of: "/") ?? base.startIndex
             let members =
-                #""topic":\#(Self.json(base[slash...].dropFirst())),"message":\#(Self.json(text)),"priority":\#(level + 2)"#
+                #""topic":\#(Escaped.json(String(base[slash...].dropFirst()))),"#
+                + #""message":\#(Escaped.json(text)),"priority":\#(level + 2)"#
             return Self.post(base[...slash] + query, members)
         case .telegram:
             // Without an entity, @names and /commands are recognized even in plain text.
             let entities = #"[{"type":"code","offset":0,"length":\#(text.utf16.count)}]"#
             return Self.post(
                 "\(base)/bot\(account.token)/sendMessage",
-                #""chat_id":\#(Self.json(account.recipient)),"text":\#(Self.json(text)),"entities":\#(entities),"#
+                #""chat_id":\#(Escaped.json(account.recipient)),"text":\#(Escaped.json(text)),"entities":\#(entities),"#
                     + #""link_preview_options":{"is_disabled":true},"disable_notification":\#(level == 0)"#)
         case .pushover:
             return Self.form(
@@ -71,21 +72,22 @@ enum NotificationService: String, CaseIterable {
                     "priority": "\([-1, 0, 0, 1][level])",
                 ])
         case .gotify:
-            return Self.post(base + "/message", #""message":\#(Self.json(text)),"priority":\#([1, 4, 6, 9][level])"#)
+            return Self.post(base + "/message", #""message":\#(Escaped.json(text)),"priority":\#([1, 4, 6, 9][level])"#)
         case .slack:
-            let escaped = Self.replacing(["&": "&amp;", "<": "&lt;", ">": "&gt;"], in: text)
+            let escaped = text.replacingScalars(["&": "&amp;", "<": "&lt;", ">": "&gt;"])
             return Self.post(
-                account.url, #""text":\#(Self.json(escaped)),"mrkdwn":false,"unfurl_links":false,"unfurl_media":false"#)
+                account.url,
+                #""text":\#(Escaped.json(escaped)),"mrkdwn":false,"unfurl_links":false,"unfurl_media":false"#)
         case .discord:
             let marks = Dictionary(uniqueKeysWithValues: #"\*_~`|[]<>#"#.unicodeScalars.map { ($0, "\\\($0)") })
             // Without `wait` it answers before it has stored the message. The flag suppresses previews.
             return Self.post(
                 base + (query.isEmpty ? "?" : query + "&") + "wait=true",
-                #""content":\#(Self.json(Self.replacing(marks, in: text))),"allowed_mentions":{"parse":[]},"flags":4"#)
+                #""content":\#(Escaped.json(text.replacingScalars(marks))),"allowed_mentions":{"parse":[]},"flags":4"#)
         case .teams:
             // A TextRun has no Markdown, but may expand {{DATE(…)}}.
             let block =
-                #"{"type":"RichTextBlock","inlines":[{"type":"TextRun","text":\#(Self.json(Self.replacing(["{": "{\u{200B}"], in: text)))}]}"#
+                #"{"type":"RichTextBlock","inlines":[{"type":"TextRun","text":\#(Escaped.json(text.replacingScalars(["{": "{\u{200B}"])))}]}"#
             let card = #"{"type":"AdaptiveCard","version":"1.2","body":[\#(block)]}"#
             return Self.post(
                 account.url,
@@ -114,7 +116,8 @@ enum NotificationService: String, CaseIterable {
             return (HTTPCall("GET", url: base[...(base.lastIndex(of: "/") ?? base.startIndex)] + "v1/account"), [200])
         case .telegram:
             return (
-                Self.post("\(base)/bot\(account.token)/getChat", #""chat_id":\#(Self.json(account.recipient))"#), [200]
+                Self.post("\(base)/bot\(account.token)/getChat", #""chat_id":\#(Escaped.json(account.recipient))"#),
+                [200]
             )
         case .pushover:
             return (
@@ -181,21 +184,12 @@ enum NotificationService: String, CaseIterable {
         return String(String.UnicodeScalarView(start)) + (room < 0 ? "…" : "")
     }
 
-    /// By scalars, as a character may hide one of them behind a combining mark.
-    private static func replacing(_ replacements: [Unicode.Scalar: String], in text: String) -> String {
-        text.unicodeScalars.map { replacements[$0] ?? String($0) }.joined()
-    }
-
     /// The URL without final slashes, and its query with the question mark.
     private static func split(_ url: String) -> (base: String, query: String) {
         var base = url.prefix { $0 != "?" }
         let query = url[base.endIndex...]
         while base.hasSuffix("/") { base.removeLast() }
         return (String(base), String(query))
-    }
-
-    private static func json(_ text: some StringProtocol) -> String {
-        "\"" + NotificationTemplate.escaped(String(text), for: .json) + "\""
     }
 
     private static func post(_ url: String, _ members: String) -> HTTPCall {

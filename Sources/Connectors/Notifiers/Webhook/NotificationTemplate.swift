@@ -39,21 +39,12 @@ enum NotificationTemplate {
 
     static func escaped(_ text: String, for place: Place) -> String {
         switch place {
-        case .text: return text
-        case .header:
-            return String(
-                String.UnicodeScalarView(text.unicodeScalars.map { $0.value < 0x20 || $0.value == 0x7F ? " " : $0 }))
-        case .json:
-            var json = JSONWriter()
-            json.string(text)
-            return String(decoding: json.bytes.dropFirst().dropLast(), as: UTF8.self)
-        case .url:
-            return text.utf8.map { byte in
-                let character = Character(Unicode.Scalar(byte))
-                let isPlain =
-                    character.isASCII && (character.isLetter || character.isNumber || "-_~".contains(character))
-                return isPlain ? String(character) : "%" + [byte].hexText.uppercased()
-            }.joined()
+        case .text: text
+        case .header: Escaped.header(text)
+        // The template has the quotes.
+        case .json: String(decoding: Escaped.json(text).utf8.dropFirst().dropLast(), as: UTF8.self)
+        // Two dots would leave the path of the template.
+        case .url: text.percentEncoded().replacingScalars([".": "%2E"])
         }
     }
 }

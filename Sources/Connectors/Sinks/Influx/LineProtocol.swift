@@ -29,7 +29,11 @@ package enum LineProtocol {
                 heads[item.series] = head
                 bytes += head
             }
-            if case .text(let text) = item.value { bytes += quoted(text) } else { bytes += item.value.plainText }
+            if case .text(let text) = item.value {
+                bytes += Escaped.lineString(text).utf8
+            } else {
+                bytes += item.value.plainText
+            }
             if item.quality != .good, dialect != .victoriametrics {
                 bytes += ",quality=\"\(item.quality.jsonName)\"".utf8
             }
@@ -59,8 +63,8 @@ package enum LineProtocol {
     /// The measurement and the field as InfluxDB names them.
     static func storedNames(of series: Series) -> (measurement: String, field: String) {
         (
-            escaped(series.device.rawValue, ""),
-            escaped(series.metric, "") + (reserved.contains(series.metric) ? "_" : "")
+            storable(series.device.rawValue),
+            storable(series.metric) + (reserved.contains(series.metric) ? "_" : "")
         )
     }
 
@@ -79,22 +83,24 @@ package enum LineProtocol {
         var metric = series.metric
         switch dialect {
         case .influxdb: break
-        case .victoriametrics: (device, metric) = (device.replacing("\"", with: "_"), metric.replacing("\"", with: "_"))
+        case .victoriametrics:
+            device = replacing([UInt8(ascii: "\"")], in: device)
+            metric = replacing([UInt8(ascii: "\"")], in: metric)
         case .questdb:
-            let hasOddDots = device.hasPrefix(".") || device.hasSuffix(".") || device.contains("..")
+            let hasOddDots = device.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+                .contains(where: \.isEmpty)
             device = replacing(hasOddDots ? forbiddenInTables.union(".".utf8) : forbiddenInTables, in: device)
             metric = replacing(forbiddenInColumns, in: metric)
         }
         let source = batch.sourceName(of: item)
         let gateway = source.isEmpty ? batch.node.description : source
-        // A line that begins with `#` is a comment.
-        var head = (device.utf8.first == UInt8(ascii: "#") ? "\\" : "") + escaped(device, ", ")
-        head += ",gateway=" + escaped(gateway, ",= ")
-        if let unit = series.unit { head += ",unit=" + escaped(unit, ",= ") }
+        var head = Escaped.lineMeasurement(storable(device))
+        head += ",gateway=" + key(gateway)
+        if let unit = series.unit { head += ",unit=" + key(unit) }
         let tags = batch.tags.sorted
-        for (name, value) in tags { head += ",\(name)=" + escaped(value, ",= ") }
+        for (name, value) in tags { head += ",\(name)=" + key(value) }
         let isReserved = reserved.contains(metric) || tags.contains { $0.key == metric }
-        head += " " + escaped(metric, ",= ") + (isReserved ? "_=" : "=")
+        head += " " + key(metric) + (isReserved ? "_=" : "=")
         return Array(head.utf8)
     }
 
@@ -102,14 +108,10 @@ package enum LineProtocol {
         String(decoding: name.utf8.map { forbidden.contains($0) ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
     }
 
-    /// Backslashes become `/`, as the databases disagree about how to escape them.
-    private static func escaped(_ name: String, _ special: String) -> String {
-        guard name.utf8.contains(where: { $0 <= 0x20 || $0 == 0x2C || $0 == 0x3D || $0 == 0x5C }) else { return name }
-        let bytes = name.utf8.map { $0 == 0x5C ? 0x2F : max($0, 0x20) }
-        return String(decoding: bytes.flatMap { special.utf8.contains($0) ? [0x5C, $0] : [$0] }, as: UTF8.self)
+    /// Backslashes become `/`, as the databases disagree about how to escape them. Control characters become spaces.
+    private static func storable(_ name: String) -> String {
+        String(decoding: name.utf8.map { $0 == 0x5C ? 0x2F : max($0, 0x20) }, as: UTF8.self)
     }
 
-    private static func quoted(_ text: String) -> [UInt8] {
-        [0x22] + text.utf8.flatMap { $0 == 0x22 || $0 == 0x5C ? [0x5C, $0] : $0 == 0x0A ? [0x5C, 0x6E] : [$0] } + [0x22]
-    }
+    private static func key(_ name: String) -> String { Escaped.lineKey(storable(name)) }
 }

@@ -53,7 +53,7 @@ struct ReportCommand: ParsableCommand {
     private static func csv(_ report: ReportDocument) -> [String] {
         func field(_ cell: Value?) -> String {
             guard case .text(let text) = cell else { return cell?.plain ?? "" }
-            return ReadingRow.quotedForCSV(ReadingRow.escapedForSpreadsheet(printable(text)))
+            return Escaped.csv(Escaped.formula(printable(text)))
         }
         let head = ([report.title] + report.notes).map { field(.text($0)) }
         return head

@@ -29,9 +29,5 @@ extension SpreadsheetLocale {
 
     /// LibreOffice splits at commas and semicolons alike unless it is told otherwise, so both need quotes. A number in
     /// quotes is still read as a number.
-    private static func quoted(_ text: String) -> String {
-        guard text.utf8.contains(where: ",;\"".utf8.contains) else { return text }
-        let parts = text.unicodeScalars.split(separator: "\"", omittingEmptySubsequences: false)
-        return "\"" + parts.map(String.init).joined(separator: "\"\"") + "\""
-    }
+    private static func quoted(_ text: String) -> String { Escaped.csv(text, separators: ",;") }
 }

@@ -20,7 +20,7 @@ struct StateClient {
     var daemon: DaemonClient
     let bucket: String
 
-    var path: String { "/v1/state/" + percentEncoded(bucket).replacing("/", with: "%2F") }
+    var path: String { "/v1/state/" + bucket.percentEncoded(keeping: "*") }
 
     /// Returns the answer, also if it is an error of the bucket, which has a `code`.
     func send(_ request: StateRequest) throws -> DaemonClient.Answer {

@@ -67,60 +67,26 @@ struct ReadingRow {
     /// RFC 4180, except that lines end with the system's line end. `time` is ISO 8601 in UTC.
     var csv: String {
         var shown = value.plain
-        if case .text(let text) = value { shown = Self.escapedForSpreadsheet(text) }
+        if case .text(let text) = value { shown = Escaped.formula(text) }
         return [
-            time.iso8601, String(time.rawValue), Self.escapedForSpreadsheet(device), Self.escapedForSpreadsheet(metric),
+            time.iso8601, String(time.rawValue), Escaped.formula(device), Escaped.formula(metric),
             shown,
-            Self.escapedForSpreadsheet(unit ?? ""), quality, Self.escapedForSpreadsheet(gateway), node, log, offset,
+            Escaped.formula(unit ?? ""), quality, Escaped.formula(gateway), node, log, offset,
         ]
-        .map(Self.quotedForCSV).joined(separator: ",")
-    }
-
-    /// Puts an apostrophe before text that a spreadsheet would run as a formula. Spreadsheets read it as the mark of a
-    /// text.
-    static func escapedForSpreadsheet(_ text: String) -> String {
-        guard let first = text.utf8.first, "=+-@\t\r".utf8.contains(first) else { return text }
-        return "'" + text
-    }
-
-    static func quotedForCSV(_ text: String) -> String {
-        let needsQuotes = text.utf8.contains { $0 == 0x22 || $0 == 0x2C || $0 == 0x0A || $0 == 0x0D }
-        guard needsQuotes else { return text }
-        return "\"" + text.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
+        .map { Escaped.csv($0) }.joined(separator: ",")
     }
 
     /// InfluxDB line protocol: the device is the measurement, the metric is its field, and the time is in nanoseconds.
     /// A quality other than good is a field, because a tag would create a new series.
     var lineProtocol: String {
-        var line = Self.escaped(device, ", ")
-        if !gateway.isEmpty { line += ",gateway=" + Self.escaped(gateway, ",= ") }
-        if let unit, !unit.isEmpty { line += ",unit=" + Self.escaped(unit, ",= ") }
-        line += " " + Self.escaped(metric, ",= ") + "=" + fieldValue
-        if quality != "good", !quality.isEmpty { line += ",quality=" + Self.quotedField(quality) }
+        var line = WindowSeries(self).lineProtocol + " " + Self.lineField(metric, value)
+        if quality != "good", !quality.isEmpty { line += "," + Self.lineField("quality", .text(quality)) }
         return line + " \(time.rawValue)000000"
     }
 
-    private var fieldValue: String {
-        if case .text(let text) = value { return Self.quotedField(text) }
-        return value.plain
-    }
-
-    static func quotedField(_ text: String) -> String { "\"" + escaped(text, "\"\\") + "\"" }
-
-    /// Escapes the `special` characters, and line feeds, because one line is one reading.
-    static func escaped(_ text: String, _ special: String) -> String {
-        var escaped = ""
-        // A backslash at the end would escape the separator that follows, so a space is added.
-        let text = text.hasSuffix("\\") && special.contains(",") ? text + " " : text
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\n": escaped += "\\n"
-            case "\r": escaped += "\\r"
-            default:
-                if special.unicodeScalars.contains(scalar) { escaped += "\\" }
-                escaped.unicodeScalars.append(scalar)
-            }
-        }
-        return escaped
+    /// `NAME=VALUE`. Scripts that read lines would split at a carriage return, so that is escaped too.
+    static func lineField(_ name: String, _ value: JSONValue) -> String {
+        let text = value.string.map { Escaped.lineString($0).replacingScalars(["\r": #"\r"#]) }
+        return Escaped.lineKey(name) + "=" + (text ?? value.plain)
     }
 }

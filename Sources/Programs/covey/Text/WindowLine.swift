@@ -18,11 +18,11 @@ struct WindowLine {
     var csv: String {
         let start = window.lowerBound
         let names = [series.device, series.metric, series.unit ?? "", series.gateway, series.node]
-        let fields = values.map { $0.value?.string.map(ReadingRow.escapedForSpreadsheet) ?? $0.value?.plain ?? "" }
+        let fields = values.map { $0.value?.string.map(Escaped.formula) ?? $0.value?.plain ?? "" }
         return
             ([start.iso8601, String(start.rawValue), String(window.upperBound.rawValue)]
-            + names.map(ReadingRow.escapedForSpreadsheet) + fields)
-            .map(ReadingRow.quotedForCSV).joined(separator: ",")
+            + names.map(Escaped.formula) + fields)
+            .map { Escaped.csv($0) }.joined(separator: ",")
     }
 
     /// Like ``ReadingRow/lineProtocol``, with one field per aggregate (`METRIC_mean`) and the start of the window as
@@ -30,15 +30,10 @@ struct WindowLine {
     var lineProtocol: String? {
         let fields = values.compactMap { aggregate, value -> String? in
             guard let value, value != .null else { return nil }
-            let name = ReadingRow.escaped("\(series.metric)_\(aggregate)", ",= ")
-            if case .text(let text) = value { return name + "=" + ReadingRow.quotedField(text) }
-            return name + "=" + value.plain
+            return ReadingRow.lineField("\(series.metric)_\(aggregate)", value)
         }
         guard !fields.isEmpty else { return nil }
-        var line = ReadingRow.escaped(series.device, ", ")
-        if !series.gateway.isEmpty { line += ",gateway=" + ReadingRow.escaped(series.gateway, ",= ") }
-        if let unit = series.unit, !unit.isEmpty { line += ",unit=" + ReadingRow.escaped(unit, ",= ") }
-        return line + " " + fields.joined(separator: ",") + " \(window.lowerBound.rawValue)000000"
+        return series.lineProtocol + " " + fields.joined(separator: ",") + " \(window.lowerBound.rawValue)000000"
     }
 }
 
@@ -75,4 +70,12 @@ struct WindowSeries: Hashable {
 
     /// The gateway's name, or the start of its node id if the name is unknown.
     var gatewayText: String { gateway.isEmpty ? String(node.prefix(8)) : gateway }
+
+    /// The measurement and its tags.
+    var lineProtocol: String {
+        var line = Escaped.lineMeasurement(device)
+        if !gateway.isEmpty { line += ",gateway=" + Escaped.lineKey(gateway) }
+        if let unit, !unit.isEmpty { line += ",unit=" + Escaped.lineKey(unit) }
+        return line
+    }
 }

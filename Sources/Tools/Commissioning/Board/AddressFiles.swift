@@ -1,4 +1,5 @@
 package import GatewaySite
+import Model
 import Posix
 import TOMLConfiguration
 
@@ -69,18 +70,16 @@ package struct AddressFiles {
             # Settings: \(setup.digest)
             # interface \(interface)
             if [ "$1" = senior ]; then
-                [ -e \(Self.shellWord(BrokerSetup.seniorityFile(of: address.leaseFile))) ]
+                [ -e \(Escaped.shell(BrokerSetup.seniorityFile(of: address.leaseFile))) ]
                 exit
             fi
-            true 2>/dev/null >\(Self.shellWord(BrokerSetup.markFile(of: address.leaseFile)))
-            read -r lease 2>/dev/null <\(Self.shellWord(address.leaseFile)) || exit 1
+            true 2>/dev/null >\(Escaped.shell(BrokerSetup.markFile(of: address.leaseFile)))
+            read -r lease 2>/dev/null <\(Escaped.shell(address.leaseFile)) || exit 1
             read -r uptime _ </proc/uptime
             [ "${uptime%.*}" -lt "$lease" ]
 
             """
     }
-
-    private static func shellWord(_ text: String) -> String { "'" + text.replacing("'", with: #"'\''"#) + "'" }
 
     /// - Parameter user: The gateway's, who may read the lease.
     package func keepalived(user: String) -> String {

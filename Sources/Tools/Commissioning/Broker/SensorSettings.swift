@@ -1,6 +1,7 @@
 import Console
 import GatewaySite
 import Glibc
+import Model
 import Posix
 import Settings
 import TOMLConfiguration
@@ -49,7 +50,7 @@ package struct SensorSettings {
 
     /// They are meant to be copied, so they must not be wrapped.
     package var lines: [String] {
-        let quoted = "'" + password.replacing("'", with: "''") + "'"
+        let quoted = Escaped.yaml(password)
         // A semicolon would end the command.
         let command = "  Backlog MqttHost \(host); MqttPort \(port); MqttUser \(user); MqttPassword \(password)"
         return ["Tasmota: Configuration > Configure MQTT"]
