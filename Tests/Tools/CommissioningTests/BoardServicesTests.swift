@@ -10,6 +10,7 @@ import Testing
     private var commands: [String] = []
     private var hasFailed = false
     private var memory = 430 << 20
+    private var network = "198.51.100."
 
     private static let settings = "/etc/mosquitto/conf.d/covey-site.conf"
     private static let keepalived = "/etc/keepalived/keepalived.conf"
@@ -35,18 +36,19 @@ import Testing
 
     /// Its mosquitto starts neither at port 1884 nor with zeros in its database.
     private var services: BoardServices {
-        BoardServices(
-            BoardSystem(root: root, memory: memory) { [self] command in
-                if command.hasSuffix("install-stamps") { return read(command) == "sound" }
-                if command.contains("is-failed") { return hasFailed && command.hasSuffix("mosquitto") }
-                if command.contains("is-active") { return !command.contains("activating") }
-                let action = command.split(separator: " ").suffix(2).joined(separator: " ")
-                if ["restart", "reload"].contains(where: action.hasPrefix) { commands.append(action) }
-                if command.contains("systemctl disable") { commands.append("disable keepalived") }
-                return action != "restart mosquitto"
-                    || read(Self.settings)?.contains("listener 1884") != true
-                        && read(Self.database)?.contains("\0") != true
-            })
+        var system = BoardSystem(root: root, memory: memory) { [self] command in
+            if command.hasSuffix("install-stamps") { return read(command) == "sound" }
+            if command.contains("is-failed") { return hasFailed && command.hasSuffix("mosquitto") }
+            if command.contains("is-active") { return !command.contains("activating") }
+            let action = command.split(separator: " ").suffix(2).joined(separator: " ")
+            if ["restart", "reload"].contains(where: action.hasPrefix) { commands.append(action) }
+            if command.contains("systemctl disable") { commands.append("disable keepalived") }
+            return action != "restart mosquitto"
+                || read(Self.settings)?.contains("listener 1884") != true
+                    && read(Self.database)?.contains("\0") != true
+        }
+        system.isInNetwork = { [network] in $0.hasPrefix(network) }
+        return BoardServices(system)
     }
 
     private func setup(_ changes: [String: Any?] = [:]) throws -> BrokerSetup? {
@@ -200,6 +202,45 @@ import Testing
         let outcome = try services.follow(setup())
         #expect(outcome.changed == [Self.keepalived] && read(Self.keepalived) == sound)
         #expect(outcome.setAside.flatMap(read) == "\0\0\0\0" && read(Self.database) == nil)
+    }
+
+    @Test(
+        arguments: [
+            "/etc/mosquitto/conf.d/covey-site.conf", "/etc/mosquitto/covey-site.acl",
+            "/etc/mosquitto/covey-site.passwd",
+            "/etc/systemd/system/keepalived.service.d/covey.conf", "/etc/mosquitto/conf.d/covey-sensors.conf",
+            "/etc/mosquitto/covey-sensors.acl",
+        ], [[UInt8](repeating: 0xFF, count: 512), Array("Dec 31 kernel: stray text\n".utf8)])
+    func `a damaged file of Covey is set aside and written anew`(path: String, damage: [UInt8]) throws {
+        let request = try #require(try setup(path.contains("sensors") ? ["address": nil] : [:]))
+        try services.install(request)
+        let sound = read(path)
+        try Data(damage).write(to: URL(fileURLWithPath: root + path))
+        #expect(try services.follow(request).damaged == [path + ".damaged"])
+        #expect(read(path) == sound && FileManager.default.contents(atPath: root + path + ".damaged") == Data(damage))
+        #expect(try services.follow(request).changed.isEmpty)
+    }
+
+    @Test func `damage in Covey's part of the access list keeps the lines of a person`() throws {
+        try install()
+        let path = "/etc/mosquitto/covey-site.acl"
+        let sound = (read(path) ?? "") + "user grafana\r\n\r\n  topic read a b\r\npattern c/%u\r\n"
+        try write(sound.replacing("user operator", with: "stray text"), to: path)
+        #expect(try services.follow(setup()).damaged.isEmpty && read(path) == sound)
+    }
+
+    @Test func `a new address must be in the board's network, and the installed one need not`() throws {
+        try install()
+        #expect(throws: (any Error).self) { try services.follow(setup(["address": "203.0.113.50"])) }
+        #expect(read(Self.keepalived)?.contains("198.51.100.50/32") == true && commands.isEmpty)
+        network = "203.0.113."
+        #expect(try services.follow(setup(["port": 1885])).changed.contains(Self.settings))
+        #expect(try services.follow(setup(["address": "203.0.113.50"])).changed.contains(Self.keepalived))
+    }
+
+    @Test func `the path of the lease stays one word of the shell`() throws {
+        try services.install(#require(try setup(["lease_file": "/run/a'\u{301}b"])))
+        #expect(read("/etc/covey/site-address.sh")?.contains("<'/run/a'\\''\u{301}b' ||") == true)
     }
 
     @Test func `a person's own file is never replaced or removed`() throws {

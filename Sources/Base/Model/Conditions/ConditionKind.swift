@@ -188,7 +188,8 @@ package struct ConditionKind: Hashable, Sendable {
     )
     package static let brokerRepaired = ConditionKind(
         "broker-repaired", .warning,
-        "mosquitto did not start with its database, which was set aside. Its retained and queued messages are lost.",
+        "A damaged file of mosquitto or keepalived was set aside. "
+            + "If it was the database, retained and queued messages are lost.",
         remedy: "restart bridges such as zigbee2mqtt, so that they announce their devices again")
     package static let siteSetupNeeded = ConditionKind(
         "site-setup-needed", .degraded, "mosquitto and keepalived are not set up for the site's present settings.",

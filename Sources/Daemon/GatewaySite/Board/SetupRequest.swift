@@ -9,13 +9,16 @@ package struct SetupRequest: Sendable {
         package var error: String?
         /// The new name of mosquitto's database, if that was set aside.
         package var setAside: String?
+        /// The copies of damaged files that were written anew.
+        package var damaged: [String]
         /// The filters of uploads and notifiers that stay open to sensors, as they were before an upgrade.
         package var openTopics: [String]
 
-        package init(error: String? = nil, setAside: String? = nil, openTopics: [String] = []) {
+        package init(error: String? = nil, setAside: String? = nil, damaged: [String] = [], openTopics: [String] = []) {
             self.openTopics = openTopics
             self.error = error
             self.setAside = setAside
+            self.damaged = damaged
         }
     }
 
@@ -50,6 +53,7 @@ package struct SetupRequest: Sendable {
         guard let json = Self.read(folder + "/setup-answer"), json.text("id") == id else { return nil }
         return Answer(
             error: json["error"]?.string, setAside: json["set_aside"]?.string,
+            damaged: json["damaged"]?.elements.compactMap(\.string) ?? [],
             openTopics: json["open_topics"]?.elements.compactMap(\.string) ?? [])
     }
 
@@ -74,6 +78,7 @@ package struct SetupRequest: Sendable {
             json.member("id", id)
             json.member("error", answer.error)
             json.member("set_aside", answer.setAside)
+            json.list("damaged", answer.damaged)
             json.list("open_topics", answer.openTopics)
         }
         // The folder is gone if the gateway has been stopped.

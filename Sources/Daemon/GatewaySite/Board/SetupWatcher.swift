@@ -52,7 +52,8 @@ final class SetupWatcher: Sendable {
         var isRepair = false
         /// The edition of the configuration that has changed the settings of a working address.
         var changingEdition: Int?
-        var repair: (file: String, at: Duration)?
+        /// By the file that was set aside, of which a board has only a few.
+        var repairs: [String: (warning: Condition, at: Duration)] = [:]
         var openTopics: [String] = []
     }
 
@@ -112,19 +113,30 @@ final class SetupWatcher: Sendable {
 
     private var serviceConditions: [Condition] {
         let state = state.withLock(\.self)
-        let repair = state.repair.flatMap { file, time in
-            site.clock.uptime - time < Self.repairWarningTime
-                ? Condition(.brokerRepaired, "", "mosquitto did not start with its database, which is now \(file)")
-                : nil
-        }
+        let repairs = state.repairs.sorted { $0.key < $1.key }.map(\.value)
+            .filter { site.clock.uptime - $0.at < Self.repairWarningTime }.map(\.warning)
         guard case .asked(let time) = state.machine.state, !state.isRepair else {
-            return [addressCondition(state), repair].compactMap(\.self)
+            return [addressCondition(state)].compactMap(\.self) + repairs
         }
         // New settings are no fault until the unit has had its chance. A mere check ends at once.
         var update = Condition(
             .siteSetupNeeded, "", "the board is updating mosquitto and keepalived", remedy: "wait a moment")
         update.severity = .warning
-        return [site.clock.uptime - time > .seconds(2) ? update : nil, repair].compactMap(\.self)
+        return [site.clock.uptime - time > .seconds(2) ? update : nil].compactMap(\.self) + repairs
+    }
+
+    private static func repairWarnings(of answer: SetupRequest.Answer) -> [String: Condition] {
+        var warnings: [String: Condition] = [:]
+        for file in answer.damaged {
+            warnings[file] = Condition(
+                .brokerRepaired, file, "a damaged file was written anew, and is kept as \(file)",
+                remedy: "add your own lines again, if it had any, and check the card")
+        }
+        if let file = answer.setAside {
+            let text = "mosquitto did not start with its database, which is now \(file)"
+            warnings[file] = Condition(.brokerRepaired, "", text)
+        }
+        return warnings
     }
 
     private func addressCondition(_ state: State) -> Condition? {
@@ -177,7 +189,9 @@ final class SetupWatcher: Sendable {
                 state.edition = edition
                 if let answer { state.machine.answered(error: answer.error, now: now) }
                 if let answer, answer.error == nil { state.openTopics = answer.openTopics }
-                if let file = answer?.setAside { state.repair = (file, now) }
+                if let answer {
+                    for (file, warning) in Self.repairWarnings(of: answer) { state.repairs[file] = (warning, now) }
+                }
                 let isSound = look.setupFault == nil && look.interfaceFault == nil && runsKeepalived(state)
                 state.wasWorking = look.setup == nil || isSound && broker.isConnected
                 let isRepair = state.machine.settings == wanted

@@ -17,7 +17,10 @@ struct BoardSetupCommand: ParsableCommand {
             if let file = outcome.setAside {
                 printMessage("mosquitto did not start with its database, which is now \(file)")
             }
-            request.send(SetupRequest.Answer(setAside: outcome.setAside, openTopics: outcome.openTopics))
+            for file in outcome.damaged { printMessage("a damaged file was written anew, and is kept as \(file)") }
+            request.send(
+                SetupRequest.Answer(
+                    setAside: outcome.setAside, damaged: outcome.damaged, openTopics: outcome.openTopics))
         } catch {
             // The gateway reports it. A failed unit would stay in `systemctl --failed` after its cause has gone.
             let message = (error as? Failure)?.message ?? "\(error)"

@@ -9,14 +9,17 @@ struct AddressConflicts {
     var system = BoardSystem()
 
     /// Throws the first. Changes nothing.
-    func check() throws {
+    ///
+    /// - Parameter isInstalled: `true` if keepalived has this address already. Its files are then kept up to date also
+    ///   while the board is in another network, or in none.
+    func check(isInstalled: Bool = false) throws {
         let missing = ["mosquitto", "keepalived"].filter { !system.has("/usr/sbin/" + $0) }
         guard missing.isEmpty else {
             throw Failure(
                 .unhealthy, "the site's address needs more: sudo apt install \(missing.joined(separator: " "))")
         }
-        for path in [InstalledAddress.keepalivedFile, AddressFiles.dropInFile, BrokerFiles.site.settingsFile] {
-            guard system.read(path)?.hasPrefix(AddressFiles.mark) == false else { continue }
+        // The other files have Covey's name, so stray text in them is damage.
+        if case let path = InstalledAddress.keepalivedFile, system.read(path)?.hasPrefix(AddressFiles.mark) == false {
             throw Failure(.unhealthy, "\(path) was not written by Covey, and is not replaced: move it away")
         }
         let folder = BrokerFiles.mosquittoFolder
@@ -34,6 +37,11 @@ struct AddressConflicts {
                 .unhealthy,
                 "\(host) is \(isOwn ? "this board's own address" : "the router"): give the site an address that no machine has"
             )
+        }
+        guard isInstalled || system.isInNetwork(host) else {
+            let fault = InstalledAddress.networkFault(for: host)
+            throw Failure(
+                .unhealthy, fault ?? "this board has no network, so it cannot have the site's address \(host)")
         }
     }
 

@@ -27,14 +27,24 @@ package struct AddressFiles {
         checkFile = InstalledAddress.checkFile(in: folder)
     }
 
+    /// `true` if keepalived is set up for this address. Either file is enough, as the other may be damaged.
+    static func areInstalled(for host: String, on system: BoardSystem) -> Bool {
+        [InstalledAddress.keepalivedFile, dropInFile].contains { system.read($0)?.contains(" \(host)/32") == true }
+    }
+
     func files(on system: BoardSystem) throws -> [ServiceFile] {
+        func lacksMark(_ path: String) -> Bool { system.read(path)?.hasPrefix(Self.mark) == false }
         let broker = BrokerFiles.site
-        return try broker.files(setup, settings: settings(folder: broker.folder), on: system) + [
-            ServiceFile(
-                path: InstalledAddress.keepalivedFile, text: keepalived(user: "covey"), effect: .restartKeepalived),
-            ServiceFile(path: Self.dropInFile, text: dropIn, effect: .restartKeepalived),
-            ServiceFile(path: checkFile, text: check, access: .gatewayProgram, effect: .none),
-        ]
+        return try broker.files(
+            setup, settings: settings(folder: broker.folder), areSettingsDamaged: lacksMark(broker.settingsFile),
+            on: system) + [
+                ServiceFile(
+                    path: InstalledAddress.keepalivedFile, text: keepalived(user: "covey"), effect: .restartKeepalived),
+                ServiceFile(
+                    path: Self.dropInFile, text: dropIn, effect: .restartKeepalived,
+                    isDamaged: lacksMark(Self.dropInFile)),
+                ServiceFile(path: checkFile, text: check, access: .gatewayProgram, effect: .none),
+            ]
     }
 
     /// The settings on a board with 512 MiB and no settings of a person.

@@ -18,10 +18,6 @@ package struct AddressInstaller {
     /// Throws if the board does not allow the set-up. Changes nothing.
     package static func check(_ address: SiteConfiguration.Address) throws {
         try AddressConflicts(host: address.host, port: address.port).check()
-        guard !FoundInterface.all.contains(where: { $0.isNeighbour(address.host) }) else { return }
-        let fault = InstalledAddress.networkFault(for: address.host)
-        throw Failure(
-            .unhealthy, fault ?? "this board has no network, so it cannot have the site's address \(address.host)")
     }
 
     /// A file of the set-up that is missing or empty. Any user can find that out.

@@ -14,6 +14,8 @@ package struct BoardServices {
         package var changed: [String] = []
         /// The new name of mosquitto's database, if that was set aside.
         package var setAside: String?
+        /// The copies of damaged files that were written anew.
+        package var damaged: [String] = []
         /// The filters of uploads and notifiers that stay open to sensors.
         package var openTopics: [String] = []
     }
@@ -81,8 +83,8 @@ package struct BoardServices {
             return try ServiceUpdate(system: system, files: boardFiles(setup))
                 .perform(startsAll: startsAll)
         }
-        try AddressConflicts(host: address.host, port: address.port, system: system).check()
-        // While the board is in another network, or in none, the rest of the set-up still follows.
+        try AddressConflicts(host: address.host, port: address.port, system: system)
+            .check(isInstalled: AddressFiles.areInstalled(for: address.host, on: system))
         let installed = InstalledAddress(folder: system.place(of: folder))
         guard let interface = installed.wantedInterface(for: address.host) ?? installed.interface,
             interface.utf8.allSatisfy({ isalnum(Int32($0)) != 0 || "_.:-".utf8.contains($0) }),
@@ -112,14 +114,16 @@ package struct BoardServices {
         let files = BrokerFiles.board
         let main = system.place(of: BrokerFiles.mosquittoFolder + "/mosquitto.conf")
         let present = MosquittoSettings(file: main) ?? MosquittoSettings("")
+        let written = system.read(files.settingsFile)
+        let isDamaged = written.map(BrokerFiles.isStrayText(settings:)) ?? false
         var settings =
-            system.read(files.settingsFile)
+            (isDamaged ? nil : written)
             ?? files.mark + files.listener(port: LocalBroker.port)
             + present.missingQueueLines.map { $0 + "\n" }.joined()
         for line in present.missingWatchLines where !settings.contains(line) {
             settings += (settings.hasSuffix("\n") ? "" : "\n") + line + "\n"
         }
-        return try files.files(setup, settings: settings, on: system)
+        return try files.files(setup, settings: settings, areSettingsDamaged: isDamaged, on: system)
     }
 
     private func removeAddress() throws -> Outcome {

@@ -21,6 +21,8 @@ package struct BoardSystem {
     private let root: String
     private let execute: (String) -> Bool
     let queueLimit: QueueLimit
+    /// `true` if another machine in one of the board's networks may have this address. Tests replace it.
+    package var isInNetwork: (String) -> Bool = { host in FoundInterface.all.contains { $0.isNeighbour(host) } }
 
     /// - Parameters:
     ///   - memory: In bytes; `nil` for that of this machine.
@@ -35,10 +37,11 @@ package struct BoardSystem {
 
     func has(_ path: String) -> Bool { access(place(of: path), F_OK) == 0 }
 
-    /// `nil` if the file is missing, or is empty or has zeros, as after a power cut.
+    /// `nil` if the file is missing, or is empty or has zeros, as after a power cut. Also `nil` if it begins with 0xFF,
+    /// as erased flash does.
     func read(_ path: String) -> String? {
         let bytes = (try? File.read(place(of: path), limit: 1 << 20)) ?? []
-        return bytes.isEmpty || bytes.contains(0) ? nil : String(decoding: bytes, as: UTF8.self)
+        return bytes.isEmpty || bytes.contains(0) || bytes[0] == 0xFF ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
     /// mosquitto's settings if `files` are the only ones of Covey, and have this text.
@@ -73,6 +76,17 @@ package struct BoardSystem {
             unlink(new)
             throw Failure(.unhealthy, error.description)
         }
+    }
+
+    /// Keeps a file under a second name, in place of the one that was kept before. Returns that name; `nil` if the
+    /// file is missing or empty.
+    func setAside(_ path: String) -> String? {
+        let copy = path + ".damaged"
+        var status = stat()
+        guard stat(place(of: path), &status) == 0, status.st_size > 0 else { return nil }
+        remove(copy)
+        // With a rename, a power cut could leave no file, and the board would not know of its set-up.
+        return link(place(of: path), place(of: copy)) == 0 ? copy : nil
     }
 
     func remove(_ path: String) { unlink(place(of: path)) }

@@ -40,23 +40,32 @@ struct BrokerFiles {
     }
 
     /// Also those of the plugin.
-    func files(_ setup: BrokerSetup, settings: String, on system: BoardSystem) throws
+    func files(_ setup: BrokerSetup, settings: String, areSettingsDamaged: Bool, on system: BoardSystem) throws
         -> [ServiceFile]
     {
-        let others = (system.read(passwordFile) ?? "").split(separator: "\n").filter { line in
-            line.contains(":") && BrokerUser.login(of: String(line.prefix { $0 != ":" })) == nil
+        let foreign = (system.read(passwordFile) ?? "").split(separator: "\n").filter { line in
+            BrokerUser.login(of: String(line.prefix { $0 != ":" })) == nil
         }
+        // A hash begins with a dollar sign.
+        let others = foreign.filter { $0.contains($0.hasPrefix("#") ? ":" : ":$") }
+        let arePasswordsDamaged = foreign.contains { !$0.hasPrefix("#") && !$0.contains(":$") }
         let passwords = try Self.hashedPasswords(setup, on: system) + others.map { $0 + "\n" }.joined()
         let limit = setup.address == nil ? system.queueLimit : system.queueLimit.inSite
         let settings = limit.applied(to: settings, others: system.mosquittoSettings(with: "", in: self))
         let access = access(setup, on: system)
-        let accessList = accessList(setup, access, present: system.read(accessFile))
+        let merged = accessList(setup, access, present: system.read(accessFile))
+        // None of a person's lines stay then: without a damaged `user` or `deny`, the others would allow too much.
+        let isListDamaged = !Self.isValid(accessList: merged)
+        let list = isListDamaged ? accessList(setup, access, present: nil) : merged
         return [
             // Before the list that refers to it.
             access.record,
-            ServiceFile(path: passwordFile, text: passwords, access: .mosquitto, effect: .reloadBroker),
-            ServiceFile(path: accessFile, text: accessList, access: .mosquitto, effect: .reloadBroker),
-            ServiceFile(path: settingsFile, text: settings, effect: .restartBroker),
+            ServiceFile(
+                path: passwordFile, text: passwords, access: .mosquitto, effect: .reloadBroker,
+                isDamaged: arePasswordsDamaged),
+            ServiceFile(
+                path: accessFile, text: list, access: .mosquitto, effect: .reloadBroker, isDamaged: isListDamaged),
+            ServiceFile(path: settingsFile, text: settings, effect: .restartBroker, isDamaged: areSettingsDamaged),
             StampPlugin.settings(beside: self, with: settings, limit: limit, on: system),
         ]
     }
@@ -64,6 +73,31 @@ struct BrokerFiles {
     static func removal(of path: String) -> ServiceFile {
         ServiceFile(
             path: path, text: nil, access: path.hasSuffix(".conf") ? .everybody : .mosquitto, effect: .restartBroker)
+    }
+
+    // MARK: Damage
+
+    /// `true` if the text has statements, and none looks like a setting of mosquitto. A person may change any line of
+    /// these settings, so single lines are not judged.
+    static func isStrayText(settings text: String) -> Bool {
+        let keys = statements(of: text).map { $0[0] }
+        return !keys.isEmpty && !keys.contains { ["listener", "port", "persistence"].contains($0) || $0.contains("_") }
+    }
+
+    /// mosquitto does not start with any other line.
+    private static func isValid(accessList text: String) -> Bool {
+        statements(of: text).allSatisfy { words in
+            guard words.count > 1 else { return false }
+            let hasAccess = words.count == 2 || ["read", "write", "readwrite", "deny"].contains(words[1])
+            return words[0] == "user" || ["topic", "pattern"].contains(words[0]) && hasAccess
+        }
+    }
+
+    /// The words of each line that is neither empty nor a comment.
+    private static func statements(of text: String) -> [[String]] {
+        text.utf8.split(separator: UInt8(ascii: "\n")).map { line in
+            line.split(whereSeparator: " \t\r".utf8.contains).map { String(decoding: $0, as: UTF8.self) }
+        }.filter { !$0.isEmpty && $0[0].utf8.first != UInt8(ascii: "#") }
     }
 
     // MARK: Passwords

@@ -13,6 +13,8 @@ struct ServiceFile {
     let text: String?
     var access = BoardSystem.Access.everybody
     let effect: Effect
+    /// `true` if the present file has stray text. It is then set aside, as it may have lines of a person too.
+    var isDamaged = false
 }
 
 /// Changes the files of mosquitto and keepalived together, and restarts what must be. If a service does not start, the
@@ -47,6 +49,10 @@ struct ServiceUpdate {
         if hasKeepalived, needsStart("keepalived") { effects.insert(.restartKeepalived) }
         if !changed.isEmpty { try keep(earlier) }
         var outcome = BoardServices.Outcome(changed: changed.map(\.path))
+        outcome.damaged = changed.filter {
+            $0.effect != .none && $0.text != nil && ($0.isDamaged || system.read($0.path) == nil)
+        }
+        .compactMap { system.setAside($0.path) }
         do {
             outcome.setAside = try apply(changed, effects)
         } catch let failure as Failure where !changed.isEmpty {
