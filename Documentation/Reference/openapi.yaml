@@ -4,7 +4,8 @@ info:
   version: '1'
   description: >-
     Times are Unix milliseconds. Objects may have more members, and get new ones. With application/x-ndjson the schema is that of one line;
-    other lines are empty, or have note, dropped or error. A plus in a query is a plus.
+    other lines are empty, or have note, dropped or error. A plus in a query is a plus. The answer to an order that is in effect but not on
+    the disk has the member unsaved, with the reason; except for the orders of the cluster and of uploads, it also has the header Covey-Unsaved.
 tags:
   - { name: read, description: Needs the read or the control token. }
   - { name: control, description: Needs the control token. }

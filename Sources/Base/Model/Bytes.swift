@@ -156,3 +156,8 @@ extension Sequence<UInt8> {
         reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
     }
 }
+
+extension [UInt8] {
+    /// The same for whole files. It is not inlinable, so that it is optimized in every build.
+    package var fileHash: UInt64 { stableHash }
+}

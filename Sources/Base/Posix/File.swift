@@ -26,27 +26,76 @@ package enum File {
 
     /// Replaces or creates the file at `path`. After a power cut it has either its old or its new contents. Mode 0640.
     package static func replace(_ path: String, with bytes: [UInt8]) throws(SystemError) {
-        let new = path + ".new"
-        let descriptor = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
-        guard descriptor >= 0 else { throw SystemError("open", new) }
+        try replace([(path, bytes)], mode: 0o640)
+    }
+
+    /// Replaces several files in their order, once the new contents of all are on the disk.
+    package static func replace(_ files: [(path: String, bytes: [UInt8])], mode: UInt32) throws(SystemError) {
+        do throws(SystemError) {
+            for (path, bytes) in files { try write(bytes, to: path + ".new", mode: mode) }
+            for (path, _) in files where rename(path + ".new", path) != 0 { throw SystemError("rename", path + ".new") }
+        } catch {
+            for (path, _) in files { unlink(path + ".new") }
+            throw error
+        }
+    }
+
+    private static func write(_ bytes: [UInt8], to path: String, mode: mode_t) throws(SystemError) {
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
+        guard descriptor >= 0 else { throw SystemError("open", path) }
         defer { close(descriptor) }
         var done = 0
         while done < bytes.count {
-            let count = bytes.withUnsafeBytes { write(descriptor, $0.baseAddress! + done, bytes.count - done) }
+            let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress! + done, bytes.count - done) }
             if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw SystemError("write", new) }
+            guard count > 0 else { throw SystemError("write", path) }
             done += count
         }
-        guard fsync(descriptor) == 0 else { throw SystemError("fsync", new) }
-        guard rename(new, path) == 0 else { throw SystemError("rename", new) }
+        guard fsync(descriptor) == 0 else { throw SystemError("fsync", path) }
     }
 
-    /// Makes the names of a directory's files durable.
-    package static func syncDirectory(_ path: String) throws(SystemError) {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_DIRECTORY)
+    /// Makes the contents of a file durable, or the names in a directory.
+    package static func sync(_ path: String) throws(SystemError) {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw SystemError("open", path) }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else { throw SystemError("fsync", path) }
+    }
+
+    /// Not an error if there is no such file.
+    package static func remove(_ path: String) throws(SystemError) {
+        guard !exists(path) || unlink(path) == 0 else { throw SystemError("remove", path) }
+    }
+
+    /// Also `true` if a failing disk cannot tell.
+    package static func exists(_ path: String) -> Bool {
+        var status = stat()
+        return lstat(path, &status) == 0 || ![ENOENT, ENOTDIR].contains(errno)
+    }
+
+    /// The endings of the files that SQLite keeps beside a database.
+    package static let journalSuffixes = ["-wal", "-journal", "-shm"]
+
+    /// Renames a damaged file and its journals to `PATH.LABEL-N`, so that a person can examine them. Beyond `limit` the
+    /// newest replaces the last one. Returns the new path; `nil` if there is no such file.
+    @discardableResult
+    package static func setAside(_ path: String, label: String = "damaged", limit: Int) throws(SystemError) -> String? {
+        guard exists(path) else { return nil }
+        let number = (1...limit).first { !exists("\(path).\(label)-\($0)") } ?? limit
+        let target = "\(path).\(label)-\(number)"
+        for suffix in journalSuffixes + [""] {
+            if !exists(path + suffix) {
+                try remove(target + suffix)
+            } else if rename(path + suffix, target + suffix) != 0 {
+                throw SystemError("rename", path + suffix)
+            }
+        }
+        return target
+    }
+
+    /// The directory that has `path`.
+    package static func parent(of path: String) -> String {
+        path.utf8.lastIndex(of: UInt8(ascii: "/")).map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
     }
 
     /// The names in a directory, sorted; none if it cannot be read.

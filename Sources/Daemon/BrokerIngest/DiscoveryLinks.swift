@@ -8,7 +8,7 @@ package import GatewaySetup
 import Logging
 package import MQTTLink
 import Model
-import Posix
+package import SavedFiles
 package import Supervision
 import Synchronization
 import TOMLConfiguration
@@ -46,18 +46,18 @@ package final class DiscoveryLinks: Sendable {
     /// Has an element when announcements have arrived.
     package let arrivals = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
     private let state = Mutex(State())
-    private let folder: String
+    private let files: DataDirectory
     private let holders: AddressHolders
     private let crashGuard: (any CrashGuard)?
     private let log: LimitedLog
     private let events: @Sendable (String) -> @Sendable (LinkEvent) -> Void
 
     package init(
-        folder: String, holders: AddressHolders = AddressHolders(), crashGuard: (any CrashGuard)? = nil,
+        files: DataDirectory, holders: AddressHolders = AddressHolders(), crashGuard: (any CrashGuard)? = nil,
         log: LimitedLog,
         events: @escaping @Sendable (String) -> @Sendable (LinkEvent) -> Void
     ) {
-        self.folder = folder
+        self.files = files
         self.holders = holders
         self.crashGuard = crashGuard
         self.log = log
@@ -68,7 +68,7 @@ package final class DiscoveryLinks: Sendable {
     package func catalog(_ source: AnnouncementSource, at broker: String) -> DeviceCatalog {
         let key = Key(broker: broker, source: source)
         if let known = state.withLock({ $0.applied[key] }) { return known }
-        let catalog = DeviceCatalog(source, saved: (try? File.read(path(key), limit: 32 << 20)) ?? [])
+        let catalog = DeviceCatalog(source, saved: files.read(name(of: key)) { JSONValue($0) != nil } ?? [])
         state.withLock { $0.applied.merge([key: catalog]) { known, _ in known } }
         return catalog
     }
@@ -90,17 +90,13 @@ package final class DiscoveryLinks: Sendable {
         return (Set(changed.map(\.broker)), rejected)
     }
 
-    /// Saves the applied announcements. Blocks on the disk.
+    /// Saves the applied announcements.
     package func save() {
         let catalogs = state.withLock { state in
             let unsaved = exchange(&state.unsaved, with: [])
             return state.applied.filter { unsaved.contains($0.key) }
         }
-        for (key, catalog) in catalogs {
-            do { try File.replace(path(key), with: catalog.saved) } catch {
-                log.line(.warning, source: "announcements", "the announced devices cannot be saved: \(error)")
-            }
-        }
+        for (key, catalog) in catalogs { files.save(catalog.saved, as: name(of: key)) }
     }
 
     /// Publishes a request to a device once the link is connected.
@@ -218,8 +214,8 @@ package final class DiscoveryLinks: Sendable {
         }
     }
 
-    private func path(_ key: Key) -> String {
+    private func name(of key: Key) -> String {
         let hash = "\(key.broker) \(key.source.format.rawValue) \(key.source.base)".stableHash
-        return "\(folder)/announced-\(String(hash, radix: 16)).json"
+        return "announced-\(String(hash, radix: 16)).json"
     }
 }

@@ -113,7 +113,7 @@ package final class IngestLinks: Sendable {
         for broker in configuration.brokers {
             let routes = try context.routes(from: broker.name, in: configuration)
             guard configuration.reads(from: broker.name) else { continue }
-            let key = await memory.key(of: broker, among: configuration.brokers)
+            let key = memory.key(of: broker, among: configuration.brokers)
             entries[broker.name] = await Self.entry(broker, key: key, routes, memory, configuration, context)
         }
         self.entries = Mutex(entries)
@@ -180,7 +180,7 @@ package final class IngestLinks: Sendable {
         let old = entries.withLock { $0[broker.name] }
         let isSameBroker = old?.isShared == broker.shared && !hasMoved(broker)
         guard let old, isSameBroker, old.link.settings == configuration.ingestSettings(of: broker) else {
-            let key = await memory.key(of: broker, among: configuration.brokers)
+            let key = memory.key(of: broker, among: configuration.brokers)
             // With the same reader, peers notice no more than a short loss of the connection.
             let reader = isSameBroker && old?.reader.key == key ? old?.reader : nil
             return .link {
@@ -195,7 +195,7 @@ package final class IngestLinks: Sendable {
             old.link.resubscribe()
             return .nothing
         }
-        if !isUrgent { _ = await memory.exchange(old.reader.key, for: routes.subscriptions) }
+        if !isUrgent { _ = memory.exchange(old.reader.key, for: routes.subscriptions) }
         // In this order, no part gets a message of a route that it does not know.
         await old.reader.setRoutes(routes.map(\.shared))
         await old.feed.setRoutes(routes)
@@ -206,9 +206,9 @@ package final class IngestLinks: Sendable {
     }
 
     /// Saves the present filters of all brokers. Waits for the disk.
-    package func saveFilters() async {
+    package func saveFilters() {
         for entry in entries.withLock(\.values) {
-            _ = await memory.exchange(entry.reader.key, for: entry.routes.value.subscriptions)
+            _ = memory.exchange(entry.reader.key, for: entry.routes.value.subscriptions)
         }
     }
 
@@ -224,7 +224,7 @@ package final class IngestLinks: Sendable {
         _ broker: BrokerConfiguration, key: String, _ routes: [BrokerRoute], reader former: SharedReader? = nil,
         _ memory: SubscriptionMemory, _ configuration: GatewayConfiguration, _ shared: Context
     ) async -> Entry {
-        let held = await memory.exchange(key, for: routes.subscriptions)
+        let held = memory.exchange(key, for: routes.subscriptions)
         await former?.setRoutes(routes.map(\.shared))
         let reader =
             if let former { former } else {
@@ -274,7 +274,7 @@ package final class IngestLinks: Sendable {
         _ memory: SubscriptionMemory, _ configuration: GatewayConfiguration, _ shared: Context
     ) async -> FormerSession? {
         let place = CardPlace.of(dataDirectory: configuration.gateway.dataDirectory)
-        guard let client = await memory.formerClient(of: broker, key: reader.key, at: place) else { return nil }
+        guard let client = memory.formerClient(of: broker, key: reader.key, at: place) else { return nil }
         let name = "\(broker.name)/\(client.id)"
         let feed = BrokerFeed(
             broker: name, formerClient: client.id, routes: routes, roster: shared.roster, directory: shared.directory,
@@ -321,7 +321,7 @@ package final class IngestLinks: Sendable {
                         .notice, source: name,
                         "broker \(broker.name): skipping the session of the former client id \(client.id): \(reason)")
                 }
-                await memory.storeClient(of: broker, key: reader.key, at: place)
+                memory.storeClient(of: broker, key: reader.key, at: place)
             })
     }
 }

@@ -1,59 +1,44 @@
 import GatewaySetup
-package import KeyValue
-package import Logging
+import KeyValue
+package import SavedFiles
 import TOMLConfiguration
 
 /// Saves the subscriptions at each broker. A broker keeps them with the session while the gateway is away or its
 /// configuration changes, so the gateway must unsubscribe from filters that it no longer uses.
 package struct SubscriptionMemory: Sendable {
-    package let store: any KeyValueStore
-    package let logger: Logger
+    private let store: SavedStore
 
-    package init(store: any KeyValueStore, logger: Logger) {
-        self.store = store
-        self.logger = logger
-    }
+    package init(store: SavedStore) { self.store = store }
 
     /// Earlier filters that are saved, beside as many as there are present ones.
     private static let spare = 64
 
-    /// More than a gateway has brokers in its life.
-    private static let brokerLimit = 1024
-
     /// The key of the broker, for the other functions; see ``BrokerKeys``.
-    func key(of broker: BrokerConfiguration, among configured: [BrokerConfiguration]) async -> String {
-        let addresses = await texts(below: "client/").mapValues { String($0.prefix { $0 != " " }) }
-        let keys = BrokerKeys(addresses: addresses, renamed: await texts(below: "broker-key/"))
+    func key(of broker: BrokerConfiguration, among configured: [BrokerConfiguration]) -> String {
+        let addresses = texts(below: "client/").mapValues { String($0.prefix { $0 != " " }) }
+        let keys = BrokerKeys(addresses: addresses, renamed: texts(below: "broker-key/"))
         let key = keys.key(of: broker, among: configured)
-        guard key != keys.lastKey(of: broker.name) else { return key }
-        do { try await store.put(text: key, for: "broker-key/" + broker.name, in: .identity) } catch {
-            logger.warning("broker \(broker.name): its new name could not be saved: \(error.message)")
+        if key != keys.lastKey(of: broker.name) {
+            store.put(text: key, for: "broker-key/" + broker.name, in: .identity)
         }
         return key
     }
 
-    private func texts(below prefix: String) async -> [String: String] {
-        let entries = (try? await store.scan(.identity, prefix: prefix, after: nil, limit: Self.brokerLimit)) ?? []
-        return entries.reduce(into: [:]) { texts, entry in
+    private func texts(below prefix: String) -> [String: String] {
+        store.scan(.identity, prefix: prefix).reduce(into: [:]) { texts, entry in
             texts[String(entry.key.dropFirst(prefix.count))] = String(decoding: entry.value, as: UTF8.self)
         }
     }
 
     /// Saves the present filters, and returns those that may be subscribed to already.
-    package func exchange(_ broker: String, for filters: [String]) async -> [String] {
+    package func exchange(_ broker: String, for filters: [String]) -> [String] {
         let key = "filters/" + broker
-        do {
-            let known =
-                try await store.text(for: key, in: .identity).map { $0.split(separator: "\n").map(String.init) } ?? []
-            // Earlier filters stay for a while, as the broker may be away whenever the gateway wants to unsubscribe.
-            let all = Set(known).union(filters).sorted()
-            let kept = all.count > 2 * filters.count + Self.spare ? filters : all
-            if kept != known { try await store.put(text: Self.text(kept), for: key, in: .identity) }
-            return known
-        } catch {
-            logger.warning("broker \(broker): earlier subscriptions cannot be read: \(error.message)")
-            return []
-        }
+        let known = store.text(for: key, in: .identity)?.split(separator: "\n").map(String.init) ?? []
+        // Earlier filters stay for a while, as the broker may be away whenever the gateway wants to unsubscribe.
+        let all = Set(known).union(filters).sorted()
+        let kept = all.count > 2 * filters.count + Self.spare ? filters : all
+        if kept != known { store.put(text: Self.text(kept), for: key, in: .identity) }
+        return known
     }
 
     /// An earlier client id, under which the broker may still keep messages.
@@ -64,28 +49,23 @@ package struct SubscriptionMemory: Sendable {
     }
 
     /// - Parameter place: See ``CardPlace``.
-    func formerClient(of broker: BrokerConfiguration, key: String, at place: String) async -> FormerClient? {
-        let known = try? await store.text(for: "client/" + key, in: .identity)
-        let knownPlace = try? await store.text(for: "client-place/" + key, in: .identity)
+    func formerClient(of broker: BrokerConfiguration, key: String, at place: String) -> FormerClient? {
+        let known = store.text(for: "client/" + key, in: .identity)
+        let knownPlace = store.text(for: "client-place/" + key, in: .identity)
         let parts = known?.split(separator: " ", maxSplits: 1).map(String.init) ?? []
         if parts.count == 2, parts[0] == "\(broker.address)", parts[1] != broker.clientID {
             return FormerClient(id: parts[1], isOfOtherPlace: knownPlace != nil && knownPlace != place)
         }
         if parts.first != "\(broker.address)" || knownPlace != place {
-            await storeClient(of: broker, key: key, at: place)
+            storeClient(of: broker, key: key, at: place)
         }
         return nil
     }
 
     /// Saves the present client id.
-    func storeClient(of broker: BrokerConfiguration, key: String, at place: String) async {
-        do {
-            try await store.put(
-                text: "\(broker.address) \(broker.clientID)", for: "client/" + key, in: .identity)
-            try await store.put(text: place, for: "client-place/" + key, in: .identity)
-        } catch {
-            logger.warning("broker \(broker.name): the client id could not be saved: \(error.message)")
-        }
+    func storeClient(of broker: BrokerConfiguration, key: String, at place: String) {
+        store.put(text: "\(broker.address) \(broker.clientID)", for: "client/" + key, in: .identity)
+        store.put(text: place, for: "client-place/" + key, in: .identity)
     }
 
     /// One filter a line: brokers refuse filters with line feeds. Filters beyond the limit of a value are left out.

@@ -3,6 +3,7 @@ import Environment
 package import GatewayCore
 import GatewayPeers
 import GatewayRuntime
+import GatewaySite
 import GatewayStatus
 import GatewayTasks
 import KeyValue
@@ -10,10 +11,16 @@ import Logging
 import Membership
 import Model
 import Posix
+import SavedFiles
 
 extension Gateway {
-    /// Tells the cluster the configuration that this gateway uses, as text of its file.
-    package func use(configuration text: [UInt8]) async { await parts.configurations?.use(text) }
+    /// Keeps the text of the configuration that this gateway uses, in the data directory and at its peers.
+    package func use(configuration text: [UInt8]) async {
+        // This finds damage, and spares the card a write of the same text.
+        _ = await parts.site.surroundings.onDisk { $0.files.read(LastConfiguration.name) { !$0.isEmpty } }
+        parts.files.save(text, as: LastConfiguration.name)
+        await parts.configurations?.use(text)
+    }
 
     /// The other gateways that are alive.
     package func presentMembers() async -> [(name: String, address: String)] {

@@ -13,6 +13,7 @@ import Membership
 import Model
 import Posix
 import RingLog
+import SavedFiles
 import Supervision
 import TOMLConfiguration
 
@@ -20,7 +21,7 @@ extension ControlService {
     /// Connects shared state and commands with the core and the cluster.
     convenience init(
         _ configuration: GatewayConfiguration, gateway: GatewayActor, link: PeerLink?,
-        publishers: [String: PublishLink], clock: SystemClock, log: LimitedLog
+        publishers: [String: PublishLink], files: DataDirectory, clock: SystemClock, log: LimitedLog
     ) {
         let outlets = Outlets(
             clock: clock, send: { _ = link?.send(frame: $0, to: $1) },
@@ -28,7 +29,7 @@ extension ControlService {
             probe: { await gateway.read { _ in } },
             log: { level, source, text in log.line(level, source: "control \(source)", burst: 5, "\(source): \(text)") }
         )
-        self.init(configuration, outputs: configuration.outputs, publishers: publishers, outlets: outlets)
+        self.init(configuration, outputs: configuration.outputs, publishers: publishers, files: files, outlets: outlets)
     }
 }
 

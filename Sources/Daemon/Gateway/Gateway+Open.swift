@@ -25,6 +25,7 @@ package import Model
 import Posix
 import Replication
 import RingLog
+import SavedFiles
 import Settings
 import Supervision
 import SupervisionCore
@@ -59,16 +60,21 @@ extension Gateway {
         let clock = SystemClock(trust: local.gateway.clock)
         let log = LimitedLog(logger: logger, clock: clock)
         let logger = log.logger
-        let crashes = CrashRecord(
-            gateway: local.gateway.name, directory: local.gateway.dataDirectory, socket: socket,
-            clock: clock, log: log)
-        let store = SiteStore(dataDirectory: local.gateway.dataDirectory)
+        let files = try DataDirectory(owning: local.gateway.dataDirectory, clock: clock) { level, file, text in
+            log.line(Logger.Level(level), source: "file \(file)", burst: 5, text)
+        }
+        let crashes = CrashRecord(gateway: local.gateway.name, files: files, socket: socket, clock: clock, log: log)
+        let store = SiteStore(files)
         if crashes.ending == .crash { store.recordCrash() }
-        let stored = SiteService.Stored(local: local)
+        // What follows may crash, and the next start must know.
+        files.flush()
+        let stored = SiteService.Stored(local: local, store: store)
+        // Connections need the secrets that it has repaired.
+        files.flush()
         let configuration = stored.resolution.configuration
         do {
             var random = SystemRandomNumberGenerator()
-            let storage = try await Storage.open(configuration, now: clock.now, random: &random)
+            let storage = try Storage.open(configuration, files: files, now: clock.now, random: &random)
             for finding in storage.findings { logger.warning("\(finding)") }
             if let newest = storage.ring.inventory.newest { clock.distrustTimes(reached: newest) }
 
@@ -89,6 +95,7 @@ extension Gateway {
             // A start that fails with a message is no crash, but the site file may be its cause.
             crashes.stop()
             store.recordCrash()
+            await files.close()
             throw error
         }
     }
@@ -106,6 +113,7 @@ private struct Assembly {
     let log: LimitedLog
 
     private var name: String { configuration.gateway.name }
+    private var files: DataDirectory { stored.store.files }
 
     func make(transport: HTTPTransport, seed: UInt64) async throws -> GatewayParts {
         let instruments = Instruments(
@@ -124,20 +132,18 @@ private struct Assembly {
         let names = SiteNames(gateway: name, directory: directory)
         let topics = LocalTopics(names: names, publishers: publishers)
         let sinks = SinkRunners()
-        let joined = JoinedSeeds()
-        await joined.load(from: storage.store, log: log)
+        let joined = JoinedSeeds(store: storage.store)
         let peerLink = try configuration.cluster.map { cluster throws(GatewayError) in
             try PeerLink(
-                cluster, node: storage.node, dataDirectory: configuration.gateway.dataDirectory, joined: joined.seeds,
+                cluster, node: storage.node, files: files, joined: joined.seeds,
                 members: GatewayCore.savedAddresses(in: storage.ring))
         }
         let departure = ClusterLeave()
         let news = SharedBrokers.makeNews()
         let queries = RunningQueries()
-        let deferred = DeferredWriter(store: storage.store, log: log)
         let monitoring = configuration.monitoring
         let tracer = monitoring.traces.map { Tracer(target: $0, gateway: name, clock: clock) }
-        var outlets = outlets(sinks, topics, tails, instruments, deferred, peerLink, departure, ruleInbox, tracer)
+        var outlets = outlets(sinks, topics, tails, instruments, peerLink, departure, ruleInbox, tracer)
         outlets.query = { queries.deliver($0) }
         let memberChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
         outlets.brokers = { item in
@@ -148,20 +154,20 @@ private struct Assembly {
         let (gateway, directives) = await makeCore(seed: seed, outlets: outlets, cluster: peerLink.map(clusterSetup))
 
         let roster = DeviceRegistry(hasDerivedSeries: !monitoring.derived.isEmpty)
-        let discovery = Discovery(store: storage.store, deferred: deferred, log: log)
+        let discovery = Discovery(store: storage.store, log: log)
         let sharing = peerLink.map { makeSharing($0, gateway, news) }
         let contact = FirstSubscription(filters: subscriptions)
         placeConfigured(directory, roster)
-        await placeRemembered(discovery, directory, roster)
+        placeRemembered(discovery, directory, roster)
         let holders = AddressHolders()
         let discoveryLinks = DiscoveryLinks(
-            folder: configuration.gateway.dataDirectory, holders: holders, crashGuard: crashes.messages, log: log
+            files: files, holders: holders, crashGuard: crashes.messages, log: log
         ) {
             [log] in
             log.linkEvents($0)
         }
         let ingestLinks = try await IngestLinks(
-            configuration, SubscriptionMemory(store: storage.store, logger: log.logger),
+            configuration, SubscriptionMemory(store: storage.store),
             IngestLinks.Context(
                 seed: seed, away: storage.ring.away(until: clock.stamp), roster: roster, directory: directory,
                 gateway: gateway, clock: clock,
@@ -174,7 +180,8 @@ private struct Assembly {
             live: live, transport: transport, publishers: publishers, names: names, gateway: gateway,
             directory: directory, clock: clock, events: { [log] in log.linkEvents($0) })
         let control = ControlService(
-            configuration, gateway: gateway, link: peerLink, publishers: publishers.all, clock: clock, log: log)
+            configuration, gateway: gateway, link: peerLink, publishers: publishers.all, files: files, clock: clock,
+            log: log)
         let site = SiteService(
             SiteSurroundings(context, link: control.link, store: stored.store, threads: threads, log: log),
             stored: stored,
@@ -187,12 +194,12 @@ private struct Assembly {
             do { try sink.prepare() } catch { log.logger.error("\(error); this upload waits, everything else runs") }
             sinks.add(upload, sink: sink, surroundings)
         }
-        await sinks.history.load(from: storage.store, writer: deferred, log: log)
+        sinks.history.load(from: storage.store, log: log)
         await gateway.begin(directives)
         var configurations: ConfigurationCopies?
         if peerLink != nil {
-            configurations = await ConfigurationCopies(
-                gateway: gateway, store: storage.store, deferred: deferred, clock: clock, log: log, name: name)
+            configurations = ConfigurationCopies(
+                gateway: gateway, store: storage.store, clock: clock, log: log, name: name)
         }
 
         return GatewayParts(
@@ -201,7 +208,7 @@ private struct Assembly {
             threads: threads,
             gateway: gateway, peerLink: peerLink, departure: departure, joined: joined,
             configurations: configurations, directory: directory, roster: roster,
-            store: storage.store, deferred: deferred, quietSeries: QuietSeries(store: storage.store),
+            files: files, store: storage.store,
             tails: tails,
             queries: queries,
             log: log,
@@ -274,10 +281,11 @@ private struct Assembly {
 
     private func outlets(
         _ sinks: SinkRunners, _ topics: LocalTopics, _ tails: TailHub,
-        _ instruments: Instruments, _ deferred: DeferredWriter, _ peerLink: PeerLink?, _ departure: ClusterLeave,
+        _ instruments: Instruments, _ peerLink: PeerLink?, _ departure: ClusterLeave,
         _ ruleInbox: RuleInbox, _ tracer: Tracer?
     ) -> GatewayActor.DirectiveHandlers {
         let log = log
+        let recordRingUse = storage.useRecorder(for: files)
         let owner = LogOwners.Owner(node: storage.node, name: name)
         let ringUse = OnceFlag()
         var outlets = GatewayActor.DirectiveHandlers(
@@ -293,7 +301,7 @@ private struct Assembly {
                 instruments.committed(readings, in: duration)
                 tracer?.record("commit", duration, ["covey.readings": "\(readings)"])
                 guard readings > 0, ringUse.set() else { return }
-                deferred.write([.put(.identity, key: Storage.usedKey, value: Array("1".utf8))])
+                recordRingUse()
             })
         outlets.observed = { [clock, window = configuration.storage.commitWindow] readings, latest in
             topics.announce(readings, latest: latest, commitWindow: window, at: clock.stamp)
@@ -318,18 +326,13 @@ private struct Assembly {
         }
     }
 
-    private func placeRemembered(_ discovery: Discovery, _ directory: DeviceDirectory, _ roster: DeviceRegistry) async {
-        do {
-            roster.senders.restore(try await discovery.store.get("senders", in: .identity) ?? [])
-            for find in try await discovery.remembered() {
-                guard let device = configuration.device(configuredAs: find.pattern), roster.admit(find.device) else {
-                    continue
-                }
-                directory.place(find.device, device, now: clock.now)
+    private func placeRemembered(_ discovery: Discovery, _ directory: DeviceDirectory, _ roster: DeviceRegistry) {
+        roster.senders.restore(storage.store.get("senders", in: .identity) ?? [])
+        for find in discovery.remembered() {
+            guard let device = configuration.device(configuredAs: find.pattern), roster.admit(find.device) else {
+                continue
             }
-        } catch {
-            log.logger.warning(
-                "devices of earlier runs cannot be read; they appear again with their next message: \(error.message)")
+            directory.place(find.device, device, now: clock.now)
         }
     }
 
@@ -347,6 +350,16 @@ private struct Assembly {
         return subscriptions
     }
 
+}
+
+extension Logger.Level {
+    fileprivate init(_ level: DataDirectory.Level) {
+        switch level {
+        case .notice: self = .notice
+        case .warning: self = .warning
+        case .error: self = .error
+        }
+    }
 }
 
 extension RingLog {

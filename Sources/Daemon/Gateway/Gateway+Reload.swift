@@ -107,15 +107,15 @@ extension Gateway {
         while try await unsaved.next(upTo: 1) != nil {
             // Announcements come in bursts. A stop ends the pauses, and the last ones are saved at once.
             try? await parts.clock.sleep(for: .milliseconds(300))
-            await saveAnnounced()
+            saveAnnounced()
             // A device that keeps changing its announcement must not wear out the card.
-            do { try await parts.clock.sleep(for: .seconds(5)) } catch { return await saveAnnounced() }
+            do { try await parts.clock.sleep(for: .seconds(5)) } catch { return saveAnnounced() }
         }
     }
 
-    private func saveAnnounced() async {
-        await parts.onReader { [parts] _ in parts.discoveryLinks.save() }
-        await parts.ingestLinks.saveFilters()
+    private func saveAnnounced() {
+        parts.discoveryLinks.save()
+        parts.ingestLinks.saveFilters()
     }
 
     private func readAnnounced(at brokers: Set<String>) async {

@@ -37,7 +37,6 @@ extension Gateway {
         let change = parts.control.reconfigure(new, publishers: publishers.all)
         await attempt("shared state and commands", &report) {
             for name in change.stopped { try await supervisor.remove(name, under: ["control"]) }
-            await change.closeStores()
             for worker in change.started { try await supervisor.add(child(of: worker), under: ["control"]) }
         }
         report.done += change.started.map { "\($0.name) is started" }

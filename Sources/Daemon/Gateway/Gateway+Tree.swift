@@ -57,7 +57,7 @@ extension Gateway {
                 var task = StatisticsTask(parts: parts)
                 try await task.run()
             },
-            ChildSpec("crashes", placement: .ownThread, backoff: Self.backoff) { [parts] _ in
+            ChildSpec("crashes", backoff: Self.backoff) { [parts] _ in
                 try await CrashTask(parts: parts).run()
             },
             ChildSpec("watchdog", restart: .transient) { _ in try await self.reportToServiceManager() },

@@ -18,6 +18,7 @@ import MQTTLink
 import Model
 import Posix
 import RingLog
+import SavedFiles
 import Supervision
 import SupervisionCore
 import Synchronization
@@ -70,8 +71,8 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await restoreLatest()
-        await CatalogueTask(parts: parts).restore()
-        await AdjustmentTask(parts: parts).restore()
+        CatalogueTask(parts: parts).restore()
+        AdjustmentTask(parts: parts).restore()
         await parts.rules.restore()
         // Counters of losses are stored. This look tells those of earlier processes from new ones.
         _ = await GatewayBackend(parts: parts, supervisor: supervisor, logger: logger).snapshot()
@@ -83,15 +84,8 @@ package final class Gateway: Sendable {
             await close()
             throw error
         }
-        await recordStop()
+        parts.crashes.stop()
         await close()
-    }
-
-    /// The threads of the storage may be busy for seconds, and a card that hangs must not delay the stop.
-    private func recordStop() async {
-        guard let thread = try? ThreadExecutor(name: "covey-stop") else { return parts.crashes.stop() }
-        let work = Task(executorPreference: thread) { [crashes = parts.crashes] in crashes.stop() }
-        if await within(.seconds(1), { await work.value }) { thread.retire() }
     }
 
     /// Writes the remaining readings and releases all resources. The sources have been stopped before.
@@ -102,9 +96,8 @@ package final class Gateway: Sendable {
         if !isClean {
             logger.error("the last readings were not written in time; brokers send unacknowledged messages again")
         }
-        _ = await within(.seconds(2)) {
-            await self.parts.deferred.finish()
-            await self.parts.store.close()
+        _ = await within(.seconds(3)) {
+            await self.parts.files.close()
             await self.parts.hours.file.close()
         }
         await transport.shutdown()
@@ -131,10 +124,7 @@ package final class Gateway: Sendable {
     /// Restores the newest values from before this start: those of quiet series from the key-value store, and the
     /// others from the ring.
     func restoreLatest() async {
-        var saved: [NodeID?: [StoredReading]] = [:]
-        do { saved = try await parts.quietSeries.load() } catch {
-            logger.warning("the newest values of the last run cannot be read: \(error.message)")
-        }
+        let saved = parts.quietSeries.load()
         let (own, copies) = await parts.gateway.read { ($0.ring.logs.map(\.log), $0.ring.copies) }
         await restoreLatest(of: nil, saved: saved[nil] ?? [], logs: Set(own))
         // Each gateway has its own limit, so that a busy one does not hide the others.

@@ -9,6 +9,7 @@ import Logging
 package import Membership
 import Model
 import Posix
+import SavedFiles
 import Supervision
 import SupervisionCore
 
@@ -19,6 +20,12 @@ extension GatewayBackend {
             throw ControlError(
                 .conflict, "this gateway is in no cluster", hint: "[cluster] in the configuration puts it in one")
         }
+        let revision = parts.files.revision
+        let json = try await carryOut(order)
+        return await parts.files.unsavedNotice(after: revision).map { UnsavedNotice($0).added(to: json) } ?? json
+    }
+
+    private func carryOut(_ order: ControlCommand) async throws -> [UInt8] {
         switch order {
         case .leave: return try await leave()
         case .forget(let node): return try await forget(node)

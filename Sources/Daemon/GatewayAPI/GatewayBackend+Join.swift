@@ -21,7 +21,7 @@ extension GatewayBackend {
             throw ControlError(.conflict, "this gateway leaves its cluster", hint: "restart it to join again")
         }
         let addresses = try texts.map(Self.address)
-        if let tooMany = await parts.joined.add(addresses, store: parts.store, log: parts.log) {
+        if let tooMany = parts.joined.add(addresses) {
             throw ControlError(.conflict, tooMany, hint: "covey leave forgets them, or name seeds in the configuration")
         }
         let core = await parts.gateway.read { $0 }

@@ -8,6 +8,7 @@ import GatewayTasks
 import Logging
 import Membership
 import Model
+import SavedFiles
 
 // Orders to change the cluster's key.
 extension GatewayBackend {
@@ -40,6 +41,11 @@ extension GatewayBackend {
             throw ControlError(
                 .conflict, "gateway \(old) runs a version that cannot change its key",
                 hint: "upgrade it first, or change the key by hand")
+        }
+        if let failure = await parts.files.probe(DataFile.clusterKey.pattern) {
+            throw ControlError(
+                .unavailable, "the key is not changed, as this gateway cannot store a new one: \(failure)",
+                hint: "check the card: it may be full, read-only or worn out")
         }
         await parts.gateway.handle(.keys(.begin(.random(), skipping: skipped)))
         logger.notice("key rotation started")

@@ -21,6 +21,7 @@ import MQTTLink
 package import Model
 import Posix
 import RingLog
+import SavedFiles
 package import Supervision
 import SupervisionCore
 import TOMLConfiguration
@@ -140,6 +141,18 @@ package struct GatewayBackend: ControlBackend {
     }
 
     package func respond(to request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
+        let revision = parts.files.revision
+        let response = try await route(request)
+        // A command is saved before it is sent, and its refusal has the status 200 too.
+        guard request.method != "GET", request.path != ["command"],
+            case .document(200, let fields, let json) = response,
+            let notice = await parts.files.unsavedNotice(after: revision)
+        else { return response }
+        let unsaved = UnsavedNotice(notice)
+        return .document(status: 200, fields: fields + [unsaved.field], json: unsaved.added(to: json))
+    }
+
+    private func route(_ request: ResourceRequest) async throws(ControlError) -> ResourceResponse {
         switch request.path[0] {
         case "messages": try await messages(request)
         case "devices": try await devices(request)
@@ -238,6 +251,7 @@ package struct GatewayBackend: ControlBackend {
             + parts.conditions.differences.conditions(
                 of: configuration, core, sharing: shared, now: now, elements: elements) + parts.site.conditions
             + parts.hours.conditions + parts.crashes.conditions + ignoredAdjustments
+            + parts.files.conditions(isLasting: parts.site.lacks)
         let idle = StatusSnapshot.idleUploads(among: configuration.current.uploads, at: parts.clock.stamp)
         let certificates = parts.conditions.certificates.conditions(
             of: configuration, now: now, wall: parts.clock.stamp.wall)

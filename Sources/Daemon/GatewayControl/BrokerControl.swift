@@ -6,6 +6,7 @@ import MQTTLink
 import Model
 import Outputs
 import Rules
+import SavedFiles
 import SharedState
 
 /// Passes the messages of one broker to buckets, commands and the actuators that wait for them.
@@ -19,6 +20,7 @@ struct BrokerControl: Sendable {
     let actuators: [String: MQTTActuator]
     let commands: CommandService
     let orders: ControlService.OrderHandler
+    let files: DataDirectory
     let reject: @Sendable (_ topic: String, _ reason: String) -> Void
 
     private var commandPrefix: BucketKey { "\(link.topicRoot)covey-set/\(gateway)/" }
@@ -81,13 +83,14 @@ struct BrokerControl: Sendable {
     /// An order for the alarms, or an override.
     private func order(_ words: [String], for device: String, at topic: String) {
         Task {
+            let revision = files.revision
             var refusal: OrderRefusal?
             do throws(CommandRefusal) { refusal = await orders(try RuleOrder(words, for: device)) } catch {
                 refusal = .invalid(error.description)
             }
             let outcome =
                 switch refusal {
-                case nil: CommandOutcome(.done)
+                case nil: CommandOutcome(.done, await files.unsavedNotice(after: revision))
                 case .invalid(let reason): CommandOutcome(.invalid, reason)
                 case .protected(let reason): CommandOutcome(.failed, reason)
                 }

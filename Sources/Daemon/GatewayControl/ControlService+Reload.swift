@@ -15,15 +15,9 @@ extension ControlService {
     package struct Change: Sendable {
         /// The names of workers to stop.
         package fileprivate(set) var stopped: [String] = []
-        fileprivate var retired: [HostedBucket] = []
         package fileprivate(set) var started: [Worker] = []
         /// Brokers whose publishing links must connect again, for their subscriptions.
         package fileprivate(set) var brokers: [String] = []
-
-        /// Call it between stopping and starting.
-        package func closeStores() async {
-            for bucket in retired { await bucket.close() }
-        }
     }
 
     /// Call it again only after the change has been made.
@@ -35,7 +29,7 @@ extension ControlService {
         new.buckets = configuration.buckets.map { settings in
             old.buckets.first { $0.configuration == settings } ?? makeBucket(settings, of: configuration)
         }
-        change.retired = old.buckets.filter { bucket in !new.buckets.contains { $0 === bucket } }
+        let retired = old.buckets.filter { bucket in !new.buckets.contains { $0 === bucket } }
         new.devices = devices(
             of: configuration, publishers, claims: new.buckets.first(where: \.isReserved)?.bucket, old.devices)
         commands.setProtected(Set(configuration.relays.filter { !$0.protections.isEmpty }.map(\.device)))
@@ -45,7 +39,7 @@ extension ControlService {
         for (device, target) in new.devices where target.actuator is DriverActuator {
             commands.handle(.notReadyReason(device: device, nil))
         }
-        var replaced = change.retired.map { "state/\($0.name)" }
+        var replaced = retired.map { "state/\($0.name)" }
         for broker in configuration.brokers {
             guard let publisher = publishers[broker.name] else { continue }
             let wanted = topics(
@@ -67,7 +61,7 @@ extension ControlService {
     }
 
     private func makeBucket(_ settings: StateConfiguration, of configuration: GatewayConfiguration) -> HostedBucket {
-        let hosted = HostedBucket(settings, of: configuration, link: link, log: log)
+        let hosted = HostedBucket(settings, of: configuration, files: files, link: link, log: log)
         let (alive, known) = link.names
         hosted.bucket.setPeers(alive: alive, known: known)
         return hosted
@@ -121,7 +115,7 @@ extension ControlService {
                 $0.value.link === publisher
             },
             commands: commands,
-            orders: { [commands] in await commands.orderHandler($0) }, reject: reject)
+            orders: { [commands] in await commands.orderHandler($0) }, files: files, reject: reject)
     }
 }
 

@@ -12,6 +12,7 @@ package import Model
 package import OutputService
 import Outputs
 package import Rules
+package import SavedFiles
 import SharedState
 import StateRuntime
 package import Supervision
@@ -78,6 +79,7 @@ package final class ControlService: Sendable {
     package let suspects: BuiltInBucket
     let gateway: String
     let log: Log
+    let files: DataDirectory
     let commands: CommandService
     let localClaims: Bucket
     let parts = Mutex(Parts())
@@ -88,22 +90,23 @@ package final class ControlService: Sendable {
     /// `publishers` are the publishing links by broker. They must not run yet.
     package init(
         _ configuration: GatewayConfiguration, outputs: [OutputSettings], publishers: [String: PublishLink],
-        outlets: Outlets
+        files: DataDirectory, outlets: Outlets
     ) {
         gateway = configuration.gateway.name
         log = outlets.log
+        self.files = files
         audit = AuditTrail(outlets: outlets)
         link = ControlLink(name: gateway, send: outlets.send)
         calls = PeerCalls(link: link)
-        pageSettings = BuiltInBucket("page", of: configuration, link: link, log: outlets.log)
-        webCredentials = BuiltInBucket("web", of: configuration, link: link, log: outlets.log)
-        retirements = BuiltInBucket("retired", of: configuration, link: link, log: outlets.log)
-        adjustments = BuiltInBucket("adjusted", of: configuration, link: link, log: outlets.log)
-        acknowledgements = BuiltInBucket("acknowledged", of: configuration, link: link, log: outlets.log)
-        windowProgress = BuiltInBucket("windows", of: configuration, link: link, log: outlets.log)
-        suspects = BuiltInBucket("suspects", of: configuration, link: link, log: outlets.log)
+        pageSettings = BuiltInBucket("page", of: configuration, files: files, link: link, log: outlets.log)
+        webCredentials = BuiltInBucket("web", of: configuration, files: files, link: link, log: outlets.log)
+        retirements = BuiltInBucket("retired", of: configuration, files: files, link: link, log: outlets.log)
+        adjustments = BuiltInBucket("adjusted", of: configuration, files: files, link: link, log: outlets.log)
+        acknowledgements = BuiltInBucket("acknowledged", of: configuration, files: files, link: link, log: outlets.log)
+        windowProgress = BuiltInBucket("windows", of: configuration, files: files, link: link, log: outlets.log)
+        suspects = BuiltInBucket("suspects", of: configuration, files: files, link: link, log: outlets.log)
         commands = CommandService(gateway: gateway, link: link, audit: audit)
-        localClaims = Self.localClaims(in: configuration.gateway.dataDirectory, log: outlets.log)
+        localClaims = Self.localClaims(in: files)
         var targets: [String: CommandService.Target] = [:]
         for output in outputs {
             let driver = OutputDriver(output, socket: configuration.outputsSocket, probe: outlets.probe) { [commands] in
@@ -133,10 +136,8 @@ package final class ControlService: Sendable {
     }
 
     /// The claims of devices that only this gateway reaches: a bucket with one voter, and no peers.
-    private static func localClaims(in folder: String, log: @escaping Log) -> Bucket {
-        let store = DiskStateStore(path: folder + "/state/claims.db") {
-            log(.error, "commands", "the database of command ids was damaged, and is moved to \($0)")
-        }
+    private static func localClaims(in files: DataDirectory) -> Bucket {
+        let store = BucketStore(DataFile.commandClaims.pattern, in: files, durability: .required)
         return Bucket(replica: "local", model: .linearizable(voters: ["local"]), store: store) { _ in }
     }
 

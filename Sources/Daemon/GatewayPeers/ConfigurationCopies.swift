@@ -3,10 +3,11 @@ import GatewayCore
 package import GatewayLog
 package import GatewayRuntime
 import GatewayStatus
-package import KeyValue
+import KeyValue
 import Logging
 import Model
 import Posix
+package import SavedFiles
 
 /// Keeps the configurations of the cluster's gateways in the key-value store, and publishes those that
 /// ``ConfigurationBook`` selects.
@@ -16,7 +17,7 @@ package actor ConfigurationCopies {
     private static let space = KeySpace("configurations")
 
     private let gateway: GatewayActor
-    private let deferred: DeferredWriter
+    private let store: SavedStore
     private let clock: any Environment.Clock
     private let log: LimitedLog
     private let name: String
@@ -26,26 +27,17 @@ package actor ConfigurationCopies {
     private var due: MonotonicInstant?
 
     package init(
-        gateway: GatewayActor, store: any KeyValueStore, deferred: DeferredWriter, clock: any Environment.Clock,
-        log: LimitedLog,
-        name: String
-    ) async {
+        gateway: GatewayActor, store: SavedStore, clock: any Environment.Clock, log: LimitedLog, name: String
+    ) {
         self.gateway = gateway
-        self.deferred = deferred
+        self.store = store
         self.clock = clock
         self.log = log
         self.name = name
-        do {
-            let entries = try await store.scan(Self.space)
-            book = ConfigurationBook(
-                kept: entries.compactMap { entry in
-                    NodeID(hex: entry.key).flatMap { ConfigurationCopy(node: $0, record: entry.value) }
-                })
-        } catch {
-            book = ConfigurationBook()
-            log.line(
-                .warning, source: "configurations", "configurations of other gateways cannot be read: \(error.message)")
-        }
+        book = ConfigurationBook(
+            kept: store.scan(Self.space).compactMap { entry in
+                NodeID(hex: entry.key).flatMap { ConfigurationCopy(node: $0, record: entry.value) }
+            })
     }
 
     /// Sets the configuration that this gateway uses.
@@ -68,7 +60,7 @@ package actor ConfigurationCopies {
         due = clock.now.advanced(by: Self.interval)
         guard let view = await gateway.read({ $0.cluster?.configurationView }) else { return }
         let update = book.update(view, text: text, name: name, wall: clock.stamp.wall)
-        deferred.write(
+        store.apply(
             update.stored.map { .put(Self.space, key: $0.node.description, value: $0.record) }
                 + update.deleted.map { .delete(Self.space, key: $0.description) })
         guard update.published != published else { return }

@@ -1,9 +1,8 @@
 import ClusterLink
 import Environment
-package import GatewayLog
-package import KeyValue
-import Logging
+import KeyValue
 package import Model
+package import SavedFiles
 package import Settings
 import Synchronization
 import TOMLConfiguration
@@ -28,54 +27,38 @@ package final class JoinedSeeds: Sendable {
     }
 
     private static let key = "joined"
-    private let state = Mutex(State())
+    private let store: SavedStore
+    private let state: Mutex<State>
 
     package var seeds: [HostPort] { state.withLock(\.seeds) }
     package var version: Int { state.withLock(\.version) }
 
-    package init() {}
-
-    /// Loads the seeds of earlier processes.
-    package func load(from store: any KeyValueStore, log: LimitedLog) async {
-        do {
-            let text = try await store.text(for: Self.key, in: .identity) ?? ""
-            let seeds = text.split(separator: "\n").compactMap { PeerAddress(String($0))?.parts }
-            state.withLock { $0.seeds = seeds.map { HostPort(host: $0.host, port: $0.port) } }
-        } catch {
-            log.line(.warning, source: "joined", "the addresses of covey join cannot be read: \(error.message)")
-        }
+    /// Begins with the seeds of earlier processes.
+    package init(store: SavedStore) {
+        self.store = store
+        let lines = store.text(for: Self.key, in: .identity)?.split(separator: "\n") ?? []
+        let seeds = lines.compactMap { PeerAddress(String($0))?.parts }
+        state = Mutex(State(seeds: seeds.map { HostPort(host: $0.host, port: $0.port) }))
     }
 
     /// - Returns: The reason why they cannot be added; `nil` if they are.
-    package func add(_ addresses: [HostPort], store: any KeyValueStore, log: LimitedLog) async -> String? {
-        let (text, refusal) = state.withLock { state -> (String?, String?) in
+    package func add(_ addresses: [HostPort]) -> String? {
+        state.withLock { state in
             var seeds = state.seeds
             for address in addresses where !seeds.contains(address) { seeds.append(address) }
-            guard seeds.count <= Self.most else { return (nil, "\(Self.most) addresses were joined already") }
-            guard seeds != state.seeds else { return (nil, nil) }
-            state.seeds = seeds
-            state.version += 1
-            return (seeds.map(\.description).joined(separator: "\n"), nil)
+            guard seeds.count <= Self.most else { return "\(Self.most) addresses were joined already" }
+            if seeds != state.seeds { set(seeds, in: &state) }
+            return nil
         }
-        if let text { await persist(text, store, log) }
-        return refusal
     }
 
     /// Removes all seeds, as the gateway leaves its cluster.
-    package func clear(store: any KeyValueStore, log: LimitedLog) async {
-        state.withLock { state in
-            state.seeds = []
-            state.version += 1
-        }
-        await persist("", store, log)
-    }
+    package func clear() { state.withLock { set([], in: &$0) } }
 
-    private func persist(_ text: String, _ store: any KeyValueStore, _ log: LimitedLog) async {
-        do {
-            try await store.put(text: text, for: Self.key, in: .identity)
-        } catch {
-            log.line(.warning, source: "joined", "the addresses of covey join cannot be saved: \(error.message)")
-        }
+    private func set(_ seeds: [HostPort], in state: inout State) {
+        state.seeds = seeds
+        state.version += 1
+        store.put(text: seeds.map(\.description).joined(separator: "\n"), for: Self.key, in: .identity)
     }
 
     package func record(_ look: LookupResult, of seed: HostPort) { state.withLock { $0.looks[seed] = look } }

@@ -2,6 +2,8 @@ package import ClusterLink
 package import GatewayCore
 import Glibc
 import Model
+import Posix
+import SavedFiles
 import Synchronization
 
 /// The cluster's keys on this gateway's disk. A person provides the key file, which the service cannot write. A key
@@ -19,7 +21,7 @@ import Synchronization
 /// the second file.
 final class KeyVault: Sendable {
     /// The name of the rotation's file in the data directory.
-    static let name = "cluster.key"
+    static let name = DataFile.clusterKey.pattern
 
     private struct Contents: Equatable {
         var state: KeyState
@@ -37,14 +39,14 @@ final class KeyVault: Sendable {
     }
 
     private let keyFile: String
-    private let directory: String
-    private let path: String
+    private let files: DataDirectory
     private let state = Mutex(State())
 
-    init(keyFile: String, dataDirectory: String) {
+    private var path: String { "\(files.path)/\(Self.name)" }
+
+    init(keyFile: String, files: DataDirectory) {
         self.keyFile = keyFile
-        directory = dataDirectory
-        path = "\(dataDirectory)/\(Self.name)"
+        self.files = files
     }
 
     /// The keys in use. The first call reads the disk, and blocks for a moment.
@@ -97,24 +99,10 @@ final class KeyVault: Sendable {
     func write(_ keys: KeyState) throws(KeyFileError) {
         let file = state.withLock(\.file)
         let contents = Contents(state: keys, file: file)
-        let fresh = path + ".new"
-        try Self.write(Self.text(contents), to: fresh)
-        guard rename(fresh, path) == 0 else { throw KeyFileError(path, errno) }
-        let folder = open(directory, O_RDONLY | O_CLOEXEC | O_DIRECTORY)
-        guard folder >= 0 else { throw KeyFileError(path, errno) }
-        defer { close(folder) }
-        guard fsync(folder) == 0 else { throw KeyFileError(path, errno) }
+        do { try files.commit(Array(Self.text(contents).utf8), as: Self.name) } catch {
+            throw KeyFileError(path, error.number)
+        }
         state.withLock { ($0.current, $0.kept) = (keys, contents) }
-    }
-
-    private static func write(_ text: String, to path: String) throws(KeyFileError) {
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw KeyFileError(path, errno) }
-        defer { close(descriptor) }
-        let bytes = Array(text.utf8)
-        guard fchmod(descriptor, 0o600) == 0, Glibc.write(descriptor, bytes, bytes.count) == bytes.count,
-            fsync(descriptor) == 0
-        else { throw KeyFileError(path, errno) }
     }
 }
 
@@ -123,8 +111,6 @@ final class KeyVault: Sendable {
 // A normal key file, which may be copied to a new gateway. The state of this gateway is in comments.
 extension KeyVault {
     private static let mark = "#covey "
-    /// Enough for the ids of all gateways of a cluster.
-    private static let maxBytes = 128 << 10
 
     private static func text(_ contents: Contents) -> String {
         var lines = [
@@ -146,17 +132,23 @@ extension KeyVault {
         return String(repeating: "0", count: number.bitWidth / 4 - digits.count) + digits
     }
 
-    /// `nil` if there is no such file.
+    /// `nil` if there is no such file, or if it is lost.
     private func read() throws(KeyFileError) -> Contents? {
-        guard access(path, F_OK) == 0 else { return nil }
-        let text = try KeyFile.text(path, limit: Self.maxBytes)
-        let keys = try KeyFile.parse(text, path).keys.map(KeySecret.init)
-        var contents = Contents(state: KeyState(keys: keys), file: [])
+        // A person may have copied it from another gateway.
+        var status = stat()
+        if stat(path, &status) == 0, status.st_mode & 0o077 != 0 {
+            throw KeyFileError(
+                "\(path) may be read or written by others than its owner; make it private: chmod 600 \(path)")
+        }
+        return files.read(Self.name) { Self.parse($0) != nil }.flatMap(Self.parse)
+    }
+
+    private static func parse(_ bytes: [UInt8]) -> Contents? {
+        guard let text = SavedText.decode(bytes), let ring = try? KeyFile.parse(text, name) else { return nil }
+        var contents = Contents(state: KeyState(keys: ring.keys.map(KeySecret.init)), file: [])
         for line in text.split(whereSeparator: \.isNewline) where line.hasPrefix(Self.mark) {
             let words = line.dropFirst(Self.mark.count).split(separator: " ").map(String.init)
-            guard Self.read(words, into: &contents) else {
-                throw KeyFileError("\(path) is damaged: put another gateway's in its place, and reload")
-            }
+            guard read(words, into: &contents) else { return nil }
         }
         return contents
     }

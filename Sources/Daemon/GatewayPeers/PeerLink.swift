@@ -7,6 +7,7 @@ import GatewaySetup
 import MDNS
 import Membership
 package import Model
+package import SavedFiles
 package import Settings
 import Synchronization
 package import TOMLConfiguration
@@ -31,11 +32,11 @@ package final class PeerLink: Sendable {
     ///   - joined: The seeds of `covey join`.
     ///   - members: The addresses of the members of earlier runs.
     package init(
-        _ configuration: ClusterConfiguration, node: NodeID, dataDirectory: String, joined: [HostPort] = [],
+        _ configuration: ClusterConfiguration, node: NodeID, files: DataDirectory, joined: [HostPort] = [],
         members: [PeerAddress] = []
     ) throws(GatewayError) {
         self.configuration = configuration
-        vault = configuration.keyFile.map { KeyVault(keyFile: $0, dataDirectory: dataDirectory) }
+        vault = configuration.keyFile.map { KeyVault(keyFile: $0, files: files) }
         self.node = node
         let listen = configuration.listen
         let fixed = configuration.advertise.flatMap { PeerAddress($0.description) }

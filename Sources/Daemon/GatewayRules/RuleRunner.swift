@@ -15,12 +15,13 @@ import MQTTLink
 import Model
 import RingLog
 import Rules
+import SavedFiles
 import Supervision
 import TOMLConfiguration
 
 /// The shell of ``RuleEngine``: it passes events to it, and performs its directives.
 actor RuleRunner {
-    private static let file = "rules"
+    private static let file = DataFile.rules.pattern
     /// Small devices subscribe too.
     private static let publishedAlarms = 64
     /// The engine answers a ticket earlier, unless its task has ended.
@@ -32,7 +33,8 @@ actor RuleRunner {
     private let control: ControlService
     private let ring: RingReader
     private let toStore = Mailbox<(readings: [Reading], isUrgent: Bool)>(capacity: 256, overflow: .dropOldest)
-    private let toSave = Mailbox<(bytes: [UInt8], revision: UInt64)>(capacity: 1, overflow: .dropOldest)
+    /// The revision of the state that was last given to the data directory.
+    private let saving = Mailbox<UInt64>(capacity: 1, overflow: .dropOldest)
     private var tickets: [UInt64: Mailbox<OrderRefusal?>] = [:]
     private var lastTicket: UInt64 = 0
     /// Of the configuration, and of the site's devices, the catalogue and the adjustments together, as the engine has
@@ -48,6 +50,7 @@ actor RuleRunner {
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
+    private var files: DataDirectory { site.surroundings.store.files }
 
     init(inbox: RuleInbox, site: SiteService, control: ControlService, ring: RingReader) {
         self.inbox = inbox
@@ -59,12 +62,11 @@ actor RuleRunner {
 
     /// Call it once, before the rest.
     func restore() async {
-        if context.configuration.needsRules, let bytes = await site.surroundings.onDisk({ $0.read(Self.file) }) {
-            engine = RuleEngine(name: site.surroundings.gateway, run: .random(in: .min ... .max), saved: bytes)
-        }
-        if engine.hasLostSavedState {
-            site.surroundings.log.line(
-                .error, source: "rules", "the saved alarms and notifications are damaged, and begin anew")
+        if context.configuration.needsRules {
+            let saved = await site.surroundings.onDisk { store in
+                store.files.read(Self.file) { !RuleEngine(name: "", run: 0, saved: $0).hasLostSavedState }
+            }
+            engine = RuleEngine(name: site.surroundings.gateway, run: .random(in: .min ... .max), saved: saved)
         }
         // A gateway whose last rule was removed runs no task for them, but must still end its alarms.
         guard !context.configuration.needsRules else { return }
@@ -79,16 +81,14 @@ actor RuleRunner {
             group.addTask { try await self.followRelays() }
             group.addTask { try await self.followAnswers() }
             group.addTask { try await self.store() }
-            group.addTask { try await self.write() }
+            group.addTask { try await self.followSaves() }
             for await _ in site.duties.updates() {
                 heartbeat()
                 await tick()
             }
             group.cancelAll()
         }
-        if let bytes = engine.unsavedState(at: context.clock.stamp) {
-            await site.surroundings.save(bytes, as: Self.file)
-        }
+        if let bytes = engine.unsavedState(at: context.clock.stamp) { files.save(bytes, as: Self.file) }
     }
 
     // MARK: For other parts
@@ -120,7 +120,7 @@ actor RuleRunner {
     /// Returns when the message may be sent.
     func prepare(_ delivery: Delivery) async { _ = await ask { .sending(delivery, ticket: $0) } }
 
-    /// Returns why the order was not carried out; `nil` once it is on the disk.
+    /// Returns why the order was not carried out; `nil` once it is in effect, and saved unless the disk fails.
     func perform(_ order: RuleOrder, by author: String? = nil) async -> OrderRefusal? {
         await define()
         let waiting = Set(engine.activeAlarms.filter { $0.acknowledgedAt == nil }.map(\.metric))
@@ -262,7 +262,9 @@ actor RuleRunner {
         switch directive {
         case .send(let bytes, let peer): site.surroundings.link.send(bytes, on: .rules, to: peer)
         case .store(let readings, let isUrgent): toStore.offer((readings, isUrgent))
-        case .save(let bytes, let revision): toSave.offer((bytes, revision))
+        case .save(let bytes, let revision):
+            files.save(bytes, as: Self.file)
+            saving.offer(revision)
         case .alarm(let change):
             log.line(change.isActive ? .warning : .notice, source: "alarm \(change.rule.name)", burst: 20, change.text)
         case .command(let words, let id):
@@ -303,9 +305,10 @@ actor RuleRunner {
         }
     }
 
-    private func write() async throws {
-        while let (bytes, revision) = try await toSave.next(upTo: 1)?.first {
-            await site.surroundings.save(bytes, as: Self.file)
+    /// The engine goes on after a failure too, as the data directory repeats the save.
+    private func followSaves() async throws {
+        while let revision = try await saving.next(upTo: 1)?.first {
+            _ = await files.waitUntilSaved(Self.file, patience: nil)
             step(.saved(revision: revision))
         }
     }

@@ -1,9 +1,10 @@
 import Devices
 import Environment
 package import GatewayLog
-package import KeyValue
+import KeyValue
 import Logging
 package import Model
+package import SavedFiles
 package import Supervision
 import TOMLConfiguration
 
@@ -21,15 +22,13 @@ package struct Discovery: Sendable {
         }
     }
 
-    package let store: any KeyValueStore
-    package let deferred: DeferredWriter
+    private let store: SavedStore
     package let log: LimitedLog
     /// Has room for all devices of a gateway, so that none is lost.
     package let finds = Mailbox<Find>(capacity: Limits.devices, overflow: .refuse)
 
-    package init(store: any KeyValueStore, deferred: DeferredWriter, log: LimitedLog) {
+    package init(store: SavedStore, log: LimitedLog) {
         self.store = store
-        self.deferred = deferred
         self.log = log
     }
 
@@ -42,13 +41,13 @@ package struct Discovery: Sendable {
                     .info, source: "discovery", burst: 20, "device \(find.device) appeared (\(find.pattern))")
                 try await place(find.device)
             }
-            deferred.write(batch.map { .put(.devices, key: $0.device.rawValue, value: Array($0.pattern.utf8)) })
+            store.apply(batch.map { .put(.devices, key: $0.device.rawValue, value: Array($0.pattern.utf8)) })
         }
     }
 
     /// The devices that earlier processes found, sorted by name.
-    package func remembered() async throws(KeyValueError) -> [Find] {
-        try await store.scan(.devices, prefix: "", limit: Limits.devices).compactMap { entry in
+    package func remembered() -> [Find] {
+        store.scan(.devices).prefix(Limits.devices).compactMap { entry in
             DeviceID(validating: entry.key).map {
                 Find(device: $0, pattern: String(decoding: entry.value, as: UTF8.self))
             }

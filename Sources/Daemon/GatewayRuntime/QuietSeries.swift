@@ -1,38 +1,26 @@
 import Environment
 package import GatewayCore
-package import KeyValue
+import KeyValue
 import LogFormat
 package import Model
 import RingLog
-import Synchronization
+package import SavedFiles
 
 /// Saves the newest reading of series that seldom get one, so that `covey latest` shows them after a restart. The
 /// others are found in the newest readings of their gateway's logs, so they need no writes.
-package final class QuietSeries: Sendable {
+package struct QuietSeries: Sendable {
     /// The newest readings of each gateway that a start searches.
     package static let recalledReadings = 16_384
 
-    package let store: any KeyValueStore
-    /// The saved readings, by their keys.
-    private let kept = Mutex<[String: Place]>([:])
+    private let store: SavedStore
 
-    private struct Place: Equatable {
-        let log: LogID
-        let offset: Offset
-
-        init(_ stored: StoredReading) {
-            log = stored.log
-            offset = stored.offset
-        }
-    }
-
-    package init(store: any KeyValueStore) {
+    package init(store: SavedStore) {
         self.store = store
     }
 
-    /// The readings to save now, as a start might not find them in the ring: at least half of ``recalledReadings``
-    /// newer ones have followed.
-    package func writes(for core: GatewayCore) -> [KeyValueWrite] {
+    /// Saves the readings that a start might not find in the ring: at least half of ``recalledReadings`` newer ones
+    /// have followed.
+    package func save(from core: GatewayCore) {
         var following: [LogID: Int] = [:]
         var count = 0
         for log in core.ring.logs.reversed() {
@@ -49,10 +37,7 @@ package final class QuietSeries: Sendable {
                 StoredReadingRecord(stored: $0, owner: owner)
             }
         }
-        let new = kept.withLock { kept in
-            records.filter { kept.updateValue(Place($0.stored), forKey: $0.key) != Place($0.stored) }
-        }
-        return new.map { .put(.latest, key: $0.key, value: $0.encoded) }
+        store.apply(records.map { .put(.latest, key: $0.key, value: $0.encoded) })
     }
 
     /// - Parameter copies: The newest readings of one other gateway.
@@ -64,11 +49,10 @@ package final class QuietSeries: Sendable {
 
     /// The saved readings by the gateway that has stored them, which is `nil` for this one. Unreadable records are left
     /// out.
-    package func load() async throws(KeyValueError) -> [NodeID?: [StoredReading]] {
-        let records = try await store.scan(.latest, prefix: "", limit: 2 * Limits.series).compactMap {
+    package func load() -> [NodeID?: [StoredReading]] {
+        let records = store.scan(.latest).prefix(2 * Limits.series).compactMap {
             StoredReadingRecord(encoded: $0.value)
         }
-        kept.withLock { kept in for record in records { kept[record.key] = Place(record.stored) } }
         return Dictionary(grouping: records, by: \.owner).mapValues { $0.map(\.stored) }
     }
 }

@@ -1,22 +1,36 @@
 import Glibc
 package import KeyValue
-import SQLiteStore
+package import SQLiteStore
+package import SavedFiles
 
 /// The file `statistics.db`. It is made with the first write, and apart from `covey.db`, whose check delays each start.
 package actor StatisticsFile: KeyValueStore {
-    private let path: String
+    package static let name = DataFile.statistics.pattern
+
+    private let files: DataDirectory
     private var store: SQLiteStore?
     private var isClosed = false
 
-    package init(directory: String) { path = directory + "/statistics.db" }
+    package init(files: DataDirectory) { self.files = files }
 
-    /// What was found damaged since the start, a sentence each.
-    package var setAside: [String] { store?.setAside.map(\.description) ?? [] }
+    /// What was found damaged since the start.
+    package var damage: [SQLiteStore.Damage] { store?.damage ?? [] }
 
     /// Only one task writes, and it loads the file before any other reads. So it is opened once.
     private func opened(creating: Bool) async throws(KeyValueError) -> SQLiteStore? {
         guard !isClosed else { throw KeyValueError(.closed, "the store is closed") }
-        if store == nil, creating || access(path, F_OK) == 0 { store = try await SQLiteStore.open(at: path) }
+        if let store { return store }
+        let path = "\(files.path)/\(Self.name)"
+        var status = stat()
+        let isEmpty = stat(path, &status) == 0 ? status.st_size == 0 : errno == ENOENT
+        // SQLite would take an empty file for a new one.
+        if isEmpty, files.isExpected(Self.name) {
+            files.report(
+                .lost("\(Self.name) is empty: this board has lost \(DataFile.statistics.contents)"), of: Self.name)
+        }
+        guard creating || !isEmpty else { return nil }
+        store = try await SQLiteStore.open(at: path, recovery: .salvage)
+        if !isEmpty { files.expect(Self.name) }
         return store
     }
 
@@ -32,6 +46,7 @@ package actor StatisticsFile: KeyValueStore {
 
     package func apply(_ writes: [KeyValueWrite]) async throws(KeyValueError) {
         try await opened(creating: true)?.apply(writes)
+        files.expect(Self.name)
     }
 
     package func close() async {

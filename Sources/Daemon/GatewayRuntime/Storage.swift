@@ -3,13 +3,13 @@ import GatewayCore
 import GatewaySetup
 import Glibc
 package import History
-package import KeyValue
+import KeyValue
 import LogFormat
 import Logging
 package import Model
 package import Posix
 package import RingLog
-import SQLiteStore
+package import SavedFiles
 package import TOMLConfiguration
 
 /// The ring and the key-value store of a gateway. Damaged files do not keep a gateway from starting: they are renamed,
@@ -18,20 +18,25 @@ package struct Storage: Sendable {
     package let disk: FileDisk
     package let ring: RingLog
     package let history: HistoryIndex
-    package let store: any KeyValueStore
+    package let store: SavedStore
     package let node: NodeID
     /// Faults and renamed files, a sentence each.
     package let findings: [String]
 
     package static func open(
-        _ configuration: GatewayConfiguration, now: MonotonicInstant, random: inout SystemRandomNumberGenerator
-    ) async throws(GatewayError) -> Storage {
+        _ configuration: GatewayConfiguration, files: DataDirectory, now: MonotonicInstant,
+        random: inout SystemRandomNumberGenerator
+    ) throws(GatewayError) -> Storage {
         let directory = configuration.gateway.dataDirectory
         var findings: [String] = []
-        let store = await openStore(directory, &findings)
-        let isUsed = (try? await store.text(for: usedKey, in: .identity)) != nil
+        let store = files.store(DataFile.records.pattern)
+        // A backup without readings has the key too. The inventory reports a ring that is missing.
+        if !files.isOnDisk(ringFile) { store.apply([.delete(.identity, key: usedKey)]) }
+        let isUsed = store.get(usedKey, in: .identity) != nil
+        let bytes = size(of: "\(directory)/\(ringFile)")
         let (disk, ring) = try openRing(configuration, now: now, wasUsed: isUsed, &findings)
-        let node = await identity(configuration, store: store, ring: ring, random: &random, &findings)
+        reportLoss(of: ring, on: disk, bytes: bytes, isUsed: isUsed, to: files, store)
+        let node = identity(configuration, store: store, ring: ring, random: &random, &findings)
         return Storage(
             disk: disk, ring: ring, history: HistoryIndex(IndexDirectory(path: directory + "/index")), store: store,
             node: node, findings: findings)
@@ -39,20 +44,45 @@ package struct Storage: Sendable {
 
     /// Set with the first reading in a ring. Without it, an empty ring is no loss.
     package static let usedKey = "ring-used"
+    /// The size of the ring at the last start, as decimal text.
+    private static let sizeKey = "ring-bytes"
+    private static let ringFile = DataFile.ring.pattern
 
-    private static func openStore(_ directory: String, _ findings: inout [String]) async -> any KeyValueStore {
-        do {
-            let store = try await SQLiteStore.open(at: directory + "/covey.db")
-            findings.append(
-                contentsOf: store.setAside.map {
-                    "\(directory)/covey.db is damaged and was set aside as \($0.path); devices appear again as they speak"
-                        + " (\($0.reason))"
-                })
-            return store
-        } catch {
-            findings.append("the key-value store cannot be opened, this run keeps it in memory: \(error.message)")
-            return MemoryStore()
+    /// Returns a function that records that the ring has readings, so that its loss is one.
+    package func useRecorder(for files: DataDirectory) -> @Sendable () -> Void {
+        { [store, hasFile = ring.statistics.memoryOnlyReason == nil] in
+            store.put(text: "1", for: Self.usedKey, in: .identity)
+            if hasFile { files.expect(Self.ringFile) }
         }
+    }
+
+    /// Damaged blocks are among the ring's own conditions. It cannot know what it has lost as a whole.
+    ///
+    /// - Parameter bytes: The size of its file before it was opened.
+    private static func reportLoss(
+        of ring: RingLog, on disk: FileDisk, bytes: Int, isUsed: Bool, to files: DataDirectory, _ store: SavedStore
+    ) {
+        // A ring that cannot be opened may be intact, and has the condition `disk-not-writable`.
+        guard ring.statistics.memoryOnlyReason == nil else { return }
+        let formerBytes = store.text(for: sizeKey, in: .identity).flatMap { Int($0) } ?? 0
+        store.put(text: "\(disk.size)", for: sizeKey, in: .identity)
+        guard isUsed else { return }
+        guard GatewayCore.storedNode(in: ring) != nil || !ring.heldLogs.isEmpty else {
+            files.report(.lost("\(ringFile) is empty or unusable: this board has lost all its readings"), of: ringFile)
+            return store.apply([.delete(.identity, key: usedKey)])
+        }
+        if bytes < formerBytes, files.isExpected(ringFile) {
+            let sizes = "from \(ByteCount(Int64(formerBytes))) to \(ByteCount(Int64(bytes)))"
+            files.report(
+                .lost("\(ringFile) was cut \(sizes): this board has lost any readings in the rest"), of: ringFile)
+        }
+        files.expect(ringFile)
+    }
+
+    /// 0 for anything but a regular file.
+    private static func size(of path: String) -> Int {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? status.st_size : 0
     }
 
     /// Without a writable disk the gateway still runs. Readings stay in memory and are uploaded from there, older ones
@@ -96,12 +126,20 @@ package struct Storage: Sendable {
     private static func openWritable(
         _ path: String, _ storage: StorageConfiguration, wasUsed: Bool, _ findings: inout [String]
     ) throws(GatewayError) -> (FileDisk, RingLog) {
+        if wasUsed, (Geometry.standard.segmentBytes..<leastBytes).contains(size(of: path)),
+            (try? FileDisk.grow(path, to: leastBytes)) != nil
+        {
+            findings.append(
+                "\(path) was cut off, and is filled up to \(ByteCount(Int64(leastBytes))) with empty segments")
+        }
         do {
             return try openOnce(path, storage, wasUsed: wasUsed, &findings)
         } catch {
             guard case .unusable(let reason) = error else { throw error }
-            let aside = setAsideName(path)
-            guard rename(path, aside) == 0 else { throw .storage("\(path): \(reason); it cannot be set aside either") }
+            // Rings are large. The first ones stay, as they may be of a newer version.
+            guard let aside = try? File.setAside(path, label: "set-aside", limit: 3) else {
+                throw .storage("\(path): \(reason); it cannot be set aside either")
+            }
             findings.append("\(path): \(reason): set aside as \(aside), a new ring was made")
             return try openOnce(path, storage, wasUsed: false, &findings)
         }
@@ -162,11 +200,10 @@ package struct Storage: Sendable {
     private static func openDisk(
         _ path: String, _ storage: StorageConfiguration, _ findings: inout [String]
     ) throws(GatewayError) -> FileDisk {
-        let least = 8 * Geometry.standard.segmentBytes
         var size = Int(storage.ringSize.rawValue)
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
         if VolatileStorage.holds(folder) {
-            let room = max(VolatileStorage.freeBytes(folder) / memoryShare, least)
+            let room = max(VolatileStorage.freeBytes(folder) / memoryShare, leastBytes)
             size = min(size, room / Geometry.standard.segmentBytes * Geometry.standard.segmentBytes)
             var status = stat()
             if stat(path, &status) == 0, status.st_size > 0 { size = Int(status.st_size) }
@@ -182,43 +219,35 @@ package struct Storage: Sendable {
                 if [EISDIR, EACCES, EPERM, ELOOP, ENXIO].contains(error.number) {
                     throw .unusable("it cannot be opened (\(String(cString: strerror(error.number))))")
                 }
-                guard error.number == ENOSPC, size / 2 >= least else { throw .storage(error.description) }
+                guard error.number == ENOSPC, size / 2 >= leastBytes else { throw .storage(error.description) }
                 findings.append("\(error.description); trying half the size")
                 size = size / 2 / Geometry.standard.segmentBytes * Geometry.standard.segmentBytes
             }
         }
     }
 
+    /// The size of the smallest ring.
+    private static let leastBytes = 8 * Geometry.standard.segmentBytes
     /// A ring in memory takes 1/8 of the free space at most.
     private static let memoryShare = 8
-
-    private static func setAsideName(_ path: String) -> String {
-        var number = 1
-        while access("\(path).set-aside-\(number)", F_OK) == 0 { number += 1 }
-        return "\(path).set-aside-\(number)"
-    }
 
     /// The configured node id, or the stored one, or a new one. Both the key-value store and the ring store it, so that
     /// one of them may be lost.
     private static func identity(
-        _ configuration: GatewayConfiguration, store: any KeyValueStore, ring: RingLog,
+        _ configuration: GatewayConfiguration, store: SavedStore, ring: RingLog,
         random: inout SystemRandomNumberGenerator, _ findings: inout [String]
-    ) async -> NodeID {
-        let kept = try? await store.text(for: "node", in: .identity)
+    ) -> NodeID {
+        let kept = store.text(for: "node", in: .identity)
         let writer = GatewayCore.storedNode(in: ring)
         let node =
-            configuration.gateway.node ?? kept.flatMap { $0 }.flatMap { NodeID(hex: $0) } ?? writer
+            configuration.gateway.node ?? kept.flatMap { NodeID(hex: $0) } ?? writer
             ?? NodeID(using: &random)
         if let writer, writer != node {
             findings.append(
                 "the ring was written as node \(writer) and this gateway is node \(node): is it another gateway's card?"
                     + " What it holds goes out under the name of this one")
         }
-        do {
-            try await store.put(text: node.description, for: "node", in: .identity)
-        } catch {
-            findings.append("the node id \(node) could not be kept: \(error.message)")
-        }
+        store.put(text: node.description, for: "node", in: .identity)
         return node
     }
 }

@@ -2,11 +2,12 @@ import ConnectorKit
 import Environment
 import GatewayCore
 package import GatewayLog
-package import KeyValue
+import KeyValue
 import Logging
 import Model
 import Posix
 import RingLog
+package import SavedFiles
 import Synchronization
 package import TOMLConfiguration
 package import Uploads
@@ -17,14 +18,14 @@ package final class StoredUploadHistory: Sendable {
 
     private struct State {
         var history = UploadHistory()
-        var writer: DeferredWriter?
+        var store: SavedStore?
         /// That of the configuration which was recorded last.
         var edition: Int?
 
         mutating func edit(_ change: (inout UploadHistory) -> Void) {
             let earlier = history
             change(&history)
-            if history != earlier { writer?.write([.put(.identity, key: key, value: history.encoded)]) }
+            if history != earlier { store?.put(history.encoded, for: key, in: .identity) }
         }
     }
 
@@ -32,10 +33,10 @@ package final class StoredUploadHistory: Sendable {
 
     package func former(of name: String) -> [UploadHistory.Former] { state.withLock { $0.history.former(of: name) } }
 
-    package func load(from store: any KeyValueStore, writer: DeferredWriter, log: LimitedLog) async {
-        state.withLock { $0.writer = writer }
+    package func load(from store: SavedStore, log: LimitedLog) {
+        state.withLock { $0.store = store }
+        guard let bytes = store.get(Self.key, in: .identity) else { return }
         do {
-            guard let bytes = try await store.get(Self.key, in: .identity) else { return }
             try state.withLock { $0.history = try UploadHistory(encoded: bytes) }
         } catch {
             log.logger.warning(

@@ -1,12 +1,13 @@
 import GatewayRuntime
 import Model
+import SavedFiles
 import Synchronization
 
 /// Tells peers which devices of this gateway are the site's, and keeps what they tell for the time when they are dead.
 ///
 /// The file `devices` is a list; each element has the name of a gateway as text, and its ``DeviceOwnership`` as bytes.
 final class OwnershipExchange: Sendable {
-    private static let file = "devices"
+    private static let file = DataFile.ownership.pattern
     private static let gatewayLimit = 256
 
     private let site: SiteSurroundings
@@ -14,12 +15,16 @@ final class OwnershipExchange: Sendable {
 
     init(_ site: SiteSurroundings) { self.site = site }
 
-    static func restore(_ names: SiteNames, from store: SiteStore) {
-        var reader = ByteReader(store.read(file) ?? [])
-        let saved = try? reader.list(limit: gatewayLimit, "gateways") {
+    static func restore(_ names: SiteNames, from files: DataDirectory) {
+        let saved = files.read(file) { decode($0) != nil }.flatMap(decode)
+        for (gateway, ownership) in saved ?? [] { names.set(ownership, of: gateway) }
+    }
+
+    private static func decode(_ bytes: [UInt8]) -> [(String, DeviceOwnership)]? {
+        var reader = ByteReader(bytes)
+        return try? reader.list(limit: gatewayLimit, "gateways") {
             (try $0.text(limit: 256, "name"), try DeviceOwnership(encoded: $0.blob(limit: 2 << 20, "devices")))
         }
-        for (gateway, ownership) in saved ?? [] { names.set(ownership, of: gateway) }
     }
 
     func receive(_ bytes: [UInt8], from peer: String) {
@@ -50,8 +55,7 @@ final class OwnershipExchange: Sendable {
             }
             guard savedRevision != names.revision else { continue }
             savedRevision = names.revision
-            // The disk may hang, and the next change saves all again.
-            Task { [site, bytes = Self.encode(names.ownerships)] in await site.save(bytes, as: Self.file) }
+            site.store.files.save(Self.encode(names.ownerships), as: Self.file)
         }
     }
 

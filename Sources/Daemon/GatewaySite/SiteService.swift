@@ -8,6 +8,7 @@ package import GatewaySetup
 import Logging
 package import Model
 import Posix
+import SavedFiles
 import Settings
 import SiteVersions
 package import Supervision
@@ -67,6 +68,7 @@ package final class SiteService: Sendable {
     let invitations: Invitations
     private let broker: BrokerWatcher
     private let holdTime: Duration
+    private let hadSiteFile: Bool
     private let ownership: OwnershipExchange
     private let relay: BatchRelay
     private let state = Mutex(State())
@@ -80,17 +82,18 @@ package final class SiteService: Sendable {
         let local: GatewayConfiguration
         let headers: [SiteVersion.Header]
         let trial: VersionTrial
+        /// `true` if a site file has been in use.
+        let wasApplied: Bool
 
         /// Blocks.
-        package init(local: GatewayConfiguration) {
-            let store = SiteStore(dataDirectory: local.gateway.dataDirectory)
+        package init(local: GatewayConfiguration, store: SiteStore) {
+            store.repair()
             self.store = store
             self.local = local
             headers = store.headers
             trial = store.trial
             resolution = store.resolve(local)
-            // If this fails, the connections that need them name the files.
-            if let version = resolution.applied.flatMap(store.version) { try? store.writeSecrets(of: version) }
+            wasApplied = store.applied != nil
         }
     }
 
@@ -103,6 +106,7 @@ package final class SiteService: Sendable {
     ) {
         self.surroundings = surroundings
         self.holdTime = holdTime
+        hadSiteFile = stored.wasApplied
         let files = SiteFiles(surroundings, stored: stored)
         self.files = files
         broker = BrokerWatcher(surroundings)
@@ -113,7 +117,7 @@ package final class SiteService: Sendable {
         ownership = OwnershipExchange(surroundings)
         relay = BatchRelay(surroundings)
         if stored.local.cluster == nil { state.withLock { $0.members = [] } }
-        OwnershipExchange.restore(surroundings.context.names, from: stored.store)
+        OwnershipExchange.restore(surroundings.context.names, from: stored.store.files)
         surroundings.context.names.update(surroundings.context.configuration)
     }
 
@@ -258,6 +262,12 @@ package final class SiteService: Sendable {
             return try surroundings.context.makeSink(upload)
         }
         return try SiteSink(upload, duty: duty, name: name, surroundings, relay: relay)
+    }
+
+    /// `true` for a lost site file while the gateway has no other. It then has no notifier that could tell anybody, so
+    /// the report must last.
+    package func lacks(lostFile name: String) -> Bool {
+        SiteStore.isVersion(name) && hadSiteFile && files.machine.versions.isEmpty
     }
 
     package var conditions: [Condition] {

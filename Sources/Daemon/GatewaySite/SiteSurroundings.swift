@@ -3,7 +3,7 @@ package import GatewayControl
 import GatewayCore
 package import GatewayLog
 package import GatewayRuntime
-import Logging
+import SavedFiles
 import TOMLConfiguration
 
 /// The parts of a gateway that all parts of its site use.
@@ -15,7 +15,7 @@ package struct SiteSurroundings: Sendable {
     package let link: ControlLink
     package let duties: DutyService
     package let log: LimitedLog
-    private let store: SiteStore
+    package let store: SiteStore
     private let threads: StorageThreads
 
     package init(
@@ -35,10 +35,10 @@ package struct SiteSurroundings: Sendable {
     package var gateway: String { context.names.gateway }
     package var clock: any Environment.Clock { context.clock }
 
-    /// `false` if the ring cannot be written, or its disk hangs.
+    /// `false` if the ring or another file cannot be written, or the disk hangs.
     var hasDisk: Bool {
         get async {
-            guard await !context.gateway.read({ $0.isMemoryOnly }) else { return false }
+            guard store.files.failure == nil, await !context.gateway.read({ $0.isMemoryOnly }) else { return false }
             return await context.gateway.commitAge ?? .zero < Self.diskPatience
         }
     }
@@ -46,18 +46,5 @@ package struct SiteSurroundings: Sendable {
     /// Runs `body` on a thread that may block on the disk.
     package func onDisk<Result: Sendable>(_ body: @escaping @Sendable (SiteStore) -> Result) async -> Result {
         await Task(executorPreference: threads.reader) { [store] in body(store) }.value
-    }
-
-    /// Saves a file of ``SiteStore``, and logs a failure. Returns `true` for success.
-    @discardableResult
-    package func save(_ bytes: [UInt8], as name: String) async -> Bool {
-        await onDisk { [log] store in
-            do { try store.write(bytes, to: name) } catch {
-                log.line(
-                    .warning, source: "site \(name)", "the site's \(name) cannot be saved for the next start: \(error)")
-                return false
-            }
-            return true
-        }
     }
 }

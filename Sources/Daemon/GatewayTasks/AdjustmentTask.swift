@@ -4,6 +4,7 @@ import GatewaySite
 import KeyValue
 import Model
 import Rules
+import SavedFiles
 
 /// Gives the rules what people have adjusted on the page of any gateway.
 ///
@@ -17,8 +18,8 @@ package struct AdjustmentTask: Sendable {
     package init(parts: GatewayParts) { self.parts = parts }
 
     /// Call it before the rules start.
-    package func restore() async {
-        guard let bytes = try? await parts.store.get(Self.key, in: .identity), let json = JSONValue(bytes) else {
+    package func restore() {
+        guard let bytes = parts.store.get(Self.key, in: .identity), let json = JSONValue(bytes) else {
             return
         }
         _ = parts.live.adopt(Self.read(json.members.map { ($0.name, $0.value.string ?? "") }))
@@ -31,7 +32,7 @@ package struct AdjustmentTask: Sendable {
             return
         }
         parts.site.reconfigure()
-        parts.deferred.write([Self.record(of: entries)])
+        parts.store.apply([Self.record(of: entries)])
     }
 
     static func record(of entries: [(key: String, text: String)]) -> KeyValueWrite {

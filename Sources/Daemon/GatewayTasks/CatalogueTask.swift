@@ -10,6 +10,7 @@ import GatewayStatus
 import KeyValue
 package import Model
 import Posix
+import SavedFiles
 import SharedFeeds
 
 /// Keeps the catalogue up to date: with what this gateway's devices declare, what peers know, and the two buckets that
@@ -27,13 +28,13 @@ package struct CatalogueTask: Sendable {
     package init(parts: GatewayParts) { self.parts = parts }
 
     /// Call it before the other parts start. What cannot be read is declared again with the next readings.
-    package func restore() async {
-        if let bytes = try? await parts.store.get("declarations", in: Self.space),
+    package func restore() {
+        if let bytes = parts.store.get("declarations", in: Self.space),
             let saved = try? Declarations(encoded: bytes)
         {
             shared.change { $0.declarations = saved }
         }
-        let brokers = (try? await parts.store.text(for: "shared-brokers", in: Self.space)) ?? ""
+        let brokers = parts.store.text(for: "shared-brokers", in: Self.space) ?? ""
         shared.sharedBrokers = Set(brokers.split(separator: "\n").map(String.init))
     }
 
@@ -105,10 +106,8 @@ package struct CatalogueTask: Sendable {
                 }
             }
             let present = shared.declarations
-            guard exchange(&saved, with: present) != present, case let bytes = present.encoded,
-                bytes.count <= KeyValueLimits.valueBytes
-            else { continue }
-            parts.deferred.write([.put(Self.space, key: "declarations", value: bytes)])
+            if present != saved { parts.store.put(present.encoded, for: "declarations", in: Self.space) }
+            saved = present
         }
     }
 
@@ -134,7 +133,7 @@ package struct CatalogueTask: Sendable {
         }
         guard brokers != shared.sharedBrokers else { return }
         shared.sharedBrokers = brokers
-        parts.deferred.write([
+        parts.store.apply([
             .put(Self.space, key: "shared-brokers", value: Array(brokers.sorted().joined(separator: "\n").utf8))
         ])
     }

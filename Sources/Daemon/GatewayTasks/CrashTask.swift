@@ -5,8 +5,7 @@ import Model
 import Posix
 import SupervisionCore
 
-/// Advances the ``CrashRecord``, and shares its suspect messages with the peers. It may block on the disk, so it needs
-/// a thread of its own.
+/// Advances the ``CrashRecord``, and shares its suspect messages with the peers.
 package struct CrashTask: Sendable {
     private static let interval = Duration.seconds(5)
 
@@ -19,7 +18,6 @@ package struct CrashTask: Sendable {
         while true {
             try await parts.clock.sleep(for: Self.interval)
             parts.crashes.tick()
-            // This repeats a write that has failed.
             await exchange()
         }
     }

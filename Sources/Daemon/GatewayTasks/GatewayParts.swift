@@ -13,13 +13,13 @@ package import GatewayStatus
 import Glibc
 import HTTPClient
 package import History
-package import KeyValue
 import LogFormat
 import Logging
 import MQTTLink
 package import Model
 package import Posix
 import RingLog
+package import SavedFiles
 package import Supervision
 import SupervisionCore
 import TOMLConfiguration
@@ -47,8 +47,9 @@ package struct GatewayParts: Sendable {
     package let configurations: ConfigurationCopies?
     package let directory: DeviceDirectory
     package let roster: DeviceRegistry
-    package let store: any KeyValueStore
-    package let deferred: DeferredWriter
+    package let files: DataDirectory
+    /// The file `covey.db`.
+    package let store: SavedStore
     package let quietSeries: QuietSeries
     package let tails: TailHub
     package let queries: RunningQueries
@@ -81,7 +82,7 @@ package struct GatewayParts: Sendable {
         disk: FileDisk, history: HistoryIndex, threads: StorageThreads, gateway: GatewayActor, peerLink: PeerLink?,
         departure: ClusterLeave,
         joined: JoinedSeeds, configurations: ConfigurationCopies?, directory: DeviceDirectory, roster: DeviceRegistry,
-        store: any KeyValueStore, deferred: DeferredWriter, quietSeries: QuietSeries, tails: TailHub,
+        files: DataDirectory, store: SavedStore, tails: TailHub,
         queries: RunningQueries, log: LimitedLog, instruments: Instruments, ingestLinks: IngestLinks,
         sharing: SharedBrokers?, sinks: SinkRunners, sinkSurroundings: SinkRunner.Surroundings, site: SiteService,
         context: GatewayContext, intake: Intake, discovery: Discovery, discoveryLinks: DiscoveryLinks,
@@ -97,7 +98,7 @@ package struct GatewayParts: Sendable {
         card = CardMeter(folder: live.current.gateway.dataDirectory)
         self.disk = disk
         self.history = history
-        hours = SharedHours(directory: live.current.gateway.dataDirectory)
+        hours = SharedHours(files: files)
         self.threads = threads
         self.gateway = gateway
         self.peerLink = peerLink
@@ -107,8 +108,8 @@ package struct GatewayParts: Sendable {
         self.directory = directory
         self.roster = roster
         self.store = store
-        self.deferred = deferred
-        self.quietSeries = quietSeries
+        self.files = files
+        quietSeries = QuietSeries(store: store)
         self.tails = tails
         self.queries = queries
         self.log = log

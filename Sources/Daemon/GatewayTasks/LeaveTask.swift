@@ -8,6 +8,7 @@ import GatewaySite
 import GatewayStatus
 package import Logging
 import Posix
+import SavedFiles
 package import Supervision
 import Synchronization
 
@@ -78,7 +79,9 @@ package struct LeaveTask: Sendable {
         case .announce: await parts.gateway.handle(.leave)
         case .stopLink:
             for part in ["seeds", "link"] { await stop(part, under: ["covey"]) }
-            await parts.joined.clear(store: parts.store, log: parts.log)
+            parts.joined.clear()
+            // The manual tells a person who keeps the gateway without its site to delete this folder.
+            parts.files.release("site/")
         }
     }
 

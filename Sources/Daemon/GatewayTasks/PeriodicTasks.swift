@@ -10,6 +10,7 @@ package import Logging
 import Model
 package import Posix
 import RingLog
+import SavedFiles
 package import Supervision
 
 /// The periodic work of a gateway: checks the clock, reports silent devices and ended values, and saves the values of
@@ -54,7 +55,7 @@ package struct PeriodicTasks: Sendable {
             await parts.configurations?.update()
             if lastLook.duration(to: clock.now) >= Self.lookEvery {
                 lastLook = clock.now
-                parts.deferred.write(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
+                parts.quietSeries.save(from: await parts.gateway.read { $0 })
                 await logOverdueRejections()
             }
         }
@@ -63,7 +64,7 @@ package struct PeriodicTasks: Sendable {
     /// Stores the new node id of a gateway whose card was cloned, for the next start.
     private func storeIdentity(_ node: inout NodeID) async {
         guard let current = await parts.gateway.read({ $0.identity?.node }), current != node else { return }
-        parts.deferred.write([.put(.identity, key: "node", value: Array(current.description.utf8))])
+        parts.store.apply([.put(.identity, key: "node", value: Array(current.description.utf8))])
         node = current
     }
 
@@ -80,7 +81,7 @@ package struct PeriodicTasks: Sendable {
                 "several senders are called \(name): from now on each is a device \(name)@IDENTITY; covey devices lists them"
             )
         }
-        if let saved { parts.deferred.write([.put(.identity, key: "senders", value: saved)]) }
+        if let saved { parts.store.apply([.put(.identity, key: "senders", value: saved)]) }
     }
 
     /// Passes the ends that devices have got to the core, and those of peers to the devices.

@@ -9,6 +9,7 @@ import KeyValue
 import Model
 import Posix
 import RingLog
+import SavedFiles
 import Settings
 import TOMLConfiguration
 import Uploads
@@ -54,9 +55,9 @@ package struct ResendTask: Sendable {
     private static func key(of upload: String) -> String { "resend/" + upload }
 
     /// Goes on with an order of an earlier process, if there is one.
-    static func resume(for runner: SinkRunner, parts: GatewayParts) async throws {
+    static func resume(for runner: SinkRunner, parts: GatewayParts) {
         let name = runner.upload.name
-        guard let json = try await parts.store.get(key(of: name), in: .identity).flatMap({ JSONValue($0) }),
+        guard let json = parts.store.get(key(of: name), in: .identity).flatMap({ JSONValue($0) }),
             parts.context.uploads.beginResend(to: name, now: parts.clock.now)
         else { return }
         let order = ResendOrder(
@@ -95,7 +96,7 @@ package struct ResendTask: Sendable {
         guard savedAt.map({ $0.duration(to: parts.clock.now) >= Self.saveInterval }) ?? true else { return }
         savedAt = parts.clock.now
         let record = Self.record(of: order, rest: rest, until: until, sent: progress.sent, hasFormer: !former.isEmpty)
-        parts.deferred.write([record])
+        parts.store.apply([record])
     }
 
     static func record(of order: ResendOrder, rest: UnixTime?, until: UnixTime, sent: Int, hasFormer: Bool)
@@ -133,7 +134,7 @@ package struct ResendTask: Sendable {
             progress.state = .failed
             progress.reason = error.reason
         }
-        parts.deferred.write([.delete(.identity, key: Self.key(of: name))])
+        parts.store.apply([.delete(.identity, key: Self.key(of: name))])
         parts.context.uploads.report(progress, to: name)
     }
 

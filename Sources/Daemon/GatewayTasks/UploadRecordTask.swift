@@ -3,6 +3,7 @@ import GatewayRuntime
 import KeyValue
 import Model
 import Posix
+import SavedFiles
 import TOMLConfiguration
 import Uploads
 
@@ -20,12 +21,12 @@ package struct UploadRecordTask: Sendable {
     package init(parts: GatewayParts) { self.parts = parts }
 
     package mutating func run() async throws {
-        for runner in parts.sinks.all { try await ResendTask.resume(for: runner, parts: parts) }
+        for runner in parts.sinks.all { ResendTask.resume(for: runner, parts: parts) }
         while true {
             // A resend ends at the present time, which may be before the stored readings after a boot.
             if parts.clock.stamp.isTrusted { beginDueResends() }
             for upload in parts.live.current.uploads {
-                if let budget = upload.monthlyBudget { try await count(upload.name, budget: budget) }
+                if let budget = upload.monthlyBudget { count(upload.name, budget: budget) }
             }
             try await parts.clock.sleep(for: Self.interval)
         }
@@ -38,19 +39,19 @@ package struct UploadRecordTask: Sendable {
         }
     }
 
-    private mutating func count(_ name: String, budget: ByteCount) async throws {
+    private mutating func count(_ name: String, budget: ByteCount) {
         let key = "upload-month/" + name
         let activities = parts.context.uploads
         let stamp = parts.clock.stamp
         let meter = activities.meter(of: name, now: parts.clock.now)
         if uses[name] == nil {
-            let stored = MonthlyUse(saved: try await parts.store.text(for: key, in: .identity))
+            let stored = MonthlyUse(saved: parts.store.text(for: key, in: .identity))
             uses[name] = (activities.monthlyUse(of: name) ?? stored, stored.bytes)
         }
         guard var (use, saved) = uses[name] else { return }
         use.update(meter: meter.bytes, at: stamp.isTrusted ? stamp.wall : nil)
         if use.bytes < saved || use.bytes - saved > UInt64(budget.rawValue) / Self.savesPerBudget {
-            parts.deferred.write([.put(.identity, key: key, value: Array(use.text.utf8))])
+            parts.store.apply([.put(.identity, key: key, value: Array(use.text.utf8))])
             saved = use.bytes
         }
         uses[name] = (use, saved)

@@ -2,6 +2,7 @@ import ArgumentParser
 import Console
 import Gateway
 import GatewayLog
+import GatewayRuntime
 import Glibc
 import Logging
 import Posix
@@ -46,14 +47,14 @@ struct RunCommand: AsyncParsableCommand {
                 logger.error("\(fault), which the gateway uses")
                 gateway.report(faults: [fault])
             } else {
-                await keepCopies(gateway, in: configuration.gateway.dataDirectory, logger)
+                await keepCopies(gateway, logger)
             }
             let cleanup = Task {
                 try await Task.sleep(for: Self.startupTime)
                 ProcessMemory.dropCodePages()
             }
             defer { cleanup.cancel() }
-            try await serve(gateway, configuration.gateway.dataDirectory, logger)
+            try await serve(gateway, logger)
         } catch {
             logger.critical("\(error)")
             throw ExitCode(Failure.Code.unhealthy.rawValue)
@@ -61,9 +62,7 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     /// Runs the gateway until SIGTERM or Ctrl-C. SIGHUP reloads the configuration; reloads never overlap.
-    ///
-    /// - Parameter folder: The data directory.
-    private func serve(_ gateway: Gateway, _ folder: String, _ logger: Logger) async throws {
+    private func serve(_ gateway: Gateway, _ logger: Logger) async throws {
         let signals = try ProcessSignals.arrivals([SIGHUP, SIGINT, SIGTERM])
         let (reloads, reload) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let running = Task { try await gateway.run() }
@@ -73,7 +72,7 @@ struct RunCommand: AsyncParsableCommand {
         let reloading = Task {
             for await _ in reloads {
                 await gateway.reload { GatewayConfiguration.load(path: config) }
-                await keepCopies(gateway, in: folder, logger)
+                await keepCopies(gateway, logger)
             }
         }
         defer { for task in [listening, reloading] { task.cancel() } }
@@ -81,10 +80,9 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     /// Keeps a copy of the present configuration in the data directory, and one at other gateways of the cluster.
-    private func keepCopies(_ gateway: Gateway, in folder: String, _ logger: Logger) async {
+    private func keepCopies(_ gateway: Gateway, _ logger: Logger) async {
         guard case .success = GatewayConfiguration.load(path: config, files: .note) else { return }
         do {
-            try LastConfiguration(path: config).store(in: folder)
             await gateway.use(configuration: try File.read(config, limit: LastConfiguration.limit))
         } catch {
             logger.warning("cannot store a copy of the configuration: \(error)")

@@ -4,8 +4,9 @@ import SQLiteStore
 public import SharedState
 import Synchronization
 
-/// The store `disk`: one SQLite file, synced with every commit. A damaged file is renamed to `NAME.damaged-N`, and the
-/// replica continues as after a lost disk. Its errors are of the type `StateError`.
+/// The store `disk`: one SQLite file with a checksum for each record, synced with every commit. A damaged file is
+/// renamed to `NAME.damaged-N`, and the replica continues as after a lost disk. Its errors are of the type
+/// `StateError`.
 public final class DiskStateStore: StateStore {
     private static let space = KeySpace("state")
 
@@ -31,7 +32,7 @@ public final class DiskStateStore: StateStore {
             if let slash = path.lastIndex(of: "/") { try File.makeDirectory(String(path[..<slash])) }
             let opened = try await SQLiteStore.open(at: path)
             loaded.withLock { $0 = opened }
-            for damaged in opened.setAside { onDamage("\(damaged)") }
+            for damaged in opened.damage { onDamage("\(damaged)") }
             return Dictionary(try await opened.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
         } catch {
             throw failure(error, remedy: "its folder must be writable, and no other bucket may have it open")

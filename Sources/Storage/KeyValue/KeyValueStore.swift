@@ -8,6 +8,17 @@ package struct KeySpace: Hashable, Sendable {
         self.name = name
     }
 
+    /// `nil` for a name of another length.
+    package init?(validating name: String) {
+        guard (1...64).contains(name.utf8.count) else { return nil }
+        self.name = name
+    }
+
+    /// What a store records about itself.
+    package static let store = KeySpace("(store)")
+    /// A store has this entry after it was rebuilt from a damaged file, so it may lack any other. Its owner deletes it.
+    package static let salvageMark = EntryKey(store, "salvaged")
+
     /// The identity of this gateway: node id and incarnation.
     package static let identity = KeySpace("identity")
     /// Discovered devices.
@@ -73,6 +84,13 @@ package enum KeyValueLimits {
         }
     }
 
+    /// Throws `limit` for a page without entries, or with too many.
+    package static func check(pageEntries limit: Int) throws(KeyValueError) {
+        guard (1...pageEntries).contains(limit) else {
+            throw KeyValueError(.limit, "a page of \(limit) entries; the limit is \(pageEntries)")
+        }
+    }
+
     /// Throws `limit` if the batch or one of its writes is too large.
     package static func check(_ writes: [KeyValueWrite]) throws(KeyValueError) {
         guard writes.count <= batchWrites else {
@@ -101,7 +119,7 @@ package struct KeyValueError: Error, Hashable, Sendable, CustomStringConvertible
         /// No space left.
         case full
         case readOnly
-        /// The stored data cannot be read. The file was set aside, and the store continues empty.
+        /// The stored data cannot be read. The file is set aside, and the store continues with a new one.
         case damaged
         /// Any other failure of the machine. A retry may succeed.
         case failed

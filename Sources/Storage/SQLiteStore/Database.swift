@@ -1,9 +1,9 @@
 import CSQLite
-import KeyValue
+package import KeyValue
 
-/// One open SQLite file. It is used only on the store's thread.
-final class Database {
-    private let path: String
+/// One open SQLite file. Its calls block, and must not overlap.
+package final class Database {
+    let path: String
     private let handle: OpaquePointer
     private var statements: [String: OpaquePointer] = [:]
 
@@ -21,18 +21,36 @@ final class Database {
 
     /// Opens or creates the file, checks it and upgrades it to the current version. Throws `damaged` if its contents
     /// cannot be used.
-    init(path: String) throws(KeyValueError) {
+    package convenience init(path: String) throws(KeyValueError) {
+        try self.init(connectingTo: path)
+        try configure()
+        try check()
+        try migrate()
+        try prepareChecksums()
+        try verify()
+        // The checks have read the whole file into the cache.
+        sqlite3_db_release_memory(handle)
+    }
+
+    /// Creates a file that nobody uses before it is complete, and that therefore needs no journal and no syncs.
+    convenience init(drafting path: String) throws(KeyValueError) {
+        try self.init(connectingTo: path)
+        try execute("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF")
+        try execute("PRAGMA secure_delete = ON")
+        try migrate()
+        try prepareChecksums()
+    }
+
+    private init(connectingTo path: String) throws(KeyValueError) {
         var opened: OpaquePointer?
         let status = sqlite3_open_v2(
             path, &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nil)
         guard let opened else { throw KeyValueError(.failed, "open \(path): out of memory") }
         self.path = path
         handle = opened
-        guard status == SQLITE_OK else { throw fault("open", status) }
+        guard status == SQLITE_OK else { throw fault(status) }
         sqlite3_extended_result_codes(handle, 1)
-        try configure()
-        try check()
-        try migrate()
+        guard sqlite3_db_readonly(handle, "main") == 0 else { throw KeyValueError(.readOnly, "\(path) is read-only") }
     }
 
     deinit {
@@ -53,11 +71,17 @@ final class Database {
         try execute("PRAGMA wal_autocheckpoint = 200")
         try execute("PRAGMA trusted_schema = OFF")
         try execute("PRAGMA cell_size_check = ON")
+        // Debian's default. A ``StoreImage`` would find deleted entries otherwise.
+        try execute("PRAGMA secure_delete = ON")
     }
 
     private func check() throws(KeyValueError) {
         let answer = try text("PRAGMA quick_check(1)")
         guard answer == "ok" else { throw KeyValueError(.damaged, "check of \(path): \(answer)") }
+        // The file was writable until its header was read.
+        guard sqlite3_db_readonly(handle, "main") == 0 else {
+            throw KeyValueError(.damaged, "the header of \(path) is damaged")
+        }
     }
 
     private func migrate() throws(KeyValueError) {
@@ -87,14 +111,17 @@ final class Database {
         }
     }
 
+    /// Moves the write-ahead log into the file. If that fails, the log still has the commits.
+    func emptyLog() { sqlite3_wal_checkpoint_v2(handle, nil, SQLITE_CHECKPOINT_TRUNCATE, nil, nil) }
+
     func execute(_ sql: String) throws(KeyValueError) {
         let status = sqlite3_exec(handle, sql, nil, nil, nil)
-        guard status == SQLITE_OK else { throw fault(sql, status) }
+        guard status == SQLITE_OK else { throw fault(status) }
     }
 
     /// Runs a statement, which is prepared only once. Calls `row` for each row.
     func run(
-        _ sql: String, _ arguments: [Argument], row: (Row) -> Void = { _ in }
+        _ sql: String, _ arguments: [Argument] = [], row: (Row) -> Void = { _ in }
     ) throws(KeyValueError) {
         let statement = try prepared(sql)
         defer {
@@ -103,12 +130,12 @@ final class Database {
         }
         for (index, argument) in arguments.enumerated() {
             let status = argument.bind(to: statement, at: Int32(index + 1))
-            guard status == SQLITE_OK else { throw fault(sql, status) }
+            guard status == SQLITE_OK else { throw fault(status) }
         }
         while true {
             let status = sqlite3_step(statement)
             if status == SQLITE_DONE { return }
-            guard status == SQLITE_ROW else { throw fault(sql, status) }
+            guard status == SQLITE_ROW else { throw fault(status) }
             row(Row(statement: statement))
         }
     }
@@ -117,7 +144,7 @@ final class Database {
         if let known = statements[sql] { return known }
         var statement: OpaquePointer?
         let status = sqlite3_prepare_v3(handle, sql, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &statement, nil)
-        guard status == SQLITE_OK, let statement else { throw fault(sql, status) }
+        guard status == SQLITE_OK, let statement else { throw fault(status) }
         statements[sql] = statement
         return statement
     }
@@ -128,24 +155,25 @@ final class Database {
         var statement: OpaquePointer?
         var status = sqlite3_prepare_v2(handle, sql, -1, &statement, nil)
         defer { sqlite3_finalize(statement) }
-        guard status == SQLITE_OK else { throw fault(sql, status) }
+        guard status == SQLITE_OK else { throw fault(status) }
         status = sqlite3_step(statement)
-        guard status == SQLITE_ROW || status == SQLITE_DONE else { throw fault(sql, status) }
+        guard status == SQLITE_ROW || status == SQLITE_DONE else { throw fault(status) }
         if status == SQLITE_ROW, let characters = sqlite3_column_text(statement, 0) {
             answer = String(cString: characters)
         }
         return answer
     }
 
-    private func fault(_ what: String, _ status: Int32) -> KeyValueError {
+    private func fault(_ status: Int32) -> KeyValueError {
         let code: KeyValueError.Code =
             switch status & 0xFF {
-            case SQLITE_CORRUPT, SQLITE_NOTADB: .damaged
+            // Our statements are fixed, so only a damaged schema makes them invalid.
+            case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_ERROR, SQLITE_CONSTRAINT: .damaged
             case SQLITE_FULL: .full
             case SQLITE_READONLY: .readOnly
             default: .failed
             }
-        return KeyValueError(code, "\(what) in \(path): \(String(cString: sqlite3_errmsg(handle)))")
+        return KeyValueError(code, "\(path): \(String(cString: sqlite3_errmsg(handle)))")
     }
 }
 
@@ -153,7 +181,7 @@ extension Database {
     enum Argument {
         case text(String)
         case bytes([UInt8])
-        case integer(Int)
+        case integer(Int64)
 
         func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
             switch self {
@@ -161,7 +189,7 @@ extension Database {
             // A null pointer would bind NULL instead of an empty blob.
             case .bytes(let bytes) where bytes.isEmpty: sqlite3_bind_zeroblob(statement, index, 0)
             case .bytes(let bytes): covey_bind_blob(statement, index, bytes, Int32(bytes.count))
-            case .integer(let value): sqlite3_bind_int64(statement, index, Int64(value))
+            case .integer(let value): sqlite3_bind_int64(statement, index, value)
             }
         }
     }
@@ -169,6 +197,13 @@ extension Database {
     /// The current row of a statement. It is valid only during the call of `row`.
     struct Row {
         fileprivate let statement: OpaquePointer
+
+        /// `nil` for NULL.
+        func integer(_ column: Int32) -> Int64? {
+            sqlite3_column_type(statement, column) == SQLITE_NULL ? nil : sqlite3_column_int64(statement, column)
+        }
+
+        func text(_ column: Int32) -> String { String(decoding: bytes(column), as: UTF8.self) }
 
         func bytes(_ column: Int32) -> [UInt8] {
             guard let start = sqlite3_column_blob(statement, column) else { return [] }

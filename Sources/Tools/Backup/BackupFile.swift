@@ -3,6 +3,7 @@ import Glibc
 import LogFormat
 import Model
 import Posix
+import SavedFiles
 import Settings
 
 /// A backup that has been read to its end, and found whole.
@@ -46,7 +47,7 @@ package final class BackupFile {
             Progress.tick()
             if wanted.contains(entry) || entry == "data/cluster.key" {
                 contents[entry] = try archive.readAll(limit: BackupWriter.fileLimit)
-            } else if Self.dataFile(entry) == nil, Self.position(ofSegment: entry, size: size, manifest) == nil {
+            } else if !Self.isOfDataDirectory(entry), Self.position(ofSegment: entry, size: size, manifest) == nil {
                 throw archive.foreign
             }
             hasSiteFile = hasSiteFile || entry.hasPrefix("data/site/versions/")
@@ -61,9 +62,16 @@ package final class BackupFile {
 
     deinit { close(descriptor) }
 
+    /// The kind of an entry that a restore may unpack. A database has its write-ahead log beside it.
     private static func dataFile(_ entry: String) -> DataFile? {
-        entry.hasPrefix("data/") ? DataFile(path: String(entry.dropFirst(5))) : nil
+        guard entry.hasPrefix("data/") else { return nil }
+        let path = String(entry.dropFirst(5))
+        let kind = DataFile(path: path.hasSuffix(".db-wal") ? DataFile.original(of: path) : path)
+        return kind?.backup == .never || kind == .ring ? nil : kind
     }
+
+    /// The backups of earlier releases may also have the copies of some files.
+    private static func isOfDataDirectory(_ entry: String) -> Bool { dataFile(DataFile.original(of: entry)) != nil }
 
     private static func position(ofSegment entry: String, size: Int, _ manifest: BackupManifest) -> Int? {
         guard entry.hasPrefix("ring/"), let index = UInt16(entry.dropFirst(5)), size == Geometry.standard.segmentBytes,
@@ -105,7 +113,7 @@ package final class BackupFile {
             if let position = Self.position(ofSegment: entry, size: size, manifest) {
                 try Self.copy(archive, to: stage + "/ring", flags: 0, at: position)
             }
-            switch (Self.dataFile(entry), extent) {
+            switch (Self.dataFile(entry)?.backup, extent) {
             case (nil, _), (.shared, .own), (.key, .own(withKey: false)): continue
             default: break
             }
@@ -131,9 +139,10 @@ package final class BackupFile {
 
     /// Moves only what a gateway would read, as the directory may have other things too.
     private static func replaceContents(of directory: String, with stage: String) throws -> String? {
-        let earlier = File.names(in: directory).filter {
-            DataFile(path: $0) != nil
-                || ["ring", "index", "site", "state", "crashes.json", "last-configuration.toml"].contains($0)
+        let earlier = File.names(in: directory).filter { name in
+            // A folder moves as a whole.
+            let kind = DataFile(path: DataFile.original(of: name))
+            return DataFile.folders.contains(name + "/") || kind != nil && kind?.worth != .evidence && kind != .lock
         }
         let aside = "\(directory)/before-restore-\(time(nil))"
         if !earlier.isEmpty { try File.makeDirectory(aside) }
@@ -142,7 +151,7 @@ package final class BackupFile {
                 throw SystemError("rename", "\(source)/\(name)")
             }
         }
-        try File.syncDirectory(directory)
+        try File.sync(directory)
         return earlier.isEmpty ? nil : aside
     }
 

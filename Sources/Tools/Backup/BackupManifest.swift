@@ -7,7 +7,7 @@ package import Model
 /// | `covey-backup.json` | this |
 /// | `covey.toml` | the configuration |
 /// | `files/NUMBER` | a password, token, key or certificate; ``files`` has their paths |
-/// | `data/PATH` | a file of the data directory, as ``DataFile`` lists them |
+/// | `data/PATH` | a file of the data directory, as `DataFile` lists them |
 /// | `ring/NUMBER` | a segment of the ring; those that were never used are left out |
 package struct BackupManifest: Sendable {
     static let entry = "covey-backup.json"
@@ -24,6 +24,20 @@ package struct BackupManifest: Sendable {
     package var address: String?
     /// `HOST:PORT` of the other gateways.
     package var peers: [String] = []
+    /// What the card could not give.
+    package var damage: [Damage] = []
+    /// Identifies each earlier loss that the gateway has recorded. Its files are sound again, but lack what was lost.
+    package var losses: [String] = []
+
+    package struct Damage: Hashable, Sendable {
+        package let file: String
+        package let text: String
+    }
+
+    /// `true` if the card has lost something since `earlier` was made, which that backup may still have.
+    package func lacksData(of earlier: BackupManifest) -> Bool {
+        !Set(damage.map(\.file) + losses).isSubset(of: earlier.damage.map(\.file) + earlier.losses)
+    }
 
     var encoded: [UInt8] {
         var json = JSONWriter()
@@ -35,6 +49,10 @@ package struct BackupManifest: Sendable {
             json.member("ring_bytes", ringBytes)
             json.member("address", address)
             json.list("peers", peers)
+            if !losses.isEmpty { json.list("losses", losses) }
+            guard !damage.isEmpty else { return }
+            json.key("damage")
+            json.object { json in for item in damage { json.member(item.file, item.text) } }
         }
         return json.bytes
     }
@@ -48,38 +66,7 @@ extension BackupManifest {
         ringBytes = Int(clamping: json["ring_bytes"]?.integer ?? 0)
         address = json["address"]?.string
         peers = json["peers"]?.elements.map(\.plain) ?? []
-    }
-}
-
-/// The kinds of files in the data directory that a backup has.
-///
-/// It lacks the index, which is rebuilt, and the state of rules: an override or a run of a pump must not begin again
-/// months later.
-enum DataFile {
-    /// The gateway's identity and devices.
-    case own
-    /// The cluster's key after a rotation.
-    case key
-    case statistics
-    /// Site files, buckets and announcements. Living peers have newer ones.
-    case shared
-
-    /// Those that contain them.
-    static let folders = ["", "site/", "site/versions/", "state/"]
-
-    /// `nil` for any other path, so no entry leads out of the directory.
-    init?(path: String) {
-        let name = path[(path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)...]
-        let database = name.hasSuffix("-wal") ? name.dropLast(4) : name
-        switch path.dropLast(name.count) {
-        case _ where name.isEmpty || name.hasPrefix(".") || name.hasSuffix(".new"): return nil
-        case "" where database == "covey.db": self = .own
-        case "" where database == "statistics.db": self = .statistics
-        case "" where name == "cluster.key": self = .key
-        case "" where name.hasPrefix("announced-"), "site/" where name == "applied", "site/versions/",
-            "state/" where database.hasSuffix(".db"):
-            self = .shared
-        default: return nil
-        }
+        losses = json["losses"]?.elements.map(\.plain) ?? []
+        damage = json["damage"]?.members.map { Damage(file: $0.name, text: $0.value.plain) } ?? []
     }
 }

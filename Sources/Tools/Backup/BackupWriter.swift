@@ -1,8 +1,12 @@
 import Console
 import GatewaySite
 import Glibc
+import LogFormat
 package import Model
 import Posix
+import RingLog
+import RingTools
+import SavedFiles
 import Settings
 package import TOMLConfiguration
 
@@ -13,60 +17,120 @@ package struct BackupWriter {
     private let path: String
     private let local: GatewayConfiguration
 
-    /// - Parameter local: The configuration at `path`, without a site file.
+    /// - Parameters:
+    ///   - path: That of the configuration, or of its last valid copy.
+    ///   - local: The configuration, without a site file.
     package init(path: String, local: GatewayConfiguration) {
         self.path = path
         self.local = local
     }
 
-    /// `true` if a file begins as a backup does.
-    package static func isBackup(_ path: String) -> Bool {
+    /// `nil` unless a file begins as a backup does.
+    package static func manifest(ofBackup path: String) -> BackupManifest? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { return false }
+        guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
-        return (try? ArchiveReader(descriptor: descriptor, name: path).next())?.path == BackupManifest.entry
+        guard let archive = try? ArchiveReader(descriptor: descriptor, name: path),
+            (try? archive.next())?.path == BackupManifest.entry
+        else { return nil }
+        return BackupManifest((try? archive.readAll(limit: 1 << 20)).flatMap { JSONValue($0) } ?? .null)
     }
 
+    /// Saves what can be read. The result names the rest.
+    ///
     /// - Parameters:
     ///   - name: That of the output, for messages.
     ///   - peers: `HOST:PORT` of the other gateways.
     package func write(to descriptor: Int32, name: String, withReadings: Bool, peers: [String], now: UnixTime)
-        throws
+        throws -> BackupManifest
     {
         let archive = try ArchiveWriter(descriptor: descriptor, name: name)
         let directory = local.gateway.dataDirectory
-        try SiteStore.open(of: local) { store in
+        let manifest = try SiteStore.open(of: local) { store in
             guard access(directory, R_OK | X_OK) == 0, access(directory + "/site", R_OK) == 0 || errno == ENOENT else {
                 throw Failure(
                     .usage, SystemError("read", directory).description + "; try it with sudo, on a gateway that has run"
                 )
             }
-            let ring = withReadings ? try LiveCopy(directory + "/ring") : nil
-            let files = files
-            let manifest = BackupManifest(
-                gateway: local.gateway.name, time: now,
-                files: files.map { String($0.trimmingPrefix(local.folder + "/")) },
-                ringBytes: ring?.size ?? 0, address: store.resolve(local).configuration.site?.address?.host,
+            func isWanted(_ kind: DataFile) -> Bool {
+                kind.backup == .withReadings ? withReadings : kind.backup != .never
+            }
+            var manifest = BackupManifest(
+                gateway: local.gateway.name, time: now, address: store.resolve(local).configuration.site?.address?.host,
                 peers: peers)
+            manifest.losses = store.files.losses.filter { DataFile(path: $0.file).map(isWanted) ?? false }.map {
+                "\($0.file) \($0.time.rawValue)"
+            }
+            let named = try readNamedFiles(for: &manifest)
+            let data = store.files.inspect(where: isWanted)
+            for file in data {
+                if case .lost(let text) = file.verdict { manifest.damage.append(.init(file: file.name, text: text)) }
+            }
+            let ring = withReadings ? try examineRing(hasRun: !data.isEmpty, for: &manifest) : nil
+            Progress.begin("writing the backup")
             try archive.add(BackupManifest.entry, manifest.encoded)
             try archive.add(BackupManifest.configurationEntry, read(path))
-            for (index, file) in files.enumerated() { try archive.add("files/\(index)", read(file)) }
-            for file in DataFile.folders.flatMap({ folder in
-                File.names(in: "\(directory)/\(folder)").map { folder + $0 }
-            }) {
-                guard let kind = DataFile(path: file), withReadings || kind != .statistics, !file.hasSuffix("-wal"),
-                    let copy = try LiveCopy("\(directory)/\(file)")
-                else { continue }
-                if file.hasSuffix(".db") {
-                    try copy.addDatabase(to: archive, as: "data/" + file)
-                } else {
-                    try copy.add(to: archive, as: "data/" + file)
+            for (index, bytes) in named.enumerated() { try archive.add("files/\(index)", bytes) }
+            for file in data {
+                switch file.source {
+                case .none: break
+                case .bytes(let bytes): try archive.add("data/" + file.name, bytes)
+                case .database(let path):
+                    let copy = try LiveCopy(path)
+                    try copy?.addDatabase(to: archive, as: "data/" + file.name)
+                    manifest.noteUnreadableParts(of: copy, file: file.name)
                 }
             }
             // After the statistics, which then have no reading that the ring lacks.
             try ring?.addRing(to: archive)
+            if let ring { manifest.noteUnreadableParts(of: ring, file: DataFile.ring.pattern) }
+            return manifest
         }
         try archive.finish()
+        return manifest
+    }
+
+    private func readNamedFiles(for manifest: inout BackupManifest) throws -> [[UInt8]] {
+        var contents: [[UInt8]] = []
+        for file in files {
+            do {
+                contents.append(try read(file))
+                manifest.files.append(String(file.trimmingPrefix(local.folder + "/")))
+            } catch let error as SystemError {
+                manifest.damage.append(.init(file: file, text: error.description))
+            }
+        }
+        return contents
+    }
+
+    /// Returns `nil` if there is no ring to copy.
+    private func examineRing(hasRun: Bool, for manifest: inout BackupManifest) throws -> LiveCopy? {
+        let name = DataFile.ring.pattern
+        let file = RingFile(directory: local.gateway.dataDirectory)
+        guard let copy = try LiveCopy(file.path), copy.size > 0 else {
+            if hasRun {
+                manifest.damage.append(.init(file: name, text: "\(name) is missing or empty: there are no readings"))
+            }
+            return nil
+        }
+        // A ring that was cut off may end within a segment.
+        let segment = Geometry.standard.segmentBytes
+        manifest.ringBytes = (copy.size + segment - 1) / segment * segment
+        do {
+            let ring = try StoppedRing(file)
+            let findings = try ring.verify(isInUse: file.isInUse) { _ in }
+            let lost = findings.lostReadings(ring.ring.inventory)
+            if findings.isDamaged {
+                let places = "\(findings.places) place\(findings.places == 1 ? "" : "s")"
+                manifest.damage.append(
+                    .init(file: name, text: "\(name) is damaged in \(places): \(lost) readings are lost"))
+            } else if lost > 0 {
+                manifest.losses.append(name)
+            }
+        } catch let failure as Failure {
+            manifest.damage.append(.init(file: name, text: failure.message))
+        }
+        return copy
     }
 
     /// The files that the configuration names, and the passwords of the broker.
@@ -106,12 +170,22 @@ package struct BackupWriter {
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? Int(status.st_size) : nil
     }
 
+    /// Throws a `SystemError` for a fault of the disk, and a `Failure` for one that the person must mend.
     private func read(_ path: String) throws -> [UInt8] {
         let bytes: [UInt8]
         do { bytes = try File.read(path, limit: Self.fileLimit + 1) } catch {
+            guard !error.isDiskError else { throw error }
             throw Failure(.unhealthy, error.description + "; the gateway's user must be able to read it")
         }
         guard bytes.count <= Self.fileLimit else { throw Failure(.unhealthy, "\(path) has more than 4 MiB") }
         return bytes
+    }
+}
+
+extension BackupManifest {
+    /// A place may fail after it has passed its check. The archive's own manifest is written by then, and lacks it.
+    fileprivate mutating func noteUnreadableParts(of copy: LiveCopy?, file: String) {
+        guard copy?.unreadable.isEmpty != true, !damage.contains(where: { $0.file == file }) else { return }
+        damage.append(Damage(file: file, text: "\(file) could not be read completely"))
     }
 }

@@ -8,19 +8,21 @@ import Posix
 /// it is repeated.
 final class LiveCopy {
     private static let attempts = 8
+    /// The unit in which the kernel reads.
+    private static let pageBytes = 4096
 
     private let path: String
     private let descriptor: Int32
+    /// The places that the disk could not read. Zeros stand for them.
+    private(set) var unreadable: Set<Int> = []
 
-    /// `nil` if the file does not exist.
+    /// `nil` if the file does not exist, or the disk cannot open it.
     init?(_ path: String) throws {
         self.path = path
         descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor < 0 else { return }
-        guard errno == ENOENT else {
-            throw Failure(.unhealthy, SystemError("open", path).description + "; try it with sudo")
-        }
-        return nil
+        guard errno == EACCES || errno == EPERM else { return nil }
+        throw Failure(.unhealthy, SystemError("open", path).description + "; try it with sudo")
     }
 
     deinit { if descriptor >= 0 { close(descriptor) } }
@@ -28,17 +30,32 @@ final class LiveCopy {
     var size: Int { Int(lseek(descriptor, 0, SEEK_END)) }
 
     /// Zeros stand for what lies beyond the end.
-    private func read(_ range: Range<Int>) throws -> [UInt8] {
+    private func read(_ range: Range<Int>) -> [UInt8] {
         Progress.tick()
         var bytes = [UInt8](repeating: 0, count: range.count)
-        guard pread(descriptor, &bytes, range.count, range.lowerBound) >= 0 else {
-            throw Failure(.unhealthy, SystemError("read", path).description)
+        var done = 0
+        while done < range.count {
+            let position = range.lowerBound + done
+            let count = bytes[done...].withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, position) }
+            if count == 0 { break }
+            done += count > 0 ? count : readPage(at: position, into: &bytes[done...])
         }
         return bytes
     }
 
-    /// For a file that is replaced as a whole.
-    func add(to archive: ArchiveWriter, as entry: String) throws { try archive.add(entry, size: size, read: read) }
+    /// One bad page fails a whole read, so the others are read one by one. Returns the number of bytes that are dealt
+    /// with.
+    private func readPage(at position: Int, into bytes: inout ArraySlice<UInt8>) -> Int {
+        let count = min(bytes.count, Self.pageBytes - position % Self.pageBytes)
+        if bytes.withUnsafeMutableBytes({ pread(descriptor, $0.baseAddress, count, position) }) < 0 {
+            unreadable.insert(position / Self.pageBytes)
+        }
+        return count
+    }
+
+    private func add(to archive: ArchiveWriter, as entry: String) throws {
+        try archive.add(entry, size: size, read: read)
+    }
 
     /// For SQLite, whose gateway locks out other readers. The write-ahead log has each page that changes in the
     /// database, until the log begins anew with another header.
@@ -63,17 +80,17 @@ final class LiveCopy {
         let bytes = Geometry.standard.segmentBytes
         var copied: [Segment] = []
         for _ in 0..<Self.attempts {
-            let before = try segments()
+            let before = segments()
             for (index, segment) in before.enumerated() {
                 let isCopied = index < copied.count && copied[index] == segment && segment.stage == .sealed
                 guard segment.stage != .unused || index < copied.count && copied[index] != segment, !isCopied else {
                     continue
                 }
                 try archive.add("ring/\(index)", size: bytes) {
-                    try read(index * bytes + $0.lowerBound..<index * bytes + $0.upperBound)
+                    read(index * bytes + $0.lowerBound..<index * bytes + $0.upperBound)
                 }
             }
-            if try segments() == before { return }
+            if segments() == before { return }
             copied = before
         }
         throw tooBusy
@@ -88,15 +105,15 @@ final class LiveCopy {
         let stage: Stage
     }
 
-    private func segments() throws -> [Segment] {
+    private func segments() -> [Segment] {
         let bytes = Geometry.standard.segmentBytes
-        return try stride(from: 0, to: size, by: bytes).map { start in
-            let state = SegmentHeaderState.read(try read(start..<start + Geometry.headerBytes))
+        return stride(from: 0, to: size, by: bytes).map { start in
+            let state = SegmentHeaderState.read(read(start..<start + Geometry.headerBytes))
             guard case .found(let header, _) = state else {
                 return Segment(header: state, stage: state == .blank ? .unused : .open)
             }
             let footer = Footer.start(
-                try read(start + bytes - Geometry.unit..<start + bytes), store: header.store,
+                read(start + bytes - Geometry.unit..<start + bytes), store: header.store,
                 generation: header.generation, geometry: header.geometry)
             return Segment(header: state, stage: footer == nil ? .open : .sealed)
         }

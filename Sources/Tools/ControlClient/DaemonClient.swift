@@ -66,7 +66,9 @@ package struct DaemonClient {
     {
         var response = try send(method, target, fields: fields, body: body)
         let status = try response.readHead()
-        return try answer(status, response)
+        let answer = try answer(status, response)
+        if method != "GET", let notice = answer.json["unsaved"]?.string { printMessage(notice) }
+        return answer
     }
 
     /// Returns the answer to a GET request.

@@ -41,6 +41,7 @@ package func examine(configuration path: String) async -> [Finding] {
         let gateway = await RunningGateway.find(at: configuration.api.socket, within: gatewayLimit)
         let account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
         var checks = MachineChecks(configuration: configuration, account: account).all
+        checks.append(.files(in: configuration.gateway.dataDirectory))
         checks += Check.devices(of: configuration, gateway)
         checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
         checks += Check.uploads(of: configuration, account)

@@ -5,6 +5,7 @@ import GatewaySite
 import Glibc
 import Model
 import Posix
+import SavedFiles
 import Settings
 import SiteVersions
 import TOMLConfiguration
@@ -57,6 +58,7 @@ package struct SupportBundle {
             }
             mask.learn([file] + siteFiles.map(\.file))
             configurations += siteFiles.prefix(1)
+            sections.append(("data directory", Self.listing(of: store.files)))
         }
         let client = DaemonClient(path: local.api.socket, timeout: .seconds(5))
         documents = Self.targets.map { ($0, (try? client.json($0)) ?? .text("no answer")) }
@@ -65,6 +67,20 @@ package struct SupportBundle {
         } else {
             sections.append(("logs", "they are collected only for the service; add those of this gateway yourself"))
         }
+    }
+
+    /// The files of Covey with their sizes. The name of a secret file may give something away, so its pattern stands
+    /// for it.
+    private static func listing(of files: DataDirectory) -> String {
+        var lines: [String] = []
+        for name in DataFile.folders.flatMap({ folder in File.names(in: "\(files.path)/\(folder)").map { folder + $0 } }
+        ) {
+            let original = DataFile.original(of: name)
+            var status = stat()
+            guard let kind = DataFile(path: original), stat("\(files.path)/\(name)", &status) == 0 else { continue }
+            lines.append("\(kind.isSecret ? kind.pattern + name.dropFirst(original.count) : name) \(status.st_size)")
+        }
+        return (lines + files.losses.map { "\($0.time.iso8601) \($0.text)" }).joined(separator: "\n")
     }
 
     private static func output(of command: String) -> String {

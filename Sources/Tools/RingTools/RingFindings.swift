@@ -63,12 +63,16 @@ package struct RingFindings {
         "\(segments) segments, \(used) of them in use: \(blocks) blocks with \(readings) readings were read"
     }
 
+    /// The readings that cannot be read, including those that the ring knows as lost.
+    package func lostReadings(_ inventory: RingInventory) -> Int {
+        inventory.logs.flatMap(\.gaps).filter { $0.reason == .damaged }
+            .reduce(lost) { $0 + $1.range.lowerBound.distance(to: $1.range.upperBound) }
+    }
+
     package func summary(_ inventory: RingInventory) -> [String] {
-        let known = inventory.logs.flatMap(\.gaps).filter { $0.reason == .damaged }
-            .reduce(0) { $0 + $1.range.lowerBound.distance(to: $1.range.upperBound) }
         var lines = [extent]
         if reused > 0 { lines.append("\(reused) segments were reused during the check and not read") }
-        let all = known + lost
+        let all = lostReadings(inventory)
         if isDamaged {
             lines.append("damaged: \(places) place\(places == 1 ? "" : "s"), \(all) reading\(all == 1 ? "" : "s") lost")
         } else {

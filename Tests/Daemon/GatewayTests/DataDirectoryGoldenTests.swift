@@ -11,6 +11,7 @@ import Posix
 import Settings
 import SupervisionCore
 import TOMLConfiguration
+import SavedFiles
 import Testing
 
 @testable import BrokerIngest
@@ -26,25 +27,33 @@ import Testing
 /// Other versions of Covey read and write these formats. If one grows, add a case and keep the old ones.
 struct DataDirectoryGoldenTests {
     private let folder: GatewayFolder
-    private let store = MemoryStore()
+    private let files: DataDirectory
+    private let store: SavedStore
     private let log = LimitedLog(logger: LogLines().logger, clock: SystemClock(trust: .always))
 
-    init() throws { folder = try GatewayFolder() }
+    init() throws {
+        folder = try GatewayFolder()
+        files = DataDirectory(visiting: folder.path)
+        store = files.store("covey.db")
+    }
 
-    private func read(_ name: String) throws -> String { try File.readText("\(folder.path)/\(name)", limit: 4096) }
+    private func read(_ name: String) throws -> String {
+        files.flush()
+        return try File.readText("\(folder.path)/\(name)", limit: 4096)
+    }
 
     private func write(_ text: String, to name: String) throws {
         try File.replace("\(folder.path)/\(name)", with: Array(text.utf8))
     }
 
-    private func identityValues() async throws -> [String: String] {
-        let entries = try await store.scan(KeySpace("identity"), prefix: "", limit: 16)
+    private func identityValues() -> [String: String] {
+        let entries = store.scan(KeySpace("identity"))
         return Dictionary(uniqueKeysWithValues: entries.map { ($0.key, String(decoding: $0.value, as: UTF8.self)) })
     }
 
     private func crashRecord() -> CrashRecord {
         CrashRecord(
-            gateway: "north", directory: folder.path, socket: folder.path + "/socket",
+            gateway: "north", files: files, socket: folder.path + "/socket",
             clock: SystemClock(trust: .always), log: log)
     }
 
@@ -53,13 +62,12 @@ struct DataDirectoryGoldenTests {
     @Test func `the devices of all gateways, and those of 53a518a9`() async throws {
         var ownership = DeviceOwnership()
         ownership.shared = ["a"]
-        let site = SiteStore(dataDirectory: folder.path)
-        try site.write(#require([UInt8](hexText: "01016e0701010161000000")), to: "devices")
+        try File.makeDirectory(folder.path + "/site")
+        try File.replace(folder.path + "/site/devices", with: #require([UInt8](hexText: "01016e0701010161000000")))
         try await folder.open { gateway in
-            OwnershipExchange.restore(gateway.parts.context.names, from: site)
+            OwnershipExchange.restore(gateway.parts.context.names, from: files)
             #expect(gateway.parts.context.names.ownerships["n"] == ownership)
         }
-        #expect(File.names(in: folder.path + "/site") == ["devices"])
         ownership.formerSite = ["e"]
         let file = OwnershipExchange.encode(["s": ownership, "n": ownership])
         #expect(file.hexText == "02016e0a0101016100000001016501730a01010161000000010165")
@@ -82,7 +90,7 @@ struct DataDirectoryGoldenTests {
 
         let file = #"{"ha/sensor/d/config":[[["d","t","m","W"],["p"],[],["i","j","","","text","1","1",""],[],[]]]}"#
         try write(file, to: "announced-fc4685808c20c56d.json")
-        let links = DiscoveryLinks(folder: folder.path, log: log) { _ in { _ in } }
+        let links = DiscoveryLinks(files: files, log: log) { _ in { _ in } }
         let catalog = links.catalog(AnnouncementSource(.homeAssistant, base: "ha"), at: "hub")
         #expect(String(decoding: catalog.saved, as: UTF8.self) == file)
     }
@@ -96,7 +104,7 @@ struct DataDirectoryGoldenTests {
         let keyFile = folder.path + "/key"
         try write(secrets[0].bytes.hexText, to: "key")
         try #require(chmod(keyFile, 0o600) == 0)
-        let vault = KeyVault(keyFile: keyFile, dataDirectory: folder.path)
+        let vault = KeyVault(keyFile: keyFile, files: files)
         _ = try vault.load()
         try vault.write(state)
         let file = """
@@ -110,7 +118,7 @@ struct DataDirectoryGoldenTests {
 
             """
         #expect(try read("cluster.key") == file)
-        #expect(try KeyVault(keyFile: keyFile, dataDirectory: folder.path).load() == state)
+        #expect(try KeyVault(keyFile: keyFile, files: DataDirectory(visiting: folder.path)).load() == state)
     }
 
     @Test func `the list of suspect messages`() throws {
@@ -135,44 +143,42 @@ struct DataDirectoryGoldenTests {
     @Test func `the node id, shared brokers and discovered devices`() async throws {
         let node = "000000000000000100000000000000ab"
         try await folder.open { gateway in
-            try await gateway.parts.store.put(text: node, for: "node", in: KeySpace("identity"))
-            try await gateway.parts.store.put(text: "a\nb", for: "shared-brokers", in: KeySpace("catalogue"))
+            gateway.parts.store.put(text: node, for: "node", in: KeySpace("identity"))
+            gateway.parts.store.put(text: "a\nb", for: "shared-brokers", in: KeySpace("catalogue"))
         }
         try await folder.open { gateway in
             // Each start writes the id that it uses.
-            let written = try await gateway.parts.store.text(for: "node", in: KeySpace("identity"))
+            let written = gateway.parts.store.text(for: "node", in: KeySpace("identity"))
             #expect(written == node)
-            await CatalogueTask(parts: gateway.parts).restore()
+            CatalogueTask(parts: gateway.parts).restore()
             #expect(gateway.parts.context.sharedCatalogue.sharedBrokers == ["a", "b"])
         }
         #expect(Storage.usedKey == "ring-used")
-        try await store.put(text: "z-{device}", for: "z-d", in: KeySpace("devices"))
-        let discovery = Discovery(store: store, deferred: DeferredWriter(store: store, log: log), log: log)
-        let finds = try await discovery.remembered()
+        store.put(text: "z-{device}", for: "z-d", in: KeySpace("devices"))
+        let discovery = Discovery(store: store, log: log)
+        let finds = discovery.remembered()
         #expect(finds.map { "\($0.device) \($0.pattern)" } == ["z-d z-{device}"])
     }
 
     @Test func `the session at a renamed broker`() async throws {
         let brokers = try folder.configuration("[[broker]]\nname = \"new\"\nurl = \"mqtt://hub\"\n").brokers
-        let memory = SubscriptionMemory(store: store, logger: log.logger)
-        await memory.storeClient(of: brokers[0], key: "old", at: "- /data")
-        _ = await memory.exchange("old", for: ["b/#", "a"])
-        #expect(await memory.exchange("old", for: []) == ["a", "b/#"])
-        #expect(await memory.key(of: brokers[0], among: brokers) == "old")
+        let memory = SubscriptionMemory(store: store)
+        memory.storeClient(of: brokers[0], key: "old", at: "- /data")
+        _ = memory.exchange("old", for: ["b/#", "a"])
+        #expect(memory.exchange("old", for: []) == ["a", "b/#"])
+        #expect(memory.key(of: brokers[0], among: brokers) == "old")
         let expected = [
             "client/old": "hub:1883 covey-g", "client-place/old": "- /data", "filters/old": "a\nb/#\n",
             "broker-key/new": "old",
         ]
-        #expect(try await identityValues() == expected)
+        #expect(identityValues() == expected)
     }
 
     @Test func `joined seeds`() async throws {
         let seeds = [HostPort(host: "a", port: 1), HostPort(host: "b", port: 300)]
-        _ = await JoinedSeeds().add(seeds, store: store, log: log)
-        #expect(try await identityValues() == ["joined": "a:1\nb:300"])
-        let loaded = JoinedSeeds()
-        await loaded.load(from: store, log: log)
-        #expect(loaded.seeds == seeds)
+        _ = JoinedSeeds(store: store).add(seeds)
+        #expect(identityValues() == ["joined": "a:1\nb:300"])
+        #expect(JoinedSeeds(store: store).seeds == seeds)
     }
 
     @Test func `the names of senders`() {
@@ -188,7 +194,7 @@ struct DataDirectoryGoldenTests {
             let order = ResendOrder(upload: upload, since: since, until: nil, globs: [Glob("d/*")], discards: false)
             return ResendTask.record(of: order, rest: since, until: UnixTime(2000), sent: 3, hasFormer: hasFormer)
         }
-        try await store.apply([
+        store.apply([
             AdjustmentTask.record(of: [("k", #"{"t":1}"#)]), resend("a", since: nil),
             resend("b", since: UnixTime(1000)), resend("c", since: UnixTime(1000), hasFormer: true),
         ])
@@ -198,6 +204,6 @@ struct DataDirectoryGoldenTests {
             "resend/b": #"{"globs":["d/*"],"since":1000,"until":2000,"sent":3}"#,
             "resend/c": #"{"globs":["d/*"],"since":1000,"until":2000,"sent":3,"former":true}"#,
         ]
-        #expect(try await identityValues() == expected)
+        #expect(identityValues() == expected)
     }
 }

@@ -2,6 +2,7 @@ import ClusterLink
 import GatewayCore
 import Glibc
 import Model
+import SavedFiles
 import Testing
 
 @testable import Gateway
@@ -22,7 +23,9 @@ struct KeyVaultTests {
         }
 
         deinit {
-            for name in ["key", KeyVault.name, KeyVault.name + ".new"] { unlink(path + "/" + name) }
+            for name in ["key", KeyVault.name, KeyVault.name + ".new", KeyVault.name + ".copy"] {
+                unlink(path + "/" + name)
+            }
             rmdir(path)
         }
 
@@ -35,7 +38,7 @@ struct KeyVaultTests {
             close(descriptor)
         }
 
-        func vault() -> KeyVault { KeyVault(keyFile: keyFile, dataDirectory: path) }
+        func vault() -> KeyVault { KeyVault(keyFile: keyFile, files: DataDirectory(visiting: path)) }
 
         static func line(_ key: KeySecret) -> String {
             key.bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
@@ -97,14 +100,13 @@ struct KeyVaultTests {
         #expect(try vault.renew().isNew == false)
     }
 
-    @Test("Key files that other users may read, or that are damaged, are refused with advice")
+    @Test("A damaged file of a rotation is not used, and one that other users may read is refused with advice")
     func refusals() throws {
         let folder = try Folder()
         folder.give(old)
         for remark in ["#covey change 1", "#covey file x", "#covey awaited 1", "#covey change 1 2 3 9"] {
             folder.write([remark, Folder.line(new)], to: folder.copy)
-            let error = #expect(throws: KeyFileError.self) { try folder.vault().load() }
-            #expect(error?.description.contains("is damaged: put another gateway's in its place") ?? false)
+            #expect(try folder.vault().load().keys == [old])
         }
         folder.write(["#covey later 1", Folder.line(new)], to: folder.copy)
         #expect(try folder.vault().load().keys == [old])

@@ -12,6 +12,7 @@ import Logging
 import Model
 import Posix
 import RingLog
+import SavedFiles
 import TestKit
 import Testing
 
@@ -47,15 +48,16 @@ struct PartsTests {
             await gateway.parts.gateway.commit(Submission(entries: [Entry([first], mark: nil)], window: .zero))
             await store(1000, of: 1000, in: gateway)
             let kept = gateway.parts.quietSeries
-            #expect(kept.writes(for: await gateway.parts.gateway.read { $0 }).isEmpty)
+            kept.save(from: await gateway.parts.gateway.read { $0 })
+            #expect(kept.load().isEmpty)
             await store(QuietSeries.recalledReadings / 2, of: 1000, in: gateway)
             let core = await gateway.parts.gateway.read { $0 }
-            guard case .put(.latest, let key, _)? = kept.writes(for: core).first else {
-                Issue.record("the reading of the cellar is not kept")
-                return
-            }
-            #expect(key.hasPrefix("cellar/value"))
-            #expect(kept.writes(for: core).isEmpty)
+            kept.save(from: core)
+            #expect(kept.load()[nil]?.map(\.reading) == [first])
+            #expect(await gateway.parts.files.waitUntilSaved(patience: nil) == nil)
+            let revision = gateway.parts.files.revision
+            kept.save(from: core)
+            #expect(gateway.parts.files.revision == revision)
         }
     }
 
@@ -69,8 +71,8 @@ struct PartsTests {
                     log: LogID(9), offset: Offset(UInt64(offset)), reading: reading(device, 1, parts.clock.stamp))
             }
             await parts.gateway.recall(copies, of: peer)
-            try await parts.store.apply(parts.quietSeries.writes(for: await parts.gateway.read { $0 }))
-            #expect(try await QuietSeries(store: parts.store).load() == [peer: [copies[0]]])
+            parts.quietSeries.save(from: await parts.gateway.read { $0 })
+            #expect(QuietSeries(store: parts.store).load() == [peer: [copies[0]]])
         }
     }
 
@@ -239,8 +241,7 @@ final class GatewayFolder: Sendable {
         let result: Result<Void, any Error>
         do { result = .success(try await body(gateway)) } catch { result = .failure(error) }
         await gateway.parts.gateway.stop()
-        await gateway.parts.deferred.finish()
-        await gateway.parts.store.close()
+        await gateway.parts.files.close()
         gateway.parts.threads.retire()
         try result.get()
     }

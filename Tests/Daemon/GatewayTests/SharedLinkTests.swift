@@ -46,7 +46,7 @@ struct SharedLinkTests {
         let parts = gateway.parts
         let sharing = SharedBrokers(gateway: parts.gateway, clock: clock, news: SharedBrokers.makeNews(), host: host)
         return try await IngestLinks(
-            gateway.configuration, SubscriptionMemory(store: MemoryStore(), logger: gateway.logger),
+            gateway.configuration, SubscriptionMemory(store: gateway.parts.store),
             IngestLinks.Context(
                 seed: 1, away: nil, roster: parts.roster, directory: parts.directory, gateway: parts.gateway,
                 clock: clock, ownTopics: "covey/g/", log: parts.log, discovered: { _ in }, sharing: sharing,

@@ -11,7 +11,7 @@ struct BadInput: Hashable, Sendable {
         case payload = "Payloads"
         case topic = "Topics and floods"
         case configuration = "Configuration"
-        case ring = "Ring and key-value store"
+        case ring = "Ring"
         case broker = "Brokers"
         case sink = "Sinks"
     }

@@ -48,8 +48,8 @@ enum Matrix {
             """
         case .ring:
             """
-            The gateway starts in all these cases. The messages are in the log and in `ring.recovery`. A file that is set aside is never
-            deleted. Without `covey.db` nothing is lost: the ring has the node id, and devices reappear with their next message.
+            The gateway starts in all these cases. The messages are in the log and in `ring.recovery`. [Storage](Storage.md#files-beside-the-ring) covers the
+            other files.
             """
         case .broker:
             """

@@ -24,7 +24,9 @@ struct RingRow: Sendable {
         do advice: String = BadInput.unlisted,
         spoil: @escaping @Sendable (_ data: String, _ other: String) throws -> Void
     ) {
-        let recovery = message.map { [Counter("ring.recovery", .says($0))] } ?? []
+        // The other files have conditions instead.
+        let recovery =
+            message.flatMap { thing.hasPrefix("covey.db") ? nil : [Counter("ring.recovery", .says($0))] } ?? []
         page = BadInput(
             source: .ring, thing: thing, message: message, counters: counters + recovery, advice: advice)
         self.survivors = survivors
@@ -71,8 +73,8 @@ extension RingRow {
             do: "The ring file was truncated. Check whether the file system is full or damaged.",
             spoil: { data, _ in try ring(data).truncate(to: 9 * StoredFile.segmentBytes + 5000) }),
         RingRow(
-            "cut off near its beginning", says: "the ring has room for 3 segments, and needs at least 8: set aside as ",
-            keeps: .none,
+            "cut off near its beginning", says: "was cut off, and is filled up to 32 MiB with empty segments",
+            keeps: .some,
             spoil: { data, _ in try ring(data).truncate(to: 3 * StoredFile.segmentBytes) }),
         RingRow(
             "a folder in its place", says: "it cannot be opened (Is a directory): set aside as ", keeps: .none,
@@ -162,7 +164,7 @@ extension RingRow {
     /// `covey.db`.
     static let store = [
         RingRow(
-            "covey.db: random bytes", says: "covey.db is damaged and was set aside as ", keeps: .all,
+            "covey.db: random bytes", says: "covey.db is damaged; its copy is intact", keeps: .all,
             spoil: { data, _ in
                 var random = UInt64(7)
                 try database(data).fill(0..<8192) {
@@ -171,18 +173,17 @@ extension RingRow {
                 }
             }),
         RingRow(
-            "covey.db: cut off", says: "covey.db is damaged and was set aside as ", keeps: .all,
+            "covey.db: cut off", says: "covey.db is damaged; its copy is intact", keeps: .all,
             spoil: { data, _ in try database(data).truncate(to: database(data).size / 2) }),
         RingRow(
             "covey.db: a folder in its place",
-            says: "the key-value store cannot be opened, this run keeps it in memory",
-            keeps: .all, do: "Remove the folder, and restart.",
+            says: "covey.db is damaged; its copy is intact", keeps: .all,
             spoil: { data, _ in
                 unlink(data + "/covey.db")
                 mkdir(data + "/covey.db", 0o755)
             }),
         RingRow(
-            "covey.db: not there", says: nil, keeps: .all,
+            "covey.db: not there", says: "covey.db is missing; its copy is intact", keeps: .all,
             spoil: { data, _ in _ = unlink(data + "/covey.db") }),
     ]
 }

@@ -140,9 +140,7 @@ import Testing
             let data = folder + "/data"
             mkdir(data, 0o755)
             defer {
-                for name in ["ring", "lock", "kv", "covey.db", "covey.db-wal", "covey.db-shm"] {
-                    unlink(data + "/" + name)
-                }
+                for name in File.names(in: data) { unlink(data + "/" + name) }
                 rmdir(data)
             }
             try write(

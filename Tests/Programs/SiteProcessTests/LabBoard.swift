@@ -98,7 +98,7 @@ final class LabBoard: Sendable {
     /// Writes the files of `covey init --address` to the board's folder, and starts both services.
     func setUpAddress() async throws {
         let local = try GatewayConfiguration.load(path: configuration).get()
-        let merged = SiteStore(dataDirectory: local.gateway.dataDirectory).resolve(local).configuration
+        let merged = SiteStore.resolution(of: local).configuration
         guard let files = try BrokerSetup(merged).flatMap({ AddressFiles($0, interface: "eth0", folder: folder) })
         else { throw ChildFailure(description: "\(name) has no address") }
         for (file, text) in [

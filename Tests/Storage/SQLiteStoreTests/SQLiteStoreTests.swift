@@ -20,7 +20,7 @@ struct SQLiteStoreTests {
             let store = try await SQLiteStore.open(at: folder.file("covey.db"))
             #expect(try await store.scan(.identity).count == round)
             try await store.put([1], for: "round-\(round)", in: .identity)
-            #expect(store.setAside.isEmpty)
+            #expect(store.damage.isEmpty)
             if round.isMultiple(of: 2) { await store.close() }
         }
     }
@@ -49,8 +49,8 @@ struct SQLiteStoreTests {
             try folder.write(Array(text.utf8), to: "covey.db")
             let store = try await SQLiteStore.open(at: path)
             let kept = min(number, 8)
-            #expect(store.setAside.map(\.path) == ["\(path).damaged-\(kept)"])
-            #expect(store.setAside.first?.reason.contains("file is not a database") == true)
+            #expect(store.damage.map(\.path) == ["\(path).damaged-\(kept)"])
+            #expect(store.damage.first?.reason.contains("file is not a database") == true)
             #expect(try folder.read("covey.db.damaged-\(kept)") == Array(text.utf8))
             try await store.put([1], for: "a", in: .identity)
             #expect(try await store.get("a", in: .identity) == [1])
@@ -69,7 +69,7 @@ struct SQLiteStoreTests {
         try folder.write([1, 2, 3], to: "covey.db-wal")
 
         let store = try await SQLiteStore.open(at: path)
-        #expect(store.setAside.map(\.path) == [path + ".damaged-1"])
+        #expect(store.damage.map(\.path) == [path + ".damaged-1"])
         #expect(try await store.scan(.latest) == [])
         #expect(try folder.read("covey.db.damaged-1").count == bytes.count)
     }
@@ -92,7 +92,7 @@ struct SQLiteStoreTests {
             }
         }
         #expect(codes == [.damaged])
-        #expect(store.setAside.map(\.path) == [path + ".damaged-1"])
+        #expect(store.damage.map(\.path) == [path + ".damaged-1"])
         #expect(try await store.scan(.latest).map(\.key) == ["key-500"])
     }
 
@@ -103,7 +103,7 @@ struct SQLiteStoreTests {
         try await fill(path)
         try run("PRAGMA user_version = 7", on: path)
         let store = try await SQLiteStore.open(at: path)
-        #expect(store.setAside.first?.reason == "\(path) has version 7, this program knows 1")
+        #expect(store.damage.first?.reason == "\(path) has version 7, this program knows 1")
         #expect(try await store.scan(.latest) == [])
     }
 
@@ -112,13 +112,13 @@ struct SQLiteStoreTests {
         let folder = try Folder()
         try folder.write([], to: "covey.db")
         let store = try await SQLiteStore.open(at: folder.file("covey.db"))
-        #expect(store.setAside.isEmpty)
+        #expect(store.damage.isEmpty)
         try await store.put([1], for: "a", in: .identity)
     }
 
     @Test("a missing folder is an error that names the path")
     func missingFolder() async throws {
-        await #expect(throws: KeyValueError(.failed, "open in /nowhere/covey.db: unable to open database file")) {
+        await #expect(throws: KeyValueError(.failed, "/nowhere/covey.db: unable to open database file")) {
             _ = try await SQLiteStore.open(at: "/nowhere/covey.db")
         }
     }

@@ -144,14 +144,14 @@ private struct StoreCrashes {
             if found != before, found != after {
                 tally.faults.append("neither before nor after a batch: \(found.keys.sorted())")
             }
-            if !store.setAside.isEmpty, !before.isEmpty { tally.faults.append("set aside: \(store.setAside)") }
+            if !store.damage.isEmpty, !before.isEmpty { tally.faults.append("set aside: \(store.damage)") }
         } catch {
             tally.faults.append("does not open: \(error)")
         }
     }
 }
 
-private struct Dice {
+struct Dice {
     private var state: UInt64
 
     init(seed: UInt64) { state = seed }

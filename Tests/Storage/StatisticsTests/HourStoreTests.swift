@@ -51,6 +51,56 @@ import Testing
         #expect(try await board.numbers("1d", .count).count == 100)
     }
 
+    @Test(arguments: ["chunks", "directory", "recipes", "state"])
+    func `a salvaged store gets its hours back from the ring, and counts no reading twice`(space: String) async throws {
+        let board = try await board(days: 100)
+        let before = try await board.numbers("1d", .count)
+        let entry = try #require(try await board.store.scan(KeySpace(space)).first)
+        try await board.store.apply([
+            .delete(KeySpace(space), key: entry.key), KeyValueWrite(KeySpace.salvageMark, value: []),
+        ])
+        let lost = try await board.summarizer.hours.load()
+        #expect(lost?.chunks.count == (space == "chunks" ? 1 : 0))
+        #expect(try await board.numbers("1d", .count) == before)
+        try await board.summarize()
+        try await board.save()
+        try board.evictAll()
+        #expect(try await board.summarizer.hours.load() == nil)
+        #expect(try await board.numbers("1d", .count) == before)
+    }
+
+    @Test func `windows with lost hours show no consumption, until a peer has restored them`() async throws {
+        let boards = [try SummarizingBoard(), try SummarizingBoard()]
+        for board in boards {
+            try board.store(
+                (0..<150).map { reading("meter/energy", .number(Double(100 + $0)), at: $0 * day, unit: "kWh") })
+            try await board.summarize()
+            try await board.save()
+        }
+        let board = boards[0]
+        func increases() async throws -> [Value?] {
+            try await board.rows(SummarizingBoard.query("1month", "increase", to: 150 * day)).map {
+                $0.value(.increase)
+            }
+        }
+        let before = try await increases()
+        try board.evictAll()
+        let key = try await board.store.scan(KeySpace("chunks"))[1].key
+        try await board.store.apply([
+            .delete(KeySpace("chunks"), key: key), KeyValueWrite(KeySpace.salvageMark, value: []),
+        ])
+        let salvage = try #require(try await board.summarizer.hours.load())
+        let lost = board.summarizer.hours.recordLoss(
+            of: salvage.chunks, in: salvage, isExact: true, held: [], oldestReading: nil, now: UnixTime(newYear))
+        try await board.save()
+        try await board.cutPower()
+        let after = try await increases()
+        #expect(lost.count == 1 && after.contains(nil) && after.suffix(2) == before.suffix(2))
+        #expect(after.allSatisfy { $0 == nil || before.contains($0) })
+        try await board.fetch(from: boards[1])
+        #expect(try await increases() == before)
+    }
+
     @Test func `two boards that have each stored a part of an hour agree on the whole`() async throws {
         let boards = [try SummarizingBoard(), try SummarizingBoard(seed: 2)]
         for (board, minutes) in zip(boards, [0..<20, 20..<60] as [Range<Int64>]) {

@@ -45,6 +45,9 @@ const remembered = {
 const query = members => Object.entries(members).filter(([, value]) => value != null && value !== "")
   .flatMap(([key, value]) => [value].flat().map(item => `${key}=${encodeURIComponent(String(item))}`)).join("&");
 
+/** Counts the orders that are in effect, but that the gateway's disk lacks. */
+const answers = { unsaved: 0 };
+
 /**
  * Throws a RequestError unless the answer is a success.
  * @param {string} path
@@ -57,6 +60,7 @@ async function request(path, { token = remembered.get("token"), ...options } = {
     const doubt = options.method ? ", so it is not known whether this was done" : "";
     throw new RequestError("the gateway does not answer" + doubt, 0);
   });
+  if (response.headers.has("covey-unsaved")) answers.unsaved += 1;
   if (response.ok) return response;
   const { error, hint } = await response.json().catch(() => ({ error: `the answer has the status ${response.status}` }));
   throw new RequestError(hint ? `${error} (${hint})` : error, response.status);

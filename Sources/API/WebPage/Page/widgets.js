@@ -171,7 +171,10 @@ async function perform(key, action) {
   toast("");
   render();
   try {
-    toast(await action());
+    const unsaved = answers.unsaved;
+    const text = await action();
+    if (answers.unsaved === unsaved) toast(text);
+    else toast("This is in effect, but not saved yet: the gateway cannot write to its card. A restart may undo it.", true);
     if (isSheetStillOpen()) closeSheet();
   } catch (error) {
     if (isSheetStillOpen()) showInSheet(sentence(messageOf(error)));

@@ -29,6 +29,18 @@ package struct ConditionKind: Hashable, Sendable {
     package static let segmentRetired = ConditionKind(
         "segment-retired", .degraded, "A part of the ring cannot be written, and is not used any more.",
         remedy: "plan to replace the card")
+    package static let saveFailing = ConditionKind(
+        "save-failing", .degraded,
+        "A file beside the ring cannot be written. Its changes are in effect, and saving is repeated; a restart loses them.",
+        remedy: "check the card: it may be full, read-only or worn out")
+    package static let dataLost = ConditionKind(
+        "data-lost", .degraded,
+        "A file is missing or damaged, and this card has no copy. It is reported for a day, also after a restart.",
+        remedy: "restore a backup with covey restore --from FILE, and plan to replace the card")
+    package static let fileRepaired = ConditionKind(
+        "file-repaired", .warning,
+        "A file was missing or damaged within the last day, and was made again from its copy or from other data.",
+        remedy: "make a backup, and plan to replace the card")
     package static let gatewayCrashing = ConditionKind(
         "gateway-crashing", .degraded,
         "The gateway has crashed three times or more, without a day or a stop in between.",
@@ -43,7 +55,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "report it as a bug, with its file in data_dir/set-aside of a gateway that has crashed")
     package static let statisticsFailing = ConditionKind(
         "statistics-failing", .degraded,
-        "The hourly statistics cannot be written, were damaged, or have missed readings.",
+        "The hourly statistics cannot be read or written, or have missed readings.",
         remedy: "check the card; what the ring or a peer still has is restored without your help")
     package static let brokerUnavailable = ConditionKind(
         "broker-unavailable", .degraded, "There is no connection to a broker.",
@@ -327,8 +339,9 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "send less, or thin the series out with rules")
 
     package static let all: [ConditionKind] = [
-        diskNotWritable, dataInOverlay, diskHung, segmentRetired, gatewayCrashing, statisticsFailing, brokerUnavailable,
-        subscriptionRefused,
+        diskNotWritable, dataInOverlay, diskHung, segmentRetired, saveFailing, dataLost, gatewayCrashing,
+        statisticsFailing,
+        brokerUnavailable, subscriptionRefused,
         brokerSilent,
         messagesDoubled, messagesLost, deviceUnreadable, loopFailed, sinkUnavailable, backlogGrowing, uploadBudgetLow,
         uploadNotBegun, topicsCollide, readingsRefused,
@@ -344,7 +357,7 @@ package struct ConditionKind: Hashable, Sendable {
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,
-        alarmActive, peerNotDurable, ringDamaged, sharingDoubtful, deviceStale, deviceRejected,
+        alarmActive, peerNotDurable, ringDamaged, fileRepaired, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, pathAmbiguous, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,

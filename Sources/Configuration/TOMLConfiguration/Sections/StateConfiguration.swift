@@ -28,7 +28,7 @@ extension StateConfiguration {
     package init(builtIn name: String) { self.init(name: name, model: .eventual, store: .disk, voters: []) }
 
     /// The file of the store `disk`.
-    package func path(in dataDirectory: String) -> String { "\(dataDirectory)/state/\(name).\(model.rawValue).db" }
+    package var fileName: String { "state/\(name).\(model.rawValue).db" }
 
     /// `nil` if the name is missing or invalid.
     init?(_ table: TableReader, gateway: String) {

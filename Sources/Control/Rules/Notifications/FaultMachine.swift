@@ -12,7 +12,7 @@ struct FaultMachine: Sendable {
     ]
     private static let ownKinds: [ConditionKind] = [
         .readingsRefused, .readingsEvicted, .readingsDamaged, .readingsDropped, .diskNotWritable, .diskHung,
-        .dataInOverlay, .segmentRetired,
+        .dataInOverlay, .segmentRetired, .saveFailing, .dataLost,
         .ringDamaged, .partQuarantined, .siteFileRefused, .siteAddressUnguarded, .clocksDisagree, .protectionMissing,
         .gatewayCrashing, .siteSetupNeeded, .uploadBudgetLow,
     ]

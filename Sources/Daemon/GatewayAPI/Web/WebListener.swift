@@ -89,12 +89,7 @@ package final class WebListener: Sendable {
     }
 
     func grants() async throws(ControlError) -> Grants {
-        guard !bucket.mayBeOutdated else {
-            throw ControlError(
-                .unavailable, "the page stays closed, as the card cannot store which tokens are revoked",
-                hint: "covey status shows its fault")
-        }
-        return Self.grants(in: try await bucket.entries())
+        Self.grants(in: try await bucket.entries())
     }
 
     static func grants(in entries: [(key: String, text: String)]) -> Grants {

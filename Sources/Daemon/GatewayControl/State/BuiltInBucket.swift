@@ -1,5 +1,5 @@
 package import ControlAPI
-import Glibc
+import SavedFiles
 import SharedState
 import StateRuntime
 import Supervision
@@ -14,28 +14,21 @@ package final class BuiltInBucket: Sendable {
     let hosted: HostedBucket
     private let isInUse: Atomic<Bool>
     private let changes = Atomic(0)
-    private let failedAt = Mutex<Duration?>(nil)
     private let firstUse = Mailbox<Void>(capacity: 1, overflow: .refuse)
 
-    init(_ name: String, of configuration: GatewayConfiguration, link: ControlLink, log: @escaping ControlService.Log) {
+    init(
+        _ name: String, of configuration: GatewayConfiguration, files: DataDirectory, link: ControlLink,
+        log: @escaping ControlService.Log
+    ) {
         let settings = StateConfiguration(builtIn: "(\(name))")
-        hosted = HostedBucket(settings, of: configuration, link: link, log: log)
-        isInUse = Atomic(access(settings.path(in: configuration.gateway.dataDirectory), F_OK) == 0)
+        hosted = HostedBucket(settings, of: configuration, files: files, link: link, log: log)
+        isInUse = Atomic(files.isOnDisk(settings.fileName))
     }
 
     func run() async throws {
         if !isInUse.load(ordering: .relaxed) { _ = try await firstUse.next(upTo: 1) }
-        do { try await hosted.bucket.run() } catch {
-            failedAt.withLock { $0 = TickTimer.now }
-            // Wakes the followers.
-            hosted.view.replace(by: [])
-            throw error
-        }
+        try await hosted.bucket.run()
     }
-
-    /// `true` if the store has failed lately, so that it may lack a change of a peer. While the fault lasts, each
-    /// restart of the bucket fails again within this time.
-    package var mayBeOutdated: Bool { failedAt.withLock { $0.map { TickTimer.now - $0 < .seconds(30) } ?? false } }
 
     /// The first message of a peer is dropped, as the store is not open yet. The peer repeats it.
     func receive(_ message: [UInt8], model: Substring, from peer: String) {
@@ -55,7 +48,7 @@ package final class BuiltInBucket: Sendable {
         }
     }
 
-    /// Returns when the change is durable on this gateway. `nil` deletes the key.
+    /// Returns when the change is in effect, and durable unless the disk fails. `nil` deletes the key.
     package func set(_ key: String, to text: String?) async throws(ControlError) {
         use()
         _ = try await perform(StateRequest(text.map { .put($0) } ?? .delete, BucketKey(key)))

@@ -1,5 +1,6 @@
 import GatewayStatus
 import Logging
+import SavedFiles
 import SharedState
 import StateRuntime
 import Synchronization
@@ -19,13 +20,12 @@ final class HostedBucket: Sendable {
     let configuration: StateConfiguration
     let bucket: Bucket
     let view = BucketView()
-    private let store: any StateStore
     private let losses = Losses()
     private let results = Mutex<[String: Int]>([:])
     private let peers = Mutex<[String: (model: Substring, heardAt: Duration)]>([:])
 
     init(
-        _ configuration: StateConfiguration, of gateway: GatewayConfiguration, link: ControlLink,
+        _ configuration: StateConfiguration, of gateway: GatewayConfiguration, files: DataDirectory, link: ControlLink,
         log: @escaping ControlService.Log
     ) {
         self.configuration = configuration
@@ -37,13 +37,14 @@ final class HostedBucket: Sendable {
             case .causal: .causal
             case .linearizable: .linearizable(voters: gateway.cluster == nil ? [own] : configuration.voters)
             }
-        store =
+        let store: any StateStore =
             switch configuration.store {
             case .memory: MemoryStateStore()
             case .disk:
-                DiskStateStore(path: configuration.path(in: gateway.gateway.dataDirectory)) {
-                    [losses] damage in
-                    log(.error, "bucket \(name)", "its damaged store is \(damage)")
+                BucketStore(
+                    configuration.fileName, in: files,
+                    durability: configuration.model == .linearizable ? .required : .deferred
+                ) { [losses] in
                     losses.state.withLock { $0 = ($0.count + 1, ("its store was damaged", TickTimer.now)) }
                 }
             }
@@ -59,9 +60,6 @@ final class HostedBucket: Sendable {
             }
         }
     }
-
-    /// Call it once the bucket has stopped for good.
-    func close() async { await store.unload() }
 
     var name: String { configuration.name }
     /// Users may change only its voters.

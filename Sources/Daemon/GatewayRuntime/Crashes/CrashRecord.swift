@@ -1,44 +1,42 @@
 import Environment
 package import GatewayLog
-import Glibc
 import Logging
 package import Model
 package import Posix
+package import SavedFiles
 package import SupervisionCore
 import Synchronization
 
 /// The shell of ``ProcessHistory`` and ``SuspectMessages``. It keeps both in `data_dir/crashes.json`, and each suspect
-/// message in the folder `set-aside`. A card that cannot be written costs only this record.
+/// message in the folder `set-aside`.
 package final class CrashRecord: Sendable {
-    private struct State: Equatable {
+    private struct State {
         var history: ProcessHistory
         var suspects: SuspectMessages
     }
+
+    private static let file = DataFile.crashes.pattern
+    private static let folder = "set-aside/"
 
     package let messages: MessagesInProgress
     /// How the last run has ended.
     package let ending: ProcessHistory.Ending
     private let state: Mutex<State>
-    /// What the file has. Its lock admits one write at a time, while readers of ``state`` go on.
-    private let saved = Mutex<State?>(nil)
-    private let directory: String
+    private let files: DataDirectory
     private let clock: SystemClock
     private let startedAt: MonotonicInstant
-    private let log: LimitedLog
     /// That of a message which was being read when the last run crashed.
     private let lastTopic: String?
 
-    private var folder: String { directory + "/set-aside" }
     private var uptime: Duration { startedAt.duration(to: clock.now) }
 
-    /// Records a start. The caller must have the lock of the directory.
-    package init(gateway: String, directory: String, socket: String, clock: SystemClock, log: LimitedLog) {
-        self.directory = directory
+    /// Records a start. It blocks.
+    package init(gateway: String, files: DataDirectory, socket: String, clock: SystemClock, log: LimitedLog) {
+        self.files = files
         self.clock = clock
-        self.log = log
         startedAt = clock.now
         messages = MessagesInProgress(path: socket + ".messages")
-        let json = (try? File.read(directory + "/crashes.json", limit: 1 << 20)).flatMap { JSONValue($0) } ?? .null
+        let json = files.read(Self.file) { JSONValue($0) != nil }.flatMap { JSONValue($0) } ?? .null
         var history = ProcessHistory(json)
         var suspects = SuspectMessages(
             gateway: gateway, saved: json["suspects"]?.elements.compactMap(SuspectMessages.Entry.init) ?? [])
@@ -82,44 +80,35 @@ package final class CrashRecord: Sendable {
         }
     }
 
-    // MARK: Changes, which may block on the disk
+    // MARK: Changes
 
     package func tick() { update { [uptime] in $0.history.advance(to: uptime) } }
     package func learn(_ entries: [SuspectMessages.Entry]) { update { $0.suspects.learn(entries) } }
     package func stop() { update { $0.history.stop() } }
 
     private func update(_ change: (inout State) -> Void) {
-        saved.withLock { saved in
-            let present = state.withLock { state in
-                change(&state)
-                return state
-            }
-            messages.setAside(Set(present.suspects.setAside(at: clock.stamp.wall).keys))
-            guard present != saved else { return }
+        state.withLock { state in
+            change(&state)
+            messages.setAside(Set(state.suspects.setAside(at: clock.stamp.wall).keys))
             var json = JSONWriter()
-            json.object { json in
-                present.history.write(to: &json)
+            json.object { [state] json in
+                state.history.write(to: &json)
                 json.key("suspects")
-                json.array { json in for entry in present.suspects.all { entry.write(to: &json) } }
+                json.array { json in for entry in state.suspects.all { entry.write(to: &json) } }
             }
-            // The conditions of the ring report a failing card. The next tick tries again.
-            if (try? File.replace(directory + "/crashes.json", with: json.bytes)) != nil { saved = present }
+            files.save(json.bytes, as: Self.file)
         }
     }
 
     /// A file has the topic in its first line, and then the payload.
     func keep(_ copies: [MessagesInProgress.Copy], of suspects: SuspectMessages) {
         guard !copies.isEmpty else { return }
-        do {
-            try File.makeDirectory(folder)
-            for copy in copies {
-                try File.replace(
-                    folder + "/" + String(copy.fingerprint, radix: 16), with: copy.topic + [0x0A] + copy.payload)
-            }
-        } catch {
-            log.logger.warning("the message of the last crash cannot be kept: \(error)")
-        }
-        let wanted = suspects.own.map { String($0.fingerprint, radix: 16) }
-        for name in File.names(in: folder) where !wanted.contains(name) { unlink(folder + "/" + name) }
+        for copy in copies { files.save(copy.topic + [0x0A] + copy.payload, as: Self.name(of: copy.fingerprint)) }
+        let wanted = suspects.own.map { Self.name(of: $0.fingerprint) }
+        for name in files.names(in: Self.folder) where !wanted.contains(name) { files.remove(name) }
+    }
+
+    private static func name(of fingerprint: UInt64) -> String {
+        folder + String(fingerprint, radix: 16)
     }
 }

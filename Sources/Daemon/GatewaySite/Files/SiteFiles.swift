@@ -7,6 +7,7 @@ import GatewaySetup
 import Logging
 import Model
 import Posix
+import SavedFiles
 package import Settings
 package import SiteVersions
 package import Supervision
@@ -72,9 +73,7 @@ package final class SiteFiles: Sendable {
 
     /// The gateway runs with this configuration now.
     package func adopt(_ resolution: SiteStore.Resolution, local: GatewayConfiguration) {
-        if let key = resolution.applied, key != applied {
-            Task { [site] in await site.save(Array(key.description.utf8), as: SiteStore.appliedFile) }
-        }
+        if let key = resolution.applied { site.store.setApplied(key) }
         state.withLock { state in
             state.local = local
             state.applied = resolution.applied
@@ -160,7 +159,9 @@ package final class SiteFiles: Sendable {
         }
         if let error = await write(version, isHeld: isHeld) {
             throw ControlError(
-                .unavailable, "the site file cannot be stored: \(error)", hint: "apply it on another gateway")
+                .unavailable,
+                "nothing was changed, as a new password or file of the site file cannot be stored: \(error)",
+                hint: "check the card, or apply it on another gateway")
         }
         return .success((header.key, new.siteNotes.map { $0.text(path: path) } + change.notes))
     }
@@ -192,17 +193,12 @@ package final class SiteFiles: Sendable {
             trial.watch(key, inUse: applied)
         }
         let error = await site.onDisk { [trial] store -> String? in
-            do {
-                // First, as the version may crash the next start too.
-                if trial != before { try store.write(trial) }
-                try store.write(version)
-            } catch {
-                try? store.write(before)
-                return "\(error)"
-            }
+            do { try store.add(version, trial: trial == before ? nil : trial) } catch { return "\(error)" }
             return nil
         }
         guard error == nil else { return error }
+        // A working disk has the trial before the version can crash the gateway.
+        _ = await site.store.files.waitUntilSaved(patience: nil)
         state.withLock { [trial] in $0.trial = trial }
         handle(.held(trial.held))
         state.withLock { if $0.unstored.map({ $0.key <= version.header.key }) ?? false { $0.unstored = nil } }
@@ -233,10 +229,10 @@ package final class SiteFiles: Sendable {
             guard trial != before else { continue }
             since = now
             await site.onDisk { [trial] store in
-                // After a failure, the next start repeats a part of the trial.
-                try? store.write(trial)
+                store.save(trial)
                 if case .withdraw(let keys) = directive { keys.forEach(store.remove) }
             }
+            _ = await site.store.files.waitUntilSaved(patience: nil)
             if case .withdraw(let keys) = directive { for key in keys { handle(.withdrawn(key)) } }
             state.withLock { [trial] in $0.trial = trial }
             handle(.held(trial.held))

@@ -1,12 +1,14 @@
 import Glibc
 import Model
 package import Posix
+package import SavedFiles
 package import Settings
 package import SiteVersions
 import TLS
 package import TOMLConfiguration
 
-/// The site's files in the data directory. Its calls block.
+/// The site's files in the data directory. Its calls may block. Changes take effect at once; a command must then call
+/// ``DataDirectory/flush()``.
 ///
 /// | file in `site/` | contents |
 /// |---|---|
@@ -35,12 +37,14 @@ package struct SiteStore: Sendable {
         }
     }
 
-    static let appliedFile = "applied"
+    private static let folder = "site/"
+    private static let versionFolder = "site/versions/"
+    private static let secretFolder = "site/secrets/"
     private static let fileLimit = 4 << 20
 
-    private let folder: String
+    package let files: DataDirectory
 
-    package init(dataDirectory: String) { folder = dataDirectory + "/site" }
+    package init(_ files: DataDirectory) { self.files = files }
 
     /// Runs `body` for a command, with the rights of the gateway's user. That also applies to reading the files that a
     /// site file names.
@@ -48,7 +52,7 @@ package struct SiteStore: Sendable {
         -> Result
     {
         try FolderOwner.act(in: local.gateway.dataDirectory) {
-            try body(SiteStore(dataDirectory: local.gateway.dataDirectory))
+            try body(SiteStore(DataDirectory(visiting: local.gateway.dataDirectory)))
         }
     }
 
@@ -59,60 +63,97 @@ package struct SiteStore: Sendable {
 
     // MARK: Versions
 
-    /// The newest first. Damaged ones are left out, so that peers send them again.
-    package var headers: [SiteVersion.Header] {
-        File.names(in: folder + "/versions").compactMap { name in
-            let version = try? SiteVersion(encoded: File.read("\(folder)/versions/\(name)", limit: Self.fileLimit))
-            return version.flatMap { Self.name(of: $0.header.key) == name ? $0.header : nil }
-        }.sorted { $0.key > $1.key }
+    /// The newest first. Lost ones are left out, so that peers send them again.
+    package var headers: [SiteVersion.Header] { versions.map(\.header) }
+
+    private var versions: [SiteVersion] {
+        files.names(in: Self.versionFolder).compactMap(version(at:)).sorted { $0.header.key > $1.header.key }
     }
 
-    package func version(_ key: SiteVersion.Key) -> SiteVersion? {
-        try? SiteVersion(encoded: File.read(path(of: key), limit: Self.fileLimit))
+    package func version(_ key: SiteVersion.Key) -> SiteVersion? { version(at: Self.name(of: key)) }
+
+    private func version(at name: String) -> SiteVersion? {
+        files.read(name) { (try? SiteVersion(encoded: $0)).map { Self.name(of: $0.header.key) } == name }
+            .flatMap { try? SiteVersion(encoded: $0) }
     }
 
-    /// The secrets come first, so that a version never lacks them after a power cut.
-    package func write(_ version: SiteVersion) throws(SystemError) {
-        try writeSecrets(of: version)
-        try write(version.encoded, to: "versions/" + Self.name(of: version.header.key))
+    /// Other programs read secrets by their paths, so it throws if a new one cannot be written at once.
+    ///
+    /// - Parameter trial: It is saved before the version, which may crash the next start too.
+    package func add(_ version: SiteVersion, trial: VersionTrial?) throws(SystemError) {
+        for contents in missingSecrets(of: version) { try files.commit(contents, as: Self.name(ofSecret: contents)) }
+        if let trial { save(trial) }
+        files.save(version.encoded, as: Self.name(of: version.header.key))
+        files.forgetLosses(in: Self.versionFolder)
     }
 
-    /// Also repairs those that are damaged.
-    package func writeSecrets(of version: SiteVersion) throws(SystemError) {
-        for contents in version.files.values
-        where (try? File.read(path(ofSecret: contents), limit: Self.fileLimit)) != contents {
-            try write(contents, to: "secrets/" + sha256(contents).hexText)
+    private func missingSecrets(of version: SiteVersion) -> [[UInt8]] {
+        version.files.values.filter { (try? File.read(path(ofSecret: $0), limit: Self.fileLimit)) != $0 }
+    }
+
+    /// Writes damaged secrets again, and reports a version that was in use and has vanished. For the gateway's start.
+    func repair() {
+        let versions = versions
+        // A backup has none.
+        let hadSecrets = !files.names(in: Self.secretFolder).isEmpty
+        let damaged = Set(versions.flatMap(missingSecrets))
+        for contents in damaged { files.save(contents, as: Self.name(ofSecret: contents)) }
+        if hadSecrets, !damaged.isEmpty {
+            // Guests may read the status, and the name of such a file is the hash of a password.
+            let folder = String(Self.secretFolder.dropLast())
+            files.report(.repairable("a file in \(folder) is missing or damaged; the site file has it"), of: folder)
         }
+        // The inventory lacks the files of earlier releases.
+        guard let applied, let number = Int(applied.prefix(while: \.isNumber)), trial.withdrawal == nil,
+            versions.allSatisfy({ $0.header.key.number < number }),
+            !files.losses.contains(where: { Self.isVersion($0.file) })
+        else { return }
+        let name = Self.versionFolder + applied
+        files.report(.lost("\(name) is missing: this board has lost \(DataFile.siteVersions.contents)"), of: name)
     }
+
+    static func isVersion(_ name: String) -> Bool { name.hasPrefix(versionFolder) }
 
     /// Removes a version, and the secrets that no other has.
     func remove(_ key: SiteVersion.Key) {
-        unlink(path(of: key))
-        let needed = Set(headers.compactMap { version($0.key) }.flatMap(\.files.values).map { sha256($0).hexText })
-        for name in File.names(in: folder + "/secrets") where !needed.contains(name) {
-            unlink("\(folder)/secrets/\(name)")
-        }
+        files.remove(Self.name(of: key))
+        let needed = Set(versions.flatMap(\.files.values).map(Self.name(ofSecret:)))
+        for name in files.names(in: Self.secretFolder) where !needed.contains(name) { files.remove(name) }
     }
 
-    private static func name(of key: SiteVersion.Key) -> String { "\(key.number)-\(String(key.id, radix: 16))" }
+    private static func name(of key: SiteVersion.Key) -> String {
+        "\(versionFolder)\(key.number)-\(String(key.id, radix: 16))"
+    }
 
-    private func path(of key: SiteVersion.Key) -> String { "\(folder)/versions/\(Self.name(of: key))" }
+    private static func name(ofSecret contents: [UInt8]) -> String { secretFolder + sha256(contents).hexText }
 
-    private func path(ofSecret contents: [UInt8]) -> String { "\(folder)/secrets/\(sha256(contents).hexText)" }
+    private func path(ofSecret contents: [UInt8]) -> String { "\(files.path)/\(Self.name(ofSecret: contents))" }
+
+    /// The version that was last in use, as text.
+    var applied: String? {
+        files.read(DataFile.appliedVersion.pattern) { !$0.isEmpty && $0.allSatisfy("0123456789abcdef-".utf8.contains) }
+            .map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    func setApplied(_ key: SiteVersion.Key) {
+        files.save(Array(key.description.utf8), as: DataFile.appliedVersion.pattern)
+    }
 
     // MARK: Trial
 
-    var trial: VersionTrial { read("trial").flatMap { try? VersionTrial(encoded: $0) } ?? VersionTrial() }
+    var trial: VersionTrial {
+        files.read(DataFile.trial.pattern) { (try? VersionTrial(encoded: $0)) != nil }
+            .flatMap { try? VersionTrial(encoded: $0) } ?? VersionTrial()
+    }
 
-    package func write(_ trial: VersionTrial) throws(SystemError) { try write(trial.encoded, to: "trial") }
+    func save(_ trial: VersionTrial) { files.save(trial.encoded, as: DataFile.trial.pattern) }
 
-    /// Tells the trial that the last run has crashed. Call it before any version is read. A card that cannot be written
-    /// leaves the newest version in use.
+    /// Tells the trial that the last run has crashed. Call it before any version is read.
     package func recordCrash() {
         var trial = trial
         let before = trial
         let directive = trial.crashed()
-        if trial != before { try? write(trial) }
+        if trial != before { save(trial) }
         if case .withdraw(let keys) = directive { keys.forEach(remove) }
     }
 
@@ -123,10 +164,10 @@ package struct SiteStore: Sendable {
     /// nothing.
     package func resolve(_ local: GatewayConfiguration) -> Resolution {
         var refused: [(key: SiteVersion.Key, faults: ConfigurationFaults)] = []
-        let last = read(Self.appliedFile).map { String(decoding: $0, as: UTF8.self) }
+        let last = applied
         let trial = trial
-        for header in headers {
-            guard let version = version(header.key) else { continue }
+        for version in versions {
+            let header = version.header
             let path = "site file \(header.key)"
             if let reason = trial.refusal(of: header.key) {
                 let fault = Fault(line: 1, column: 1, message: reason)
@@ -185,7 +226,7 @@ package struct SiteStore: Sendable {
         _ header: SiteVersion.Header, text: [UInt8], files given: [String: [UInt8]], path: String,
         local: GatewayConfiguration
     ) -> (version: SiteVersion, checked: Result<GatewayConfiguration, ConfigurationFaults>) {
-        var known = headers.lazy.compactMap { version($0.key) }.first?.files ?? [:]
+        var known = versions.first?.files ?? [:]
         var files = given
         for login in SiteConfiguration.Login.allCases where files[login.attachment] == nil {
             // Sensors have the passwords that are in use.
@@ -202,23 +243,11 @@ package struct SiteStore: Sendable {
 
     /// Keeps the files of a former site out of the one that this gateway joins. The gateway must not run.
     package func moveAside() throws(SystemError) {
+        files.release(Self.folder)
+        files.flush()
+        let folder = files.path + "/site"
         guard rename(folder, "\(folder).left-\(time(nil))") == 0 || errno == ENOENT else {
             throw SystemError("rename", folder)
         }
-    }
-
-    // MARK: Other files
-
-    /// `nil` if it is missing.
-    package func read(_ name: String) -> [UInt8]? { try? File.read("\(folder)/\(name)", limit: Self.fileLimit) }
-
-    /// Returns when it is durable. Only the gateway's user may enter the folder.
-    package func write(_ bytes: [UInt8], to name: String) throws(SystemError) {
-        let path = "\(folder)/\(name)"
-        let parent = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
-        guard mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw SystemError("mkdir", folder) }
-        try File.makeDirectory(parent)
-        try File.replace(path, with: bytes)
-        try File.syncDirectory(parent)
     }
 }

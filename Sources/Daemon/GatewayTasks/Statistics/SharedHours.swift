@@ -2,6 +2,7 @@ package import APIDocuments
 package import GatewayRuntime
 import GatewayStatus
 package import Model
+package import SavedFiles
 package import Statistics
 import Synchronization
 
@@ -26,7 +27,7 @@ package final class SharedHours: HourSource {
     package let file: StatisticsFile
     private let state = Mutex(State())
 
-    package init(directory: String) { file = StatisticsFile(directory: directory) }
+    package init(files: DataDirectory) { file = StatisticsFile(files: files) }
 
     package var availability: Availability { state.withLock { $0.availability } }
     package var document: StatisticsDocument { state.withLock { $0.document } }

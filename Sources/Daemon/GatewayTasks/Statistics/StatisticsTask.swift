@@ -12,14 +12,23 @@ import Logging
 import Model
 import Posix
 import RingLog
+import SQLiteStore
+import SavedFiles
 import Statistics
 import TOMLConfiguration
 
 /// The shell of ``Summarizer`` and ``HourSchedule``. It also expires old readings, once their summaries are on the
 /// disk. It blocks, so it needs a thread of its own.
 package struct StatisticsTask {
+    private enum Outcome {
+        /// The disk has the hours of all readings that may expire.
+        case done
+        case busy
+        case failed
+    }
+
     private static let interval = Duration.seconds(1)
-    private static let failurePause = Duration.seconds(30)
+    private static let failurePause = Duration.seconds(10)
     /// For so long a loss is a condition.
     private static let lossTime = Duration.seconds(3600)
 
@@ -30,7 +39,8 @@ package struct StatisticsTask {
     private var isLoaded = false
     private var failure: (text: String, at: Duration)?
     private var loss: (text: String, at: Duration)?
-    private var reportedFiles = 0
+    /// How many of the file's findings of damage are reported.
+    private var reportedDamage = 0
     private var writtenBytes = 0
     private var expiredAt: Duration?
     /// Of the configuration and the catalogue, when the recipes were last checked.
@@ -52,15 +62,12 @@ package struct StatisticsTask {
         try await parts.crashes.waitForOptionalParts()
         if storage.statisticsKeep == .zero { shared.withdraw(as: .off) }
         while true {
-            var isBusy = false
-            if storage.statisticsKeep > .zero, failure.map({ now - $0.at >= Self.failurePause }) ?? true {
-                isBusy = try await attemptRound()
-            }
-            if !isBusy, let limit = expiryLimit {
+            let outcome = try await attemptRound()
+            if outcome == .done, let limit = expiryLimit {
                 expiredAt = now
                 await parts.gateway.handle(.expire(before: limit))
             }
-            if !isBusy { try await parts.clock.sleep(for: Self.interval) }
+            if outcome != .busy { try await parts.clock.sleep(for: Self.interval) }
         }
     }
 
@@ -74,14 +81,17 @@ package struct StatisticsTask {
         return UnixTime(stamp.wall.rawValue - keep.nanoseconds / 1_000_000)
     }
 
-    /// Returns `true` if more work is waiting.
-    private mutating func attemptRound() async throws -> Bool {
-        var isBusy = false
+    private mutating func attemptRound() async throws -> Outcome {
+        guard storage.statisticsKeep > .zero else { return .done }
+        if let failure, now - failure.at < Self.failurePause { return .failed }
+        var outcome = Outcome.failed
         do {
-            isBusy = try await round()
+            outcome = try await round() ? .busy : .done
             failure = nil
         } catch let damage as HourStore.DamagedChunk {
             shared.report(damage)
+        } catch let error as KeyValueError where error.code == .damaged && isLoaded {
+            // The file has been rebuilt, and the next round reports what it has lost.
         } catch let error as KeyValueError {
             let text = "the hourly statistics cannot be \(isLoaded ? "written" : "read"): \(error.message)"
             if !isLoaded { shared.withdraw(as: .unreadable(cause: error.message)) }
@@ -96,9 +106,11 @@ package struct StatisticsTask {
         document.missed = Int(clamping: schedule.missedReadings)
         document.writtenBytes = writtenBytes
         shared.set(document, fault: failure?.text ?? loss.flatMap { now - $0.at < Self.lossTime ? $0.text : nil })
-        return isBusy
+        parts.files.setFailure(failure?.text, of: StatisticsFile.name)
+        return outcome
     }
 
+    /// Returns `true` if more work is waiting.
     private mutating func round() async throws -> Bool {
         try await loadIfNeeded()
         let (logs, clock) = await parts.gateway.read { ($0.ring.heldLogs, $0.ring.clock) }
@@ -107,7 +119,9 @@ package struct StatisticsTask {
         schedule.observe(
             logs, backlog: backlog, hours: summarizer.hours, alive: parts.control.link.names.alive, now: now)
         if schedule.missedReadings > missed {
-            noteLoss("\(schedule.missedReadings) readings left the ring before the hourly statistics had them")
+            let text = "\(schedule.missedReadings) readings left the ring before the hourly statistics had them"
+            loss = (text, now)
+            parts.log.line(.warning, source: "statistics", text)
         }
         let expiry = expiryLimit
         let held = Set(logs.map(\.log))
@@ -123,32 +137,52 @@ package struct StatisticsTask {
         return try await refresh() ? true : try await compareWithPeer(held)
     }
 
-    /// A file that SQLite has set aside is empty from then on, so all is computed anew.
     private mutating func loadIfNeeded() async throws {
-        let hasNewDamage = await shared.file.setAside.count > reportedFiles
+        let hasNewDamage = await shared.file.damage.count > reportedDamage
         if !isLoaded || hasNewDamage {
             isLoaded = false
-            try await summarizer.hours.load()
+            shared.withdraw(as: .opening)
+            let salvage = try await summarizer.hours.load()
             isLoaded = true
             schedule = HourSchedule(ringBytes: parts.disk.size, now: now)
-            shared.publish(summarizer.hours, isSaving: true)
-            let files = await shared.file.setAside
-            if let last = files.last, exchange(&reportedFiles, with: files.count) < files.count {
-                noteLoss("the file of the hourly statistics was damaged, and is \(last)")
-            }
-        }
-        for chunk in shared.takeDamage() {
-            summarizer.hours.discard(chunk)
-            shared.publish(summarizer.hours)
             checked = nil
-            schedule.compareSoon(now: now)
-            noteLoss("six weeks of the hourly statistics of \(chunk.series.series) were damaged")
+            let damage = await shared.file.damage
+            if let salvage { await recordLoss(of: salvage.chunks, in: salvage, found: damage[reportedDamage...]) }
+            shared.publish(summarizer.hours, isSaving: true)
+            reportedDamage = damage.count
+            // Queries have found these in the file that was replaced.
+            _ = shared.takeDamage()
         }
+        let chunks = shared.takeDamage()
+        guard !chunks.isEmpty else { return }
+        for chunk in chunks { summarizer.hours.discard(chunk) }
+        await recordLoss(of: Array(chunks), in: nil, found: [])
+        shared.publish(summarizer.hours)
+        checked = nil
+        schedule.compareSoon(now: now)
     }
 
-    private mutating func noteLoss(_ text: String) {
-        loss = (text, now)
-        parts.log.line(.warning, source: "statistics", text)
+    /// - Parameter damage: What the file says it has lost. After a restart in between, that is not known.
+    private mutating func recordLoss(
+        of chunks: [HourStore.DamagedChunk], in salvage: HourStore.Salvage?,
+        found damage: ArraySlice<SQLiteStore.Damage>
+    ) async {
+        let name = StatisticsFile.name
+        for found in damage { parts.log.line(.warning, source: "statistics", "\(name) is damaged: \(found)") }
+        let isExact = salvage == nil || !damage.isEmpty && damage.allSatisfy(\.loss.isExact)
+        let (held, oldest) = await parts.gateway.read { ($0.ring.heldLogs, $0.ring.statistics.oldest) }
+        let lost = summarizer.hours.recordLoss(
+            of: chunks + damage.flatMap(\.loss.keys).compactMap(HourStore.DamagedChunk.init), in: salvage,
+            isExact: isExact,
+            held: held, oldestReading: oldest, now: parts.clock.stamp.wall)
+        schedule.saveSoon()
+        guard !lost.isEmpty || !isExact else {
+            return parts.files.report(.repairable("\(name) was damaged; no hour is lost"), of: name)
+        }
+        let more = lost.count > 2 ? ", and \(lost.count - 2) more such periods" : ""
+        let extent = isExact ? lost.prefix(2).map(\.text).joined(separator: ", ") + more : "an unknown time"
+        parts.files.report(
+            .lost("\(name) is damaged: this board has lost the hourly statistics of \(extent)"), of: name)
     }
 
     private var meanings: Summarizer.Meanings {

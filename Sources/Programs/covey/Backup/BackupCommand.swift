@@ -4,6 +4,7 @@ import Backup
 import Commissioning
 import Console
 import ControlClient
+import GatewayRuntime
 import Glibc
 import Model
 import Posix
@@ -15,7 +16,8 @@ struct BackupCommand: ParsableCommand {
         commandName: "backup", abstract: "Write one file from which this gateway and its site can be rebuilt.",
         discussion: """
             It has the configuration, the site files, all passwords and keys, shared state and the readings. The gateway \
-            goes on running. covey restore --from FILE reads it.
+            goes on running. covey restore --from FILE reads it. If the card is damaged, the command saves what it can, \
+            names the rest, and exits with 1.
             """)
 
     @Argument(help: "The file to write, which may be an earlier backup; - for standard output.", completion: .file())
@@ -28,36 +30,61 @@ struct BackupCommand: ParsableCommand {
     var config = ServiceCommand.configuration
 
     func run() throws {
-        guard case .success(let local) = GatewayConfiguration.load(path: config, files: .note) else {
+        let recovered = LastConfiguration(path: config).recovered()
+        if let recovered {
+            printMessage("\(config) is damaged, so the backup has its last valid copy, \(recovered.copy)")
+        }
+        guard let local = recovered?.configuration ?? (try? GatewayConfiguration.load(path: config, files: .note).get())
+        else {
             throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
         }
         let peers = (try? DaemonClient(path: local.api.socket).peers())?.map(\.address)
-        Progress.begin("writing the backup")
+        Progress.begin("checking the files")
         defer { Progress.end() }
-        func write(to descriptor: Int32, name: String) throws {
-            let writer = BackupWriter(path: config, local: local)
-            try writer.write(
+        func write(to descriptor: Int32, name: String) throws -> BackupManifest {
+            let writer = BackupWriter(path: recovered?.copy ?? config, local: local)
+            let manifest = try writer.write(
                 to: descriptor, name: name, withReadings: !noReadings, peers: peers ?? [],
                 now: SystemClock(trust: .always).stamp.wall)
             for (path, reason) in writer.omittedFiles { printMessage("the backup lacks \(path): \(reason)") }
+            return manifest
         }
         guard file != "-" else {
             guard isatty(STDOUT_FILENO) == 0 else {
                 throw Failure(.usage, "a backup is binary, and cannot go to a terminal: add >FILE")
             }
-            try write(to: STDOUT_FILENO, name: "standard output")
-            return printMessage("the backup has passwords and keys: keep it private")
+            let manifest = try write(to: STDOUT_FILENO, name: "standard output")
+            printMessage("the backup has passwords and keys: keep it private")
+            return try reportDamage(in: manifest)
         }
-        guard access(file, F_OK) != 0 || BackupWriter.isBackup(file) else {
+        let earlier = BackupWriter.manifest(ofBackup: file)
+        guard access(file, F_OK) != 0 || earlier != nil else {
             throw Failure(.usage, "\(file) exists and is not a backup, so it is not replaced")
         }
         let output = try PrivateFile(file)
-        try write(to: output.descriptor, name: file)
+        let manifest = try write(to: output.descriptor, name: file)
+        if let earlier, manifest.lacksData(of: earlier) { try keep(earlier) }
         let (size, isPrivate) = try output.finish()
         Progress.end()
         try SetupReport().say(
             "wrote \(file) (\(size), \(noReadings ? "without" : "with") readings). It has passwords and keys, "
                 + (isPrivate ? "so only its owner may read it" : "and this file system lets others read it")
                 + ". Keep it away from this board")
+        try reportDamage(in: manifest)
+    }
+
+    /// Renames the backup that would be replaced.
+    private func keep(_ earlier: BackupManifest) throws {
+        let time = earlier.time.iso8601.prefix(19).filter { $0 != ":" }
+        let kept = "\(file).\(earlier.damage.isEmpty ? "sound" : "earlier")-\(time)"
+        guard rename(file, kept) == 0 else { throw Failure(.unhealthy, SystemError("rename", file).description) }
+        printMessage("this card has lost data since the earlier backup, which is therefore kept as \(kept)")
+    }
+
+    private func reportDamage(in manifest: BackupManifest) throws {
+        for damage in manifest.damage { printMessage(damage.text) }
+        guard manifest.damage.isEmpty else {
+            throw Failure(.unhealthy, "the backup is incomplete, but can be restored; replace this card")
+        }
     }
 }

@@ -32,7 +32,7 @@ struct BackupRestoration {
         var (text, files) = placeFiles(of: backup)
         guard
             let restored = RestoredConfiguration(
-                text: text, name: backup.manifest.gateway, node: nil, path: options.output)
+                text: text, name: backup.manifest.gateway, node: nil, path: options.output, files: files)
         else { throw Failure(.unhealthy, "this version cannot read the configuration in \(path): install a later one") }
         text = restored.text
         let local = restored.configuration
@@ -61,6 +61,9 @@ struct BackupRestoration {
         try report.say(
             "restored gateway \(printable(local.gateway.name)) from its backup of \(age), \(backup.manifest.ringBytes > 0 ? "with" : "without") readings"
         )
+        for damage in backup.manifest.damage {
+            try report.say("this backup is incomplete, as its card was damaged: \(printable(damage.text))")
+        }
         if isService, Paths.hostName != local.gateway.name {
             let name = printable(local.gateway.name)
             try report.say(

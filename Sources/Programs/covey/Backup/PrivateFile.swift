@@ -32,7 +32,7 @@ final class PrivateFile {
         guard fsync(descriptor) == 0, fstat(descriptor, &status) == 0, rename(temporary, path) == 0 else {
             throw Failure(.unhealthy, SystemError("write", path).description)
         }
-        try? File.syncDirectory(Paths.folder(of: path))
+        try? File.sync(Paths.folder(of: path))
         return (ByteCount(Int64(status.st_size)), status.st_mode & 0o077 == 0)
     }
 }

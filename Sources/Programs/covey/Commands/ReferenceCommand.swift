@@ -7,13 +7,13 @@ import TOMLConfiguration
 
 struct ReferenceCommand: ParsableCommand {
     enum Page: String, CaseIterable, ExpressibleByArgument {
-        case configuration, conditions, schema, man, api
+        case configuration, conditions, files, schema, man, api
     }
 
     static let configuration = CommandConfiguration(
-        commandName: "reference", abstract: "Print the reference of the configuration or of the conditions.",
+        commandName: "reference", abstract: "Print the reference of the configuration, the conditions or the files.",
         discussion:
-            "configuration and conditions are Markdown, schema is a JSON Schema for editors, man is covey.toml(5), and api has the schemas of openapi.yaml."
+            "configuration, conditions and files are Markdown, schema is a JSON Schema for editors, man is covey.toml(5), and api has the schemas of openapi.yaml."
     )
 
     @Argument(help: "The page to print.")
@@ -25,6 +25,7 @@ struct ReferenceCommand: ParsableCommand {
         switch page {
         case .configuration: try output.write(configurationPage(sections))
         case .conditions: try output.write(conditionsPage())
+        case .files: try output.write(filesPage())
         case .api: try output.write(apiSchemas())
         case .schema: try output.write(configurationSchema(sections) + "\n".utf8)
         case .man:

@@ -125,6 +125,7 @@ extension HourStore {
             return row.outranks(known) ? row : nil
         }
         put(better, of: series)
+        if !better.isEmpty { lostChunks.remove(DamagedChunk(series: series, period: period)) }
         return !better.isEmpty
     }
 }

@@ -69,6 +69,9 @@ package struct HourSchedule: Sendable {
             || hours.unsavedReadings >= min(ringBytes / 64, max(heldReadings / 4, 16_384))
     }
 
+    /// For a change that the ring cannot repeat after a power cut.
+    package mutating func saveSoon() { savedAt -= Self.saveInterval }
+
     package mutating func saved(now: Duration) { savedAt = now }
 
     package mutating func compareSoon(now: Duration) {

@@ -9,6 +9,7 @@ package import Model
 /// | `directory` | the same | the series, the period, and its ``Entry`` |
 /// | `recipes` | series | the series, and the ``Recipe`` for which its hours were last checked |
 /// | `state` | `progress` | the byte 1, the first period that is kept, and the summarized offsets of each log |
+/// | `state` | `lost` | a list of the series and periods whose chunks were lost to damage |
 ///
 /// Invariant: the rows have exactly the readings of ``summarized``, apart from foreign rows and from removed periods.
 /// One transaction writes both. So a power cut loses only what is in memory, and that is computed again from the ring.
@@ -25,14 +26,16 @@ package struct HourStore: Sendable {
         let lastHour: Int64
     }
 
-    private static let chunks = KeySpace("chunks")
-    private static let directorySpace = KeySpace("directory")
+    static let chunks = KeySpace("chunks")
+    static let directorySpace = KeySpace("directory")
     private static let recipeSpace = KeySpace("recipes")
-    private static let state = KeySpace("state")
+    static let state = KeySpace("state")
     /// Each start of a gateway begins a log. The oldest are long gone from all rings.
     private static let logLimit = 8192
+    /// So many fit into one value, whatever their names.
+    static let lostChunkLimit = 1024
 
-    private let store: any KeyValueStore
+    let store: any KeyValueStore
     /// The offsets whose readings are in the rows.
     package private(set) var summarized: [LogID: OffsetRanges] = [:]
     /// Oldest first.
@@ -43,6 +46,9 @@ package struct HourStore: Sendable {
     /// The rows that replace or extend the stored ones, by hour.
     private(set) var unsaved: [StoredSeries: [Int64: Summary]] = [:]
     private(set) var recipes: [StoredSeries: Recipe] = [:]
+    /// Chunks that neither the ring nor a peer has replaced as a whole.
+    var lostChunks: Set<DamagedChunk> = [] { didSet { hasUnsavedLosses = hasUnsavedLosses || lostChunks != oldValue } }
+    private var hasUnsavedLosses = false
     private var unsavedRecipes: Set<StoredSeries> = []
     package private(set) var unsavedRows = 0
     package private(set) var unsavedReadings: UInt64 = 0
@@ -53,7 +59,9 @@ package struct HourStore: Sendable {
     package var series: [StoredSeries] { Array(Set(directory.keys).union(unsaved.keys)) }
     package var seriesCount: Int { directory.count + unsaved.keys.count { directory[$0] == nil } }
     package var bytes: Int { directory.values.reduce(0) { $0 + $1.values.reduce(0) { $0 + $1.bytes } } }
-    package var hasUnsaved: Bool { unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty }
+    package var hasUnsaved: Bool {
+        unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty || hasUnsavedLosses
+    }
     /// The earliest reading that a power cut would take out of the rows.
     package var oldestUnsaved: UnixTime? { unsaved.values.flatMap(\.values).map { UnixTime($0.start) }.min() }
     /// The start of the oldest period with rows.
@@ -123,7 +131,7 @@ package struct HourStore: Sendable {
     }
 
     /// The chunks of one period are neighbours, so that a save writes few pages.
-    private static func key(_ series: StoredSeries, _ period: Int64) -> String { "\(period)\n\(series.name)" }
+    static func key(_ series: StoredSeries, _ period: Int64) -> String { "\(period)\n\(series.name)" }
 
     // MARK: Changes in memory
 
@@ -155,9 +163,20 @@ package struct HourStore: Sendable {
 
     // MARK: The store
 
-    /// Entries that cannot be read are left out. Unreadable progress is an error, as the store would count readings
-    /// twice.
-    package mutating func load() async throws(KeyValueError) {
+    /// Loads the directory. A store that has lost entries is made consistent first.
+    ///
+    /// - Returns: `nil` if it was intact.
+    @discardableResult
+    package mutating func load() async throws(KeyValueError) -> Salvage? {
+        let mark = KeySpace.salvageMark
+        if try await loadEntries(), try await store.get(mark.text, in: mark.space) == nil { return nil }
+        let salvage = Salvage(chunks: try await reconcile(), summarized: summarized)
+        _ = try await loadEntries()
+        return salvage
+    }
+
+    /// Entries that cannot be read are left out. Returns `false` if the progress is among them.
+    private mutating func loadEntries() async throws(KeyValueError) -> Bool {
         self = HourStore(store)
         for var reader in try await values(in: Self.directorySpace) {
             guard let series = try? StoredSeries(from: &reader), let period = try? reader.signed(),
@@ -170,10 +189,11 @@ package struct HourStore: Sendable {
             guard let series = try? StoredSeries(from: &reader), let packed = try? reader.signed() else { continue }
             recipes[series] = Recipe(packed: packed)
         }
-        guard let progress = try await store.get("progress", in: Self.state) else { return }
-        do { try readProgress(progress) } catch {
-            throw KeyValueError(.failed, "the progress of the statistics cannot be read")
-        }
+        var reader = ByteReader(try await store.get("lost", in: Self.state) ?? [])
+        lostChunks = Set((try? reader.list(limit: Self.lostChunkLimit, "chunks", DamagedChunk.init(from:))) ?? [])
+        hasUnsavedLosses = false
+        guard let progress = try await store.get("progress", in: Self.state) else { return true }
+        return (try? readProgress(progress)) != nil
     }
 
     private func values(in space: KeySpace) async throws(KeyValueError) -> [ByteReader] {
@@ -199,12 +219,7 @@ package struct HourStore: Sendable {
                 guard (try? chunk.update(with: rows)) != nil, let all = try? chunk.rows() else {
                     throw DamagedChunk(series: series, period: period)
                 }
-                let bytes = chunk.encoded
-                let entry = Entry(digest: all.digest, bytes: bytes.count, lastHour: all[all.count - 1].hour)
-                saved.directory[series, default: [:]][period] = entry
-                writes.append(.put(Self.chunks, key: Self.key(series, period), value: bytes))
-                writes.append(
-                    .put(Self.directorySpace, key: Self.key(series, period), value: entry.encoded(series, period)))
+                saved.directory[series, default: [:]][period] = Self.write(chunk, rows: all, of: series, to: &writes)
             }
         }
         for series in unsavedRecipes.sorted() {
@@ -212,15 +227,34 @@ package struct HourStore: Sendable {
             bytes.append(signed: recipes[series]?.packed ?? 0)
             writes.append(.put(Self.recipeSpace, key: series.name, value: bytes))
         }
+        if hasUnsavedLosses {
+            var bytes: [UInt8] = []
+            bytes.append(list: lostChunks.sorted()) { $0 += $1.encoded }
+            writes.append(.put(Self.state, key: "lost", value: bytes))
+        }
         saved.forgetOldLogs(except: held)
         writes.append(.put(Self.state, key: "progress", value: saved.progress))
         try await store.apply(writes)
         self = saved
         unsaved = [:]
         unsavedRecipes = []
+        hasUnsavedLosses = false
         unsavedRows = 0
         unsavedReadings = 0
         return writes.reduce(0) { if case .put(_, _, let value) = $1 { $0 + value.count } else { $0 } }
+    }
+
+    /// - Parameter rows: All of the chunk, and at least one.
+    @discardableResult
+    static func write(_ chunk: HourChunk, rows: [Summary], of series: StoredSeries, to writes: inout [KeyValueWrite])
+        -> Entry
+    {
+        let bytes = chunk.encoded
+        let entry = Entry(digest: rows.digest, bytes: bytes.count, lastHour: rows[rows.count - 1].hour)
+        let key = key(series, chunk.period)
+        writes.append(.put(chunks, key: key, value: bytes))
+        writes.append(.put(directorySpace, key: key, value: entry.encoded(series, chunk.period)))
+        return entry
     }
 
     /// Removes the oldest period if it is too old, or if the store is too large. Returns `false` if there is no need.

@@ -54,6 +54,8 @@ package struct WindowReader {
     private var ofPeers: [PeerReading] = []
     private var hasAllOfPeers = false
     private var faults: Set<String> = []
+    /// The times whose hours were lost to damage.
+    private var lostTimes: [SeriesIdentity: [Range<Int64>]] = [:]
 
     /// - Parameter context: How far before and after the range it looks for readings that are not summarized.
     package init(
@@ -105,9 +107,19 @@ package struct WindowReader {
             let rows = engine.nextRows()
             guard !rows.isEmpty else { break }
             stage = .emitting
-            return .rows(rows)
+            return .rows(lostTimes.isEmpty ? rows : rows.map(markingLoss))
         }
         return .working
+    }
+
+    /// The rise of a counter would be too small in such a window, or too large in the one after the loss.
+    private func markingLoss(in row: WindowRow) -> WindowRow {
+        let window = row.window.lowerBound.rawValue..<row.window.upperBound.rawValue
+        guard lostTimes[row.identity]?.contains(where: window.overlaps) == true else { return row }
+        var marked = row
+        marked.isApproximate = true
+        marked.increase = nil
+        return marked
     }
 
     /// All readings of peers before this time have arrived.
@@ -159,6 +171,11 @@ package struct WindowReader {
                     rows = try await store.rows(of: series, before: first, count: contextRows(of: series)) + rows
                 }
                 page.add(rows, of: series)
+                if isFirstPage, case let lost = try await store.lostTimes(of: series), !lost.isEmpty {
+                    for route in lens.routes(of: series.series, storedBy: series.node, isNumber: true) {
+                        lostTimes[route.target.identity, default: []] += lost
+                    }
+                }
             } catch {
                 if let damage = error as? HourStore.DamagedChunk { source.report(damage) }
                 let cause = (error as? KeyValueError)?.message ?? "those of \(series.series) are damaged"

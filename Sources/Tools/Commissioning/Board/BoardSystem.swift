@@ -10,6 +10,7 @@ package struct BoardSystem {
         static let everybody = Access(mode: 0o644)
         static let root = Access(mode: 0o600)
         static let mosquitto = Access(mode: 0o600, owner: "mosquitto", group: "mosquitto")
+        static let gatewaySecret = Access(mode: 0o640, group: "covey")
         static let gatewayProgram = Access(mode: 0o750, group: "covey")
 
         let mode: mode_t
@@ -71,7 +72,7 @@ package struct BoardSystem {
                 else { throw SystemError("chown \(access.owner):\(access.group)", path) }
             }
             guard chmod(new, access.mode) == 0, rename(new, path) == 0 else { throw SystemError("rename", new) }
-            try File.syncDirectory(folder)
+            try File.sync(folder)
         } catch {
             unlink(new)
             throw Failure(.unhealthy, error.description)

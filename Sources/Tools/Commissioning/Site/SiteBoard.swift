@@ -1,5 +1,6 @@
 import Console
 import ControlClient
+import GatewayRuntime
 package import GatewaySite
 import Glibc
 import Model

@@ -2,6 +2,7 @@ import Console
 import GatewaySite
 import Model
 import Posix
+import SavedFiles
 import Settings
 package import SiteVersions
 package import TOMLConfiguration
@@ -55,10 +56,10 @@ package struct StoredSite {
         }
         var trial = VersionTrial()
         trial.hold(header.key, inUse: nil)
-        do {
-            if isHeld { try store.write(trial) }
-            try store.write(version)
-        } catch { throw Failure(.unhealthy, error.description) }
+        do { try store.add(version, trial: isHeld ? trial : nil) } catch {
+            throw Failure(.unhealthy, error.description)
+        }
+        if let failure = store.files.flush() { throw Failure(.unhealthy, failure) }
         return header.key
     }
 }

@@ -157,7 +157,7 @@ struct CardTests {
         try card.pull()
     }
 
-    @Test("On a full card, readings are still stored, and other failed writes are logged")
+    @Test("On a full card, readings are still stored, and other failed writes are reported and repeated")
     func isFull() async throws {
         let (site, card) = try await makeSite(mebibytes: 64)
         try await site.start()
@@ -167,8 +167,10 @@ struct CardTests {
         try await load.run(count: 200, rate: nil)
         try await expectWhole(site, load)
         #expect(try await site.status().ring.retired == 0)
-        #expect(await site.gateway?.waitForLog(containing: "could not be saved") == true)
+        #expect(await site.gateway?.waitForLog(containing: "covey.db cannot be saved") == true)
+        #expect(try await site.status().conditions.contains { $0.code == "save-failing" })
         try card.empty()
+        try await until("the devices are saved") { try await site.status().health == .ok }
         try await load.run(count: 50, rate: nil)
         try await expectWhole(site, load)
         try await endWhole(site, load)

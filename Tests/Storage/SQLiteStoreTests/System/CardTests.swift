@@ -23,7 +23,7 @@ struct CardTests {
         await store.close()
         let again = try await SQLiteStore.open(at: folder.file("card/covey.db"))
         #expect(try await again.text(for: "b", in: .devices) == "two")
-        #expect(again.setAside.isEmpty)
+        #expect(again.damage.isEmpty)
         await again.close()
         try card.pull()
     }

@@ -1,9 +1,5 @@
 import ArgumentParser
 import Console
-import Environment
-import Glibc
-import LogFormat
-import Model
 import RingLog
 import RingTools
 
@@ -34,44 +30,10 @@ struct RingVerifyCommand: ParsableCommand {
             printMessage(
                 "a gateway runs on it: parts that change during the check are skipped and not reported as damage")
         }
-        var findings = RingFindings(opening: try Self.opening(stopped, file, isInUse: isInUse))
         let output = Output()
-        for line in findings.opening { try output.line(line) }
-        // Data in the page cache would hide damage on the disk.
-        stopped.disk.dropCache()
-        stopped.disk.count()
-        let plans = stopped.ring.segmentChecks
-        Progress.begin("reading \(plans.count) segments")
-        for (index, plan) in plans.enumerated() {
-            Progress.update {
-                "\(index) of \(plans.count) segments read, \(grouped(findings.readings)) readings, "
-                    + "\(findings.places) damaged places"
-            }
-            var check = plan.perform(on: stopped.disk)
-            if check.isDamaged, isInUse {
-                usleep(Self.pause)
-                check = check.confirmed(by: plan.perform(on: stopped.disk))
-            }
-            for line in findings.describe(check, isLive: isInUse) { try output.line(line) }
-            Progress.tick()
-        }
-        Progress.end()
+        let findings = try stopped.verify(isInUse: isInUse) { try output.line($0) }
         for line in findings.summary(stopped.ring.inventory) { try output.line(line) }
         try output.flush()
         if findings.isDamaged { throw ExitCode(Failure.Code.unhealthy.rawValue) }
     }
-
-    /// Findings of opening the ring. If a gateway is using the ring, only those that a second opening confirms.
-    private static func opening(
-        _ stopped: StoppedRing, _ file: RingFile, isInUse: Bool
-    ) throws -> [RecoveryReport.Finding] {
-        guard isInUse, !stopped.seen.findings.isEmpty else { return stopped.seen.findings }
-        usleep(pause)
-        let again = try StoppedRing(file).seen.findings
-        return stopped.seen.findings.filter(again.contains)
-    }
-
-    /// Microseconds before a second look at a block that a running gateway may have been writing. A commit takes less
-    /// on any working card.
-    private static let pause: useconds_t = 1_000_000
 }

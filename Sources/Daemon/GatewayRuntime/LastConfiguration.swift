@@ -1,12 +1,14 @@
 import Glibc
 import Model
-package import Posix
+import Posix
+import SavedFiles
 import Settings
+package import TOMLConfiguration
 
 /// A copy, in the data directory, of the configuration that the gateway last started with. A power cut while somebody
 /// edits the file may leave it empty, truncated or full of zeros, and the board may be out of reach for weeks.
 package struct LastConfiguration {
-    private static let name = "last-configuration.toml"
+    package static let name = DataFile.lastConfiguration.pattern
     package static let limit = 4 << 20
 
     /// Path of the configuration file.
@@ -23,7 +25,7 @@ package struct LastConfiguration {
         guard always || isDamaged(bytes) else { return nil }
         for folder in folders(in: bytes) {
             let copy = folder + "/" + Self.name
-            guard let text = try? File.read(copy, limit: Self.limit), !text.isEmpty,
+            guard let text = DataDirectory(visiting: folder).read(Self.name, isValid: { !$0.isEmpty }),
                 case .success(let configuration) = GatewayConfiguration.load(bytes: text, path: path, files: .note)
             else { continue }
             return (configuration, copy)
@@ -47,13 +49,5 @@ package struct LastConfiguration {
             .split(separator: "\"").dropFirst().first.map(String.init)
         let service = getenv("STATE_DIRECTORY").map { String(cString: $0) }
         return [named, service, "/var/lib/covey"].compactMap(\.self)
-    }
-
-    /// Stores the configuration that the gateway started with. Writes only if it changed.
-    package func store(in folder: String) throws(SystemError) {
-        let copy = folder + "/" + Self.name
-        let bytes = try File.read(path, limit: Self.limit)
-        if let known = try? File.read(copy, limit: Self.limit), known == bytes { return }
-        try File.replace(copy, with: bytes)
     }
 }

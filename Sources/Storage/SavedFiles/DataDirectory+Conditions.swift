@@ -1,0 +1,90 @@
+import Environment
+package import Model
+import Synchronization
+
+extension DataDirectory {
+    /// What has gone wrong in this run.
+    struct Findings {
+        var openedAt = Duration.zero
+        /// When each loss was found.
+        var losses: [String: Duration] = [:]
+        var repairs: [String: (text: String, at: Duration)] = [:]
+        /// Of the files that their owners write themselves.
+        var failures: [String: String] = [:]
+    }
+
+    /// A daily look at the status finds it.
+    private static let reportTime = Duration.seconds(86_400)
+    /// A worn card stalls for seconds now and then.
+    private static let stallLimit = Duration.seconds(15)
+
+    /// Records damage. The loss of a file that the gateway makes again counts as a repair.
+    package func report(_ verdict: FileVerdict, of name: String) {
+        switch verdict {
+        case .sound: break
+        case .lost(let text) where DataFile(path: name)?.worth == .irreplaceable:
+            let loss = DataLoss(file: name, text: text, time: clock.stamp.wall)
+            state.withLock { [now] in $0.findings.losses[name] = now }
+            changeInventory { inventory in
+                inventory.expected.remove(name)
+                inventory.record(loss)
+            }
+            log(.error, name, loss.condition.text)
+        case .lost(let text):
+            changeInventory { $0.expected.remove(name) }
+            report(.repairable(text), of: name)
+        case .repairable(let text):
+            state.withLock { [now] in $0.findings.repairs[name] = (text, now) }
+            log(.warning, name, text)
+        }
+    }
+
+    /// Says why a file that its owner writes itself cannot be saved; `nil` once it can.
+    package func setFailure(_ reason: String?, of name: String) {
+        state.withLock { $0.findings.failures[name] = reason }
+    }
+
+    /// The latest loss of each file, however long ago.
+    package var losses: [DataLoss] { state.withLock { $0.inventory.losses } }
+
+    /// `true` if this run has found the file lost.
+    package func wasLost(_ name: String) -> Bool { state.withLock { $0.findings.losses[name] != nil } }
+
+    /// Ends the reports about a folder, as what it lacked has been replaced.
+    package func forgetLosses(in folder: String) {
+        changeInventory { $0.losses.removeAll { $0.file.hasPrefix(folder) } }
+    }
+
+    /// Why changes are not saved; `nil` while they are.
+    package var failure: String? {
+        state.withLock { [now] state in
+            switch state.queue.progress() {
+            case .failed(let reason): reason
+            case .waiting(let since) where now - since >= Self.stallLimit: Self.diskHangs
+            case .waiting, .saved: state.findings.failures.min { $0.key < $1.key }?.value
+            }
+        }
+    }
+
+    /// - Parameter isLasting: `true` for a lost file whose report must not end with the time.
+    package func conditions(isLasting: (String) -> Bool = { _ in false }) -> [Condition] {
+        let (findings, losses) = state.withLock { ($0.findings, $0.inventory.losses) }
+        let current = losses.filter { isLasting($0.file) || age(of: $0, findings) < Self.reportTime }
+        let repairs = findings.repairs.filter { now - $0.value.at < Self.reportTime }.sorted { $0.key < $1.key }
+        let unsaved = failure.map {
+            Condition(.saveFailing, "", "changes are not saved, and a restart would lose them: \($0)")
+        }
+        return [unsaved].compactMap(\.self)
+            + current.conditions(.dataLost, limit: 8, others: { "\($0) more files are lost" }, each: \.condition)
+            + repairs.conditions(.fileRepaired, others: { "\($0) more files were damaged" }) {
+                Condition(.fileRepaired, $0.key, $0.value.text)
+            }
+    }
+
+    /// The wall clock may be wrong, so it counts only for the time before this run.
+    private func age(of loss: DataLoss, _ findings: Findings) -> Duration {
+        if let foundAt = findings.losses[loss.file] { return now - foundAt }
+        let byClock = Duration.milliseconds(clock.stamp.wall.rawValue &- loss.time.rawValue)
+        return max(now - findings.openedAt, byClock)
+    }
+}

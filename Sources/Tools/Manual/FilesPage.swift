@@ -1,0 +1,45 @@
+import SavedFiles
+
+/// `Documentation/Reference/Files.md`.
+package func filesPage() -> String {
+    let rows = DataFile.all.map { file in
+        "| `\(file.pattern)` | \(file.contents) | \(file.worth.rawValue)\(file.form.text) | \(file.isSecret ? "yes" : "no") | \(file.backup.text) |"
+    }
+    return """
+        # Files
+
+        <!-- Made by `covey reference files`. Change `DataFile`, not this file. -->
+
+        These are the files in a gateway's `data_dir`. [Storage](Storage.md#files-beside-the-ring) says what happens if one is damaged, or
+        cannot be written. The loss of an *irreplaceable* file is a fault that is notified. A *secret* file may have passwords, tokens or keys.
+
+        | path | contents | worth | secret | backup |
+        |---|---|---|---|---|
+        \(rows.joined(separator: "\n"))
+
+        A file may have companions: its copy `NAME.copy`, SQLite's log `NAME-wal`, an unfinished `NAME.new`, and damaged originals
+        `NAME.damaged-N`. To delete a file on purpose, stop the gateway and delete `NAME*`. The gateway reports that as a loss for a day.
+
+        """
+}
+
+extension DataFile.Form {
+    fileprivate var text: String {
+        switch self {
+        case .whole, .store: ", with a copy"
+        case .large: ", keeps its readable parts"
+        case .plain: ""
+        }
+    }
+}
+
+extension DataFile.Backup {
+    fileprivate var text: String {
+        switch self {
+        case .always, .key: "yes"
+        case .withReadings: "unless `--no-readings`"
+        case .shared: "yes; restored if no peer lives"
+        case .never: "no"
+        }
+    }
+}
