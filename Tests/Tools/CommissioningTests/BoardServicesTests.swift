@@ -51,6 +51,22 @@ import Testing
         return BoardServices(system)
     }
 
+    @Test(arguments: ["", "\0\0\0\0\0\0\0\0\0", "sssssrss\n"])
+    func `a damaged password of a board without a site is restored, and an edited one is kept`(damaged: String) throws {
+        let path = "/etc/covey/broker-sensor.password"
+        let time = [FileAttributeKey.modificationDate: Date(timeIntervalSince1970: 1000)]
+        try write("ssssssss\n", to: path)
+        try FileManager.default.setAttributes(time, ofItemAtPath: root + path)
+        let board = try #require(try setup(["address": nil]))
+        try services.install(board)
+        try write(damaged, to: path)
+        try FileManager.default.setAttributes(time, ofItemAtPath: root + path)
+        #expect(try services.follow(board).restored == [path] && read(path) == "ssssssss\n")
+        try write("tttttttt\n", to: path)
+        try FileManager.default.setAttributes(time, ofItemAtPath: root + path)
+        #expect(try services.repairPasswords().restored.isEmpty && read(path) == "tttttttt\n")
+    }
+
     private func setup(_ changes: [String: Any?] = [:]) throws -> BrokerSetup? {
         let own = ["", "-set", "-result", "-state", "-state-set", "-values", "-alarms"].map { "covey\($0)/#" }
         var request: [String: Any] = [

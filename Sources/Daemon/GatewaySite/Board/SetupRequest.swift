@@ -11,14 +11,20 @@ package struct SetupRequest: Sendable {
         package var setAside: String?
         /// The copies of damaged files that were written anew.
         package var damaged: [String]
+        /// The password files that were made again from their copies.
+        package var restored: [String]
         /// The filters of uploads and notifiers that stay open to sensors, as they were before an upgrade.
         package var openTopics: [String]
 
-        package init(error: String? = nil, setAside: String? = nil, damaged: [String] = [], openTopics: [String] = []) {
+        package init(
+            error: String? = nil, setAside: String? = nil, damaged: [String] = [], restored: [String] = [],
+            openTopics: [String] = []
+        ) {
             self.openTopics = openTopics
             self.error = error
             self.setAside = setAside
             self.damaged = damaged
+            self.restored = restored
         }
     }
 
@@ -32,13 +38,19 @@ package struct SetupRequest: Sendable {
     /// `nil` asks to remove the site's address.
     package var setup: BrokerSetup? { get throws { try json["users"] == nil ? nil : BrokerSetup(json) } }
 
+    /// `true` if the gateway cannot read the board's passwords, and asks only for their repair.
+    package var isForPasswords: Bool { json["passwords"] != nil }
+
     // MARK: The gateway
 
-    package static func send(_ setup: BrokerSetup?, in folder: String) throws(SystemError) -> SetupRequest {
+    package static func send(_ setup: BrokerSetup?, isForPasswords: Bool = false, in folder: String) throws(SystemError)
+        -> SetupRequest
+    {
         let id = generatePassword()
         var json = JSONWriter()
         json.object { json in
             json.member("id", id)
+            if isForPasswords { json.member("passwords", true) }
             setup?.write(to: &json)
         }
         try File.replace(folder + "/setup-request", with: json.bytes)
@@ -54,6 +66,7 @@ package struct SetupRequest: Sendable {
         return Answer(
             error: json["error"]?.string, setAside: json["set_aside"]?.string,
             damaged: json["damaged"]?.elements.compactMap(\.string) ?? [],
+            restored: json["restored"]?.elements.compactMap(\.string) ?? [],
             openTopics: json["open_topics"]?.elements.compactMap(\.string) ?? [])
     }
 
@@ -79,6 +92,7 @@ package struct SetupRequest: Sendable {
             json.member("error", answer.error)
             json.member("set_aside", answer.setAside)
             json.list("damaged", answer.damaged)
+            json.list("restored", answer.restored)
             json.list("open_topics", answer.openTopics)
         }
         // The folder is gone if the gateway has been stopped.

@@ -18,6 +18,8 @@ final class SetupWatcher: Sendable {
         var setup: BrokerSetup?
         /// Why mosquitto and keepalived must be set up; `nil` if they are.
         var setupFault: String?
+        /// `true` if a board without a site cannot use its password files.
+        var lacksPasswords = false
         var interfaceFault: String?
         var networkFault: String?
         var wantedInterface: String?
@@ -28,6 +30,7 @@ final class SetupWatcher: Sendable {
             let host = configuration.site?.address?.host
             do { setup = try BrokerSetup(configuration, peers: peers) } catch {
                 setupFault = host.map { _ in "the site's brokers cannot be set up: \(error)" }
+                lacksPasswords = host == nil
             }
             guard let host, let setup else { return }
             let installed = InstalledAddress(folder: configuration.folder)
@@ -132,6 +135,9 @@ final class SetupWatcher: Sendable {
                 .brokerRepaired, file, "a damaged file was written anew, and is kept as \(file)",
                 remedy: "add your own lines again, if it had any, and check the card")
         }
+        for file in answer.restored {
+            warnings[file] = Condition(.fileRepaired, file, "\(file) was missing or damaged; its copy is intact")
+        }
         if let file = answer.setAside {
             let text = "mosquitto did not start with its database, which is now \(file)"
             warnings[file] = Condition(.brokerRepaired, "", text)
@@ -201,7 +207,9 @@ final class SetupWatcher: Sendable {
                 return mustAsk
             }
             guard mustAsk, let runtimeFolder else { continue }
-            do { request = try SetupRequest.send(look.setup, in: runtimeFolder) } catch {
+            do {
+                request = try SetupRequest.send(look.setup, isForPasswords: look.lacksPasswords, in: runtimeFolder)
+            } catch {
                 state.withLock { $0.machine.answered(error: error.description, now: now) }
             }
         }
@@ -219,6 +227,7 @@ final class SetupWatcher: Sendable {
         if let setup = look.setup {
             return setup.digest + (look.wantedInterface ?? "") + setup.deniedTopics.flatMap(setup.denials).joined()
         }
+        if look.lacksPasswords { return "passwords" }
         // A gateway that has lost its site file leaves the board as it is.
         return hasSiteFile() && site.context.configuration.ownBroker == nil ? "no address" : nil
     }

@@ -12,7 +12,8 @@ struct BoardSetupCommand: ParsableCommand {
     func run() throws {
         guard let request = SetupRequest.take(in: "/run/covey") else { return }
         do {
-            let outcome = try BoardServices().follow(request.setup)
+            let outcome =
+                try request.isForPasswords ? BoardServices().repairPasswords() : BoardServices().follow(request.setup)
             if !outcome.changed.isEmpty { printMessage("updated " + outcome.changed.joined(separator: ", ")) }
             if let file = outcome.setAside {
                 printMessage("mosquitto did not start with its database, which is now \(file)")
@@ -20,7 +21,8 @@ struct BoardSetupCommand: ParsableCommand {
             for file in outcome.damaged { printMessage("a damaged file was written anew, and is kept as \(file)") }
             request.send(
                 SetupRequest.Answer(
-                    setAside: outcome.setAside, damaged: outcome.damaged, openTopics: outcome.openTopics))
+                    setAside: outcome.setAside, damaged: outcome.damaged, restored: outcome.restored,
+                    openTopics: outcome.openTopics))
         } catch {
             // The gateway reports it. A failed unit would stay in `systemctl --failed` after its cause has gone.
             let message = (error as? Failure)?.message ?? "\(error)"

@@ -16,6 +16,8 @@ package struct BoardServices {
         package var setAside: String?
         /// The copies of damaged files that were written anew.
         package var damaged: [String] = []
+        /// The password files that were made again from their copies.
+        package var restored: [String] = []
         /// The filters of uploads and notifiers that stay open to sensors.
         package var openTopics: [String] = []
     }
@@ -39,15 +41,23 @@ package struct BoardServices {
     /// `true` if the board updates the set-up of the site's address by itself.
     package var followsSite: Bool { hasSiteFiles || system.has(Self.consentFile) }
 
+    private var passwords: BoardPasswords { BoardPasswords(system: system, folder: folder) }
+    private var hasBoardFiles: Bool { !hasSiteFiles && system.has(BrokerFiles.board.settingsFile) }
+
+    /// Makes damaged password files of a board without a site again.
+    package func repairPasswords() throws -> Outcome {
+        try exclusively { Outcome(restored: hasBoardFiles ? try passwords.repair() : []) }
+    }
+
     /// Does what a gateway asks for, if a person has set up that kind of broker before.
     ///
     /// - Parameter setup: `nil` for a site without an address.
     package func follow(_ setup: BrokerSetup?) throws -> Outcome {
-        try exclusively {
+        // The request may have a damaged password. The gateway asks again with the right one.
+        if setup != nil, case let repair = try repairPasswords(), !repair.restored.isEmpty { return repair }
+        return try exclusively {
             guard let setup else { return try removeAddress() }
-            let isWanted =
-                setup.address == nil ? !hasSiteFiles && system.has(BrokerFiles.board.settingsFile) : followsSite
-            guard isWanted else { return Outcome() }
+            guard setup.address == nil ? hasBoardFiles : followsSite else { return Outcome() }
             var outcome = try update(setup, startsAll: false)
             outcome.openTopics = (setup.address == nil ? BrokerFiles.board : .site).access(setup, on: system).open
             return outcome
@@ -80,8 +90,9 @@ package struct BoardServices {
 
     private func update(_ setup: BrokerSetup, startsAll: Bool) throws -> Outcome {
         guard let address = setup.address else {
-            return try ServiceUpdate(system: system, files: boardFiles(setup))
-                .perform(startsAll: startsAll)
+            let outcome = try ServiceUpdate(system: system, files: boardFiles(setup)).perform(startsAll: startsAll)
+            try passwords.keep()
+            return outcome
         }
         try AddressConflicts(host: address.host, port: address.port, system: system)
             .check(isInstalled: AddressFiles.areInstalled(for: address.host, on: system))

@@ -52,6 +52,7 @@ package enum LocalBroker {
                 "DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install mosquitto >/dev/null </dev/null",
                 advice: "run sudo apt update && sudo apt install mosquitto, and then \(command)")
         }
+        _ = try BoardServices().repairPasswords()
         for path in SiteConfiguration.Login.allCases.map(passwordFile) where access(path, F_OK) != 0 {
             try SetupFile(path: path).write(secret: generatePassword() + "\n")
         }
