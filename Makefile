@@ -83,7 +83,7 @@ help:
 	@echo "make spreadsheets  opens the files of covey query in LibreOffice, in German and in English"
 	@echo "make test-statistics  compares averages and consumption with Home Assistant's; needs micromamba"
 	@echo "make power-loss  starts on IMAGES=1000000 images of power cuts"
-	@echo "make reference  writes the pages of the configuration and the conditions, and the schemas of the API, from their declarations"
+	@echo "make reference  writes the pages of the configuration, the conditions and the files, and the schemas of the API, from their declarations"
 	@echo "make docs     the DocC pages of the Swift libraries, in $(BUILD)/docs"
 	@echo "make format   formats all Swift sources"
 
@@ -203,12 +203,17 @@ test-long:
 
 # Records what the released package EARLIER does, and compares this program with all records. Tests/Releases/README.md has the details.
 RELEASE_NAME ?= $(notdir $(patsubst %/,%,$(dir $(abspath $(EARLIER)))))
+# The folders with the data directories that releases have left. e7e6341 lacks features of the board that returns to EARLIER.
+RELEASED_DATA ?= $(sort $(dir $(wildcard $(dir $(EARLIER))../*/*-data.tar.xz)))
 test-upgrade: lab-python
 	rm -rf $(BUILD)/earlier && mkdir -p $(BUILD)
 	dpkg -x "$(or $(EARLIER),$(error name a package: make test-upgrade EARLIER=53a518a9/covey_amd64.deb))" $(BUILD)/earlier
+	mkdir $(BUILD)/earlier/data && for release in $(RELEASED_DATA); do cp -r $$release $(BUILD)/earlier/data || exit 1; done
 	$(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/record_release.py \
 	    $(BUILD)/earlier/usr/bin/covey "$(RELEASE_NAME)"
 	@$(MAKE) --no-print-directory test-only ONLY=Releases AS_ROOT=$(SUDO)
+	[ "$(RELEASE_NAME)" = e7e6341 ] || $(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu \
+	    Tests/Scripts/Tools/earlier_release.py "$(TESTED)/covey" $(BUILD)/earlier/usr/bin/covey $(BUILD)/earlier/data
 
 # The plant with real programs, all DRILLS at the same time. The random ones take MINUTES, and PROGRAM may be a released version.
 drill: lab-python
@@ -307,6 +312,7 @@ reference: setup-build
 	$(COMPILE) $(WHOLE) --product covey $(QUIETLY)
 	"$(TESTED)/covey" reference configuration >Documentation/Reference/Configuration.md
 	"$(TESTED)/covey" reference conditions >Documentation/Reference/Conditions.md
+	"$(TESTED)/covey" reference files >Documentation/Reference/Files.md
 	sed -i '/# The rest is made by/,$$d' Documentation/Reference/openapi.yaml
 	"$(TESTED)/covey" reference api >>Documentation/Reference/openapi.yaml
 

@@ -39,14 +39,14 @@ WAITING = """
 SPLIT = ["SimulatorTests", "LongSimulationTests"]
 # `make test-long` runs these.
 LONG = """
-    LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests
+    LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests LongStorage
     """.split()
 # `make drill` runs it without this program, as it takes longer than a job may.
 DRILL = "SiteProcessTests.DrillTests"
 # The slowest jobs start first, so that none of them runs alone at the end.
 FIRST = """
     SimulatorTests.SeedTests GatewayCoreTests SimulatorTests ReplicationTests RingLogTests
-    SiteProcessTests Page.page CoveyNetworkTests GatewayTests.DiskFaultTests GatewayTests.CrashTests GatewayTests.PowerLossTests
+    LongStorage SiteProcessTests Storage Page.page CoveyNetworkTests GatewayTests.DiskFaultTests GatewayTests.CrashTests GatewayTests.PowerLossTests
     CoveyProcessTests Alarms Brokers BadInputTests API Queries GPIOChipTests IntegrationTests
     """.split()
 
@@ -98,8 +98,10 @@ def matches(name, prefixes):
 
 
 def scripts():
+    """The path of each script, and its arguments after the program. Those of Storage run a selection of their cases, unless they get `*`."""
     paths = sorted(path for path in TESTS.glob("Scripts/*/*.py") if path.parent.name not in ("Support", "Tools"))
-    return {f"{path.parent.name}.{path.stem}": path for path in paths}
+    long = {f"LongStorage.{path.stem}": (path, ["*"]) for path in paths if path.parent.name == "Storage"}
+    return {f"{path.parent.name}.{path.stem}": (path, []) for path in paths} | long
 
 
 def target_of(name):
@@ -125,7 +127,12 @@ def find_jobs(build, names):
         return name != DRILL and (matches(name, names) if names else not matches(name, LONG))
 
     python = os.environ["COVEY_LAB_PYTHON"]
-    jobs = [Job(name, [python, "-Bu", path, build / "covey"], 1, True, is_script=True) for name, path in scripts().items() if is_wanted(name)]
+    # All cases of a script together keep the processors busy.
+    jobs = [
+        Job(name, [python, "-Bu", path, build / "covey", *arguments], 1, is_waiting=not arguments, is_script=True)
+        for name, (path, arguments) in scripts().items()
+        if is_wanted(name)
+    ]
     if names and all(target_of(name) == "covey" for name in names):
         return jobs
     program = [build / "coveyPackageTests.xctest", "--testing-library", "swift-testing"]

@@ -85,13 +85,13 @@ def start(*command, **options):
 class Broker:
     """With a Tasmota relay `heater`, and the TOML for both."""
 
-    def __init__(self):
+    def __init__(self, port=None, host="127.0.0.1"):
         import paho.mqtt.client
 
-        self.port = port = free_port()
+        self.port = port = port or free_port()
         self.messages, self.log = [], folder / f"broker-{port}.log"
         logging = f"log_dest file {self.log}\nlog_type subscribe\n"
-        (folder / "mosquitto.conf").write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\n{logging}user root\n")
+        (folder / "mosquitto.conf").write_text(f"listener {port} {host}\nallow_anonymous true\n{logging}user root\n")
         start("/usr/sbin/mosquitto", "-c", "mosquitto.conf")
         self.client = client = paho.mqtt.client.Client()
         client.on_message = self.receive

@@ -20,9 +20,9 @@ class Receiver(http.server.ThreadingHTTPServer):
 
     request_queue_size = 128
 
-    def __init__(self):
+    def __init__(self, port=0):
         self.is_away, self.paths = False, {}
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(("127.0.0.1", port), Handler)
         in_background(self.serve_forever)
 
     def url(self, path):
