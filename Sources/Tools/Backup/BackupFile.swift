@@ -3,6 +3,7 @@ import Glibc
 import LogFormat
 import Model
 import Posix
+import RingTools
 import SavedFiles
 import Settings
 
@@ -82,9 +83,12 @@ package final class BackupFile {
 
     /// Fills a data directory, as its owner. The gateway must not run. After a failure the directory is as it was.
     ///
-    /// - Returns: The folder that has the earlier contents; `nil` if there were none.
-    package func unpack(into directory: String, extent: Extent) throws -> String? {
-        try FolderOwner.act(in: directory) {
+    /// - Returns: The folder that has the earlier contents, if there were any; and whether the readings have stayed.
+    package func unpack(into directory: String, extent: Extent) throws -> (aside: String?, keepsReadings: Bool) {
+        // A backup without readings must not take those of the same gateway away, which may not be uploaded yet.
+        let keepsReadings =
+            manifest.ringBytes == 0 && (try? StoppedRing(RingFile(directory: directory)))?.gateway == manifest.gateway
+        let aside = try FolderOwner.act(in: directory) {
             let stage = directory + "/.restoring"
             let mask = umask(0o077)
             defer {
@@ -94,12 +98,17 @@ package final class BackupFile {
             do {
                 let lock = try InstanceLock(directory: directory)
                 Self.removeStage(stage)
-                try fill(stage, extent: extent)
-                return try withExtendedLifetime(lock) { try Self.replaceContents(of: directory, with: stage) }
+                do { try fill(stage, extent: extent) } catch let error as SystemError {
+                    throw Failure(.unhealthy, "\(error); nothing was changed. The card must be writable, and have room")
+                }
+                return try withExtendedLifetime(lock) {
+                    try Self.replaceContents(of: directory, with: stage, keepsReadings: keepsReadings)
+                }
             } catch let error where !(error is Failure) {
                 throw Failure(.unhealthy, "\(error)")
             }
         }
+        return (aside, keepsReadings)
     }
 
     private func fill(_ stage: String, extent: Extent) throws {
@@ -138,10 +147,12 @@ package final class BackupFile {
     }
 
     /// Moves only what a gateway would read, as the directory may have other things too.
-    private static func replaceContents(of directory: String, with stage: String) throws -> String? {
+    private static func replaceContents(of directory: String, with stage: String, keepsReadings: Bool) throws -> String?
+    {
         let earlier = File.names(in: directory).filter { name in
             // A folder moves as a whole.
             let kind = DataFile(path: DataFile.original(of: name))
+            if keepsReadings, kind?.backup == .withReadings { return false }
             return DataFile.folders.contains(name + "/") || kind != nil && kind?.worth != .evidence && kind != .lock
         }
         let aside = "\(directory)/before-restore-\(time(nil))"

@@ -127,4 +127,10 @@ assert [reading["value"] for reading in readings(north, "air/*")] == list(range(
 assert ask(north, "state", "get", "modes", "pump") == "old" and "-2" in ask(north, "site", "show")
 assert "a-token-of-the-site\n" in [path.read_text() for path in (folder / "north/site/secrets").iterdir()]
 assert "damaged" not in str(north.get("/v1/status")["conditions"])
+
+north.kill()
+code, text = restore("small.tar.gz", "--alone")
+assert code == 0 and "still in use" in " ".join(text.split()), text
+north.start()
+assert [reading["value"] for reading in readings(north, "air/*")] == list(range(20))
 print("passed")

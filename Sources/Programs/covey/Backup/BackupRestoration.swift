@@ -48,7 +48,7 @@ struct BackupRestoration {
 
         Progress.begin("unpacking")
         try makeDataDirectory(local.gateway.dataDirectory, isService: isService)
-        let aside = try backup.unpack(
+        let (aside, keepsReadings) = try backup.unpack(
             into: local.gateway.dataDirectory, extent: peers.isEmpty ? .all : .own(withKey: options.clusterKey == nil))
         for (path, contents) in files {
             makeFolder(Paths.folder(of: path))
@@ -61,6 +61,7 @@ struct BackupRestoration {
         try report.say(
             "restored gateway \(printable(local.gateway.name)) from its backup of \(age), \(backup.manifest.ringBytes > 0 ? "with" : "without") readings"
         )
+        if keepsReadings { try report.say("the readings and statistics that this board had are still in use") }
         for damage in backup.manifest.damage {
             try report.say("this backup is incomplete, as its card was damaged: \(printable(damage.text))")
         }
