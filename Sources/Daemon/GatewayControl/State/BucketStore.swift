@@ -33,8 +33,14 @@ final class BucketStore: StateStore {
 
     var executor: (any TaskExecutor)? { durability == .required ? files.thread : nil }
 
-    func load() async -> [BucketKey: [UInt8]] {
-        Dictionary(await store.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
+    func load() async throws -> [BucketKey: [UInt8]] {
+        // After a failed commit, another run would fail again, and be reported as a fault of its own.
+        while durability == .required, loaded.withLock(\.self) != nil,
+            await files.waitUntilSaved(name, patience: nil) != nil
+        {
+            try await Task.sleep(for: .seconds(1))
+        }
+        return Dictionary(await store.scan(Self.space).map { (BucketKey($0.key), $0.value) }) { $1 }
     }
 
     private var store: SavedStore {
