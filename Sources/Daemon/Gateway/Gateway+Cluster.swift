@@ -14,11 +14,21 @@ import Posix
 import SavedFiles
 
 extension Gateway {
+    private static let configurationFile = "covey.toml"
+
+    /// Reports that the gateway runs with the last valid copy of its configuration.
+    package func report(damagedConfiguration fault: String) {
+        report(faults: [fault])
+        parts.files.report(
+            .lost(fault + ", which the gateway uses; copy it back, and reload"), of: Self.configurationFile)
+    }
+
     /// Keeps the text of the configuration that this gateway uses, in the data directory and at its peers.
     package func use(configuration text: [UInt8]) async {
         // This finds damage, and spares the card a write of the same text.
         _ = await parts.site.surroundings.onDisk { $0.files.read(LastConfiguration.name) { !$0.isEmpty } }
         parts.files.save(text, as: LastConfiguration.name)
+        parts.files.forgetLosses(in: Self.configurationFile)
         await parts.configurations?.use(text)
     }
 

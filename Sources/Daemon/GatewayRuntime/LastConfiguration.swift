@@ -33,8 +33,17 @@ package struct LastConfiguration {
         return nil
     }
 
+    /// For a damaged file that no longer says where its copy is.
+    package static let advice = "if a power cut has damaged the file, its last valid copy is \(name) in its data_dir"
+
+    /// `true` if the file has zeros.
+    package var hasZeros: Bool { Self.hasZeros((try? File.read(path, limit: Self.limit)) ?? []) }
+
+    /// UTF-16 has zeros too, and begins with a byte order mark.
+    private static func hasZeros(_ bytes: [UInt8]) -> Bool { bytes.contains(0) && bytes[0] < 0xFE }
+
     private func isDamaged(_ bytes: [UInt8]) -> Bool {
-        if bytes.isEmpty || (bytes.contains(0) && bytes[0] < 0xFE) { return true }
+        if bytes.isEmpty || Self.hasZeros(bytes) { return true }
         guard bytes.last != UInt8(ascii: "\n"),
             case .failure(let faults) = GatewayConfiguration.load(bytes: bytes, path: path, files: .none)
         else { return false }

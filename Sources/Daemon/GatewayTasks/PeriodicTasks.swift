@@ -56,6 +56,7 @@ package struct PeriodicTasks: Sendable {
             if lastLook.duration(to: clock.now) >= Self.lookEvery {
                 lastLook = clock.now
                 parts.quietSeries.save(from: await parts.gateway.read { $0 })
+                parts.files.checkPresence()
                 await logOverdueRejections()
             }
         }

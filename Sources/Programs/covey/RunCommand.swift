@@ -30,6 +30,7 @@ struct RunCommand: AsyncParsableCommand {
         case .success(let loaded): configuration = loaded
         case .failure(let faults):
             for line in faults.lines { printMessage(printable(line)) }
+            if last.hasZeros { printMessage(LastConfiguration.advice) }
             throw ExitCode(Failure.Code.unhealthy.rawValue)
         }
         let threshold = LogThreshold(Logger.Level(rawValue: configuration.log.level.rawValue) ?? .notice)
@@ -44,8 +45,7 @@ struct RunCommand: AsyncParsableCommand {
             for note in gateway.notes { logger.warning("\(note.text(path: config))") }
             if let recovered {
                 let fault = "\(config) is damaged, as by a power cut; its last valid copy is \(recovered.copy)"
-                logger.error("\(fault), which the gateway uses")
-                gateway.report(faults: [fault])
+                gateway.report(damagedConfiguration: fault)
             } else {
                 await keepCopies(gateway, logger)
             }

@@ -1,5 +1,6 @@
 import Environment
 package import Model
+import Posix
 import Synchronization
 
 extension DataDirectory {
@@ -22,7 +23,7 @@ extension DataDirectory {
     package func report(_ verdict: FileVerdict, of name: String) {
         switch verdict {
         case .sound: break
-        case .lost(let text) where DataFile(path: name)?.worth == .irreplaceable:
+        case .lost(let text) where DataFile(path: name)?.worth != .replaceable:
             let loss = DataLoss(file: name, text: text, time: clock.stamp.wall)
             state.withLock { [now] in $0.findings.losses[name] = now }
             changeInventory { inventory in
@@ -39,6 +40,32 @@ extension DataDirectory {
         }
     }
 
+    /// Looks in the background for files that were deleted while the gateway runs. Those that memory has are written
+    /// again. Call it about once a minute.
+    package func checkPresence() {
+        guard state.withLock({ !exchange(&$0.isCheckingPresence, with: true) }) else { return }
+        Task(executorPreference: thread) { [self] in
+            defer { state.withLock { $0.isCheckingPresence = false } }
+            // Without its card, the directory is another one, or none.
+            guard let device, Self.device(of: path) == device else { return }
+            for name in state.withLock({ $0.inventory.expected.subtracting($0.queue.files) }).sorted() {
+                checkPresence(of: name)
+            }
+        }
+    }
+
+    private func checkPresence(of name: String) {
+        let (isStore, isInMemory) = state.withLock { ($0.stores[name] != nil, $0.files[name] != nil) }
+        guard isStore || isInMemory else {
+            guard !isOnDisk(name), let kind = DataFile(path: name) else { return }
+            let advice = kind == .ring ? "; let the uploads finish before you restart" : ""
+            return report(.lost("\(name) was deleted: the next stop loses \(kind.contents)\(advice)"), of: name)
+        }
+        guard ["", DataFile.copySuffix].contains(where: { !File.exists("\(path)/\(name)\($0)") }) else { return }
+        report(.repairable("\(name) or its copy was deleted, and is written again"), of: name)
+        markChanged(name)
+    }
+
     /// Says why a file that its owner writes itself cannot be saved; `nil` once it can.
     package func setFailure(_ reason: String?, of name: String) {
         state.withLock { $0.findings.failures[name] = reason }
@@ -50,7 +77,7 @@ extension DataDirectory {
     /// `true` if this run has found the file lost.
     package func wasLost(_ name: String) -> Bool { state.withLock { $0.findings.losses[name] != nil } }
 
-    /// Ends the reports about a folder, as what it lacked has been replaced.
+    /// Ends the reports about a folder or a file, as what was lost has been replaced.
     package func forgetLosses(in folder: String) {
         changeInventory { $0.losses.removeAll { $0.file.hasPrefix(folder) } }
     }
@@ -72,7 +99,9 @@ extension DataDirectory {
         let current = losses.filter { isLasting($0.file) || age(of: $0, findings) < Self.reportTime }
         let repairs = findings.repairs.filter { now - $0.value.at < Self.reportTime }.sorted { $0.key < $1.key }
         let unsaved = failure.map {
-            Condition(.saveFailing, "", "changes are not saved, and a restart would lose them: \($0)")
+            Condition(
+                .saveFailing, "",
+                "changes are not saved, and a restart would lose them; free space on the card, or replace it (\($0))")
         }
         return [unsaved].compactMap(\.self)
             + current.conditions(.dataLost, limit: 8, others: { "\($0) more files are lost" }, each: \.condition)

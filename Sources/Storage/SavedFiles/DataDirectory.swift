@@ -47,6 +47,7 @@ package final class DataDirectory: Sendable {
         /// A folder whose files a person may delete.
         var releasedFolder: String?
         var findings = Findings()
+        var isCheckingPresence = false
         var worker = Worker.idle
         var waiters: [Int: AsyncStream<Void>.Continuation] = [:]
         var lastWaiter = 0
@@ -60,6 +61,8 @@ package final class DataDirectory: Sendable {
     }
 
     package let path: String
+    /// That of the file system at the start.
+    let device: UInt64?
     let role: Role
     let clock: any Environment.Clock
     let log: Log
@@ -87,6 +90,7 @@ package final class DataDirectory: Sendable {
 
     private init(_ path: String, _ role: Role, clock: any Environment.Clock, log: @escaping Log) {
         self.path = path
+        device = Self.device(of: path)
         self.role = role
         self.clock = clock
         self.log = log
@@ -96,6 +100,11 @@ package final class DataDirectory: Sendable {
     }
 
     deinit { if case .gateway(let thread) = role { thread.retire() } }
+
+    static func device(of path: String) -> UInt64? {
+        var status = stat()
+        return stat(path, &status) == 0 ? UInt64(status.st_dev) : nil
+    }
 
     private func loadInventory() {
         let name = DataFile.inventory.pattern

@@ -111,7 +111,8 @@ struct MirroredFile {
 
     private static func read(_ path: String) -> Found {
         do { return .success(try File.read(path, limit: sizeLimit + headerBytes)) } catch {
-            return .failure(File.exists(path) ? .damaged : .missing)
+            // In a folder that cannot be read, only the inventory knows what exists.
+            return .failure(access(path, F_OK) == 0 ? .damaged : .missing)
         }
     }
 

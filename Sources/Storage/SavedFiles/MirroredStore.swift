@@ -1,3 +1,4 @@
+import Glibc
 import KeyValue
 import Model
 import Posix
@@ -86,7 +87,9 @@ struct MirroredStore {
             loaded = use(entries, new, from: copy.path)
             // A power cut between the two writes leaves one generation between them. A command may see any number, as
             // the gateway goes on writing.
-            if isOwner, old.next != new { loaded.verdict = .repairable(FileFault.outdated.repairText(of: name, isCopy: false)) }
+            if isOwner, old.next != new {
+                loaded.verdict = .repairable(FileFault.outdated.repairText(of: name, isCopy: false))
+            }
         case (.intact(let entries, let version), _):
             loaded = use(entries, version, from: original.path)
             loaded.verdict = verdict(on: inCopy, isCopy: true, isExpected: isExpected)
@@ -126,7 +129,8 @@ struct MirroredStore {
     }
 
     private static func examine(_ path: String, isOwner: Bool) -> Found {
-        guard File.exists(path) else { return .missing }
+        // In a folder that cannot be read, only the inventory knows what exists.
+        guard access(path, F_OK) == 0 else { return .missing }
         var isDamaged = false
         if isOwner {
             do { return intact(try Database(path: path).allEntries()) } catch { isDamaged = error.code == .damaged }

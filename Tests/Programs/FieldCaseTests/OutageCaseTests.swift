@@ -123,6 +123,7 @@ struct OutageCaseTests {
             try Data(damaged).write(to: URL(fileURLWithPath: site.configuration))
             try await site.start()
             #expect(try await site.status().reasons.first?.contains("is damaged, as by a power cut") == true)
+            #expect(try await String(decoding: site.statusDocument(), as: UTF8.self).contains("data-lost"))
             _ = await site.terminate()
         }
         try Data(whole).write(to: URL(fileURLWithPath: site.configuration))

@@ -122,6 +122,21 @@ struct LoadingTests {
         #expect(files.flush() == nil && !directory.exists(rules + ".damaged-1"))
     }
 
+    @Test func `a file that is deleted during the run is written again, or reported`() async throws {
+        try await directory.run { files in
+            _ = contents(files)
+            files.expect("ring")
+            files.flush()
+            for name in [rules, rules + ".copy", bucket] { try directory.damage(name, .removed, at: "") }
+            files.checkPresence()
+            while files.reports.count < 3 { await Task.yield() }
+            #expect(files.reports == ["data-lost ring", "file-repaired \(rules)", "file-repaired \(bucket)"])
+        }
+        try await directory.run {
+            #expect(contents($0) == ["valve held shut", "limit 4"] && $0.reports == ["data-lost ring"])
+        }
+    }
+
     @Test func `damaged originals are kept up to a limit`() async throws {
         for _ in 0..<10 {
             try directory.damage(rules, .flipped, at: "shut")
