@@ -51,16 +51,18 @@ struct BoardCaseTests {
         let card = try Card(at: site.directory + "/data", mebibytes: 48)
         try await site.start()
         try card.fill()
-        try await CountingPublisher(port: site.broker.port, clientID: "device").publish(count: 1) { _ in
+        // A store that fails is opened anew, which frees its journal. These need more room than that.
+        let count = 800
+        try await CountingPublisher(port: site.broker.port, clientID: "device").publish(count: count) { _ in
             ("farm/barn", Array("14.5".utf8))
         }
-        try await site.receiver.waitForReadings(1)
+        try await site.receiver.waitForReadings(count)
         try await until("the full card is reported") {
             try await site.status().reasons.contains {
                 $0.hasPrefix("sink archive ") && $0.contains("No space left on device")
             }
         }
-        #expect(try await site.readings() == ["barn/value 14.5"])
+        #expect(try await site.readings() == Array(repeating: "barn/value 14.5", count: count))
         #expect(try await site.status().ledger.balances)
         await site.end()
         try card.pull()

@@ -150,9 +150,19 @@ final class LabBoard: Sendable {
         // It is in memory on a board.
         for file in [".lease", ".lease.senior", ".messages"] { unlink(socket + file) }
         // The kernel of a board would have another id. A card that is not writable keeps its record.
-        let record = folder + "/data/crashes.json"
-        try? String(contentsOfFile: record, encoding: .utf8).replacing(#""boot":""#, with: #""boot":"earlier "#)
-            .write(toFile: record, atomically: false, encoding: .utf8)
+        try? changeBoot(in: URL(fileURLWithPath: folder + "/data/crashes.json"))
+    }
+
+    /// The copy gets the same change, with its header, as the gateway would see damage otherwise.
+    private func changeBoot(in record: URL) throws {
+        let text = try String(contentsOf: record, encoding: .utf8).replacing(#""boot":""#, with: #""boot":"earlier "#)
+        let contents = Array(text.utf8)
+        var header: [UInt8] = [1]
+        header.append(fixed: contents.fileHash)
+        header.append(fixed: contents.fileHash)
+        header.append(fixed: header.fileHash)
+        try Data(header + contents).write(to: record.appendingPathExtension("copy"))
+        try Data(contents).write(to: record)
     }
 
     func powerOn() async throws {
