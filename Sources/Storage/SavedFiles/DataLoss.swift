@@ -1,3 +1,4 @@
+import Glibc
 package import Model
 
 /// A file, or a part of it, that a gateway has found missing or damaged and could not repair.
@@ -21,6 +22,10 @@ enum FileFault: String {
     case missing
     case damaged
     case outdated = "out of date"
+    case forbidden = "not readable for the gateway's user"
+
+    /// A wrong owner or mode is no fault of the card, so it has a text of its own.
+    func refined(at path: String) -> FileFault { access(path, R_OK) != 0 && errno == EACCES ? .forbidden : self }
 
     func repairText(of name: String, isCopy: Bool) -> String {
         isCopy

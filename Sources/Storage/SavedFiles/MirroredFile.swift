@@ -66,7 +66,9 @@ struct MirroredFile {
             note(copy.fault, isCopy: true, isExpected: isExpected, in: &loaded)
         } else {
             loaded.damaged = [(path, original), (copyPath, copy)].filter { $1.fault == .damaged }.map(\.0)
-            if isExpected || !loaded.damaged.isEmpty { loaded.verdict = .lost(name, as: original.fault) }
+            if isExpected || !loaded.damaged.isEmpty {
+                loaded.verdict = .lost(name, as: original.fault.refined(at: path))
+            }
         }
         return loaded
     }

@@ -99,7 +99,7 @@ struct MirroredStore {
         case (.missing, .missing):
             if isExpected { loaded.verdict = .lost(name, as: File.exists(original.path) ? .damaged : .missing) }
         default:
-            loaded.verdict = .lost(name, as: .damaged)
+            loaded.verdict = .lost(name, as: FileFault.damaged.refined(at: original.path))
             // The records of a bucket are consistent only as a whole: peers would take a missing one for deleted.
             for case .damaged(let readable) in [inOriginal, inCopy] where name == DataFile.records.pattern {
                 loaded.entries.merge(readable) { $1 }
