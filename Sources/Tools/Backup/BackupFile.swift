@@ -3,6 +3,7 @@ import Glibc
 import LogFormat
 import Model
 import Posix
+import RingLog
 import RingTools
 import SavedFiles
 import Settings
@@ -85,9 +86,7 @@ package final class BackupFile {
     ///
     /// - Returns: The folder that has the earlier contents, if there were any; and whether the readings have stayed.
     package func unpack(into directory: String, extent: Extent) throws -> (aside: String?, keepsReadings: Bool) {
-        // A backup without readings must not take those of the same gateway away, which may not be uploaded yet.
-        let keepsReadings =
-            manifest.ringBytes == 0 && (try? StoppedRing(RingFile(directory: directory)))?.gateway == manifest.gateway
+        let kept = filesToKeep(in: directory)
         let aside = try FolderOwner.act(in: directory) {
             let stage = directory + "/.restoring"
             let mask = umask(0o077)
@@ -98,35 +97,57 @@ package final class BackupFile {
             do {
                 let lock = try InstanceLock(directory: directory)
                 Self.removeStage(stage)
-                do { try fill(stage, extent: extent) } catch let error as SystemError {
+                do { try fill(stage, extent: extent, without: kept) } catch let error as SystemError {
                     throw Failure(.unhealthy, "\(error); nothing was changed. The card must be writable, and have room")
                 }
                 return try withExtendedLifetime(lock) {
-                    try Self.replaceContents(of: directory, with: stage, keepsReadings: keepsReadings)
+                    try Self.replaceContents(of: directory, with: stage, keeping: kept)
                 }
             } catch let error where !(error is Failure) {
                 throw Failure(.unhealthy, "\(error)")
             }
         }
-        return (aside, keepsReadings)
+        return (aside, !kept.isEmpty)
     }
 
-    private func fill(_ stage: String, extent: Extent) throws {
+    /// The files with readings that the board has in a better state than the backup. Some may not be uploaded yet.
+    private func filesToKeep(in directory: String) -> Set<String> {
+        let (ring, statistics) = (DataFile.ring.pattern, DataFile.statistics.pattern)
+        guard let found = try? StoppedRing(RingFile(directory: directory)), found.gateway == manifest.gateway else {
+            return []
+        }
+        guard manifest.ringBytes > 0 else { return [ring, statistics] }
+        guard found.node == manifest.node, let findings = try? found.verify(isInUse: false, line: { _ in }),
+            !findings.isDamaged, findings.lostReadings(found.ring.inventory) == 0
+        else { return [] }
+        let lost = FolderOwner.act(in: directory) {
+            let files = DataDirectory(visiting: directory)
+            return files.losses.map(\.file)
+                + files.inspect { $0.backup == .withReadings }.filter { $0.verdict != .sound }.map(\.name)
+        }
+        guard !lost.contains(ring) else { return [] }
+        return lost.contains(statistics) || !File.exists("\(directory)/\(statistics)") ? [ring] : [ring, statistics]
+    }
+
+    private func fill(_ stage: String, extent: Extent, without kept: Set<String>) throws {
         try File.makeDirectory(stage)
-        if manifest.ringBytes > 0 {
+        let restoresRing = manifest.ringBytes > 0 && !kept.contains(DataFile.ring.pattern)
+        if restoresRing {
             try File.replace(stage + "/ring", with: [])
             try FileDisk.grow(stage + "/ring", to: manifest.ringBytes)
         }
         let archive = try ArchiveReader(descriptor: descriptor, name: path)
         while let (entry, size) = try archive.next() {
-            if let position = Self.position(ofSegment: entry, size: size, manifest) {
+            if restoresRing, let position = Self.position(ofSegment: entry, size: size, manifest) {
                 try Self.copy(archive, to: stage + "/ring", flags: 0, at: position)
             }
             switch (Self.dataFile(entry)?.backup, extent) {
             case (nil, _), (.shared, .own), (.key, .own(withKey: false)): continue
             default: break
             }
-            let file = "\(stage)/\(entry.dropFirst(5))"
+            let name = String(entry.dropFirst(5))
+            if kept.contains(DataFile.original(of: name)) { continue }
+            let file = "\(stage)/\(name)"
             try File.makeDirectory(Paths.folder(of: file))
             try Self.copy(archive, to: file, flags: O_CREAT | O_TRUNC, at: 0)
         }
@@ -147,12 +168,13 @@ package final class BackupFile {
     }
 
     /// Moves only what a gateway would read, as the directory may have other things too.
-    private static func replaceContents(of directory: String, with stage: String, keepsReadings: Bool) throws -> String?
+    private static func replaceContents(of directory: String, with stage: String, keeping kept: Set<String>) throws
+        -> String?
     {
         let earlier = File.names(in: directory).filter { name in
             // A folder moves as a whole.
             let kind = DataFile(path: DataFile.original(of: name))
-            if keepsReadings, kind?.backup == .withReadings { return false }
+            if let kind, kept.contains(kind.pattern) { return false }
             return DataFile.folders.contains(name + "/") || kind != nil && kind?.worth != .evidence && kind != .lock
         }
         let aside = "\(directory)/before-restore-\(time(nil))"

@@ -16,6 +16,8 @@ package struct BackupManifest: Sendable {
 
     package var gateway: String
     package var time: UnixTime
+    /// The id in the ring, which a new card does not share. `nil` without a ring, and in backups of earlier releases.
+    package var node: String?
     /// Relative to the folder of `covey.toml`, or absolute for those outside.
     package var files: [String] = []
     /// 0 without readings.
@@ -34,9 +36,10 @@ package struct BackupManifest: Sendable {
         package let text: String
     }
 
-    /// `true` if the card has lost something since `earlier` was made, which that backup may still have.
+    /// `true` if the card has lost something since `earlier` was made, or is another one.
     package func lacksData(of earlier: BackupManifest) -> Bool {
-        !Set(damage.map(\.file) + losses).isSubset(of: earlier.damage.map(\.file) + earlier.losses)
+        if earlier.node != nil, earlier.node != node { return true }
+        return !Set(damage.map(\.file) + losses).isSubset(of: earlier.damage.map(\.file) + earlier.losses)
     }
 
     var encoded: [UInt8] {
@@ -45,6 +48,7 @@ package struct BackupManifest: Sendable {
             json.member("covey_backup", Self.format)
             json.member("gateway", gateway)
             json.member("t", time.rawValue)
+            json.member("node", node)
             json.list("files", files)
             json.member("ring_bytes", ringBytes)
             json.member("address", address)
@@ -62,6 +66,7 @@ extension BackupManifest {
     init(_ json: JSONValue) {
         gateway = json.text("gateway")
         time = UnixTime(json["t"]?.integer ?? 0)
+        node = json["node"]?.string
         files = json["files"]?.elements.map(\.plain) ?? []
         ringBytes = Int(clamping: json["ring_bytes"]?.integer ?? 0)
         address = json["address"]?.string

@@ -58,13 +58,17 @@ package struct BackupWriter {
             var manifest = BackupManifest(
                 gateway: local.gateway.name, time: now, address: store.resolve(local).configuration.site?.address?.host,
                 peers: peers)
+            manifest.node = (try? StoppedRing(RingFile(directory: directory)))?.node
             manifest.losses = store.files.losses.filter { DataFile(path: $0.file).map(isWanted) ?? false }.map {
                 "\($0.file) \($0.time.rawValue)"
             }
             let named = try readNamedFiles(for: &manifest)
             let data = store.files.inspect(where: isWanted)
             for file in data {
-                if case .lost(let text) = file.verdict { manifest.damage.append(.init(file: file.name, text: text)) }
+                guard case .lost(let text) = file.verdict else { continue }
+                let path = directory + "/" + file.name
+                if access(path, R_OK) != 0, errno == EACCES { throw Self.refusal(SystemError("read", path)) }
+                manifest.damage.append(.init(file: file.name, text: text))
             }
             let ring = withReadings ? try examineRing(hasRun: !data.isEmpty, for: &manifest) : nil
             Progress.begin("writing the backup")
@@ -175,10 +179,14 @@ package struct BackupWriter {
         let bytes: [UInt8]
         do { bytes = try File.read(path, limit: Self.fileLimit + 1) } catch {
             guard !error.isDiskError else { throw error }
-            throw Failure(.unhealthy, error.description + "; the gateway's user must be able to read it")
+            throw Self.refusal(error)
         }
         guard bytes.count <= Self.fileLimit else { throw Failure(.unhealthy, "\(path) has more than 4 MiB") }
         return bytes
+    }
+
+    private static func refusal(_ error: SystemError) -> Failure {
+        Failure(.unhealthy, error.description + "; the gateway's user must be able to read it")
     }
 }
 

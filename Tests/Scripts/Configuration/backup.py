@@ -133,4 +133,20 @@ code, text = restore("small.tar.gz", "--alone")
 assert code == 0 and "still in use" in " ".join(text.split()), text
 north.start()
 assert [reading["value"] for reading in readings(north, "air/*")] == list(range(20))
+
+# Readings since the backup may not be uploaded yet.
+assert covey("backup", "later.tar.gz", "--config", "north.toml")[0] == 0
+north.send("air", t=20)
+north.kill()
+assert restore("later.tar.gz", "--alone")[0] == 0
+north.start()
+assert [reading["value"] for reading in readings(north, "air/*")] == list(range(21))
+
+# The nightly backup of a blank card must not replace the only one that has the history.
+north.kill()
+shutil.rmtree(folder / "north")
+north.start()
+earlier = (folder / "later.tar.gz").read_bytes()
+code, text = covey("backup", "later.tar.gz", "--config", "north.toml")
+assert code == 0 and [path.read_bytes() for path in folder.glob("later.tar.gz.sound-*")] == [earlier], text
 print("passed")

@@ -78,7 +78,7 @@ struct BackupCommand: ParsableCommand {
         let time = earlier.time.iso8601.prefix(19).filter { $0 != ":" }
         let kept = "\(file).\(earlier.damage.isEmpty ? "sound" : "earlier")-\(time)"
         guard rename(file, kept) == 0 else { throw Failure(.unhealthy, SystemError("rename", file).description) }
-        printMessage("this card has lost data since the earlier backup, which is therefore kept as \(kept)")
+        printMessage("this card lacks data of the earlier backup, which is therefore kept as \(kept)")
     }
 
     private func reportDamage(in manifest: BackupManifest) throws {

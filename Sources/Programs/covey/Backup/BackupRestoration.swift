@@ -61,7 +61,10 @@ struct BackupRestoration {
         try report.say(
             "restored gateway \(printable(local.gateway.name)) from its backup of \(age), \(backup.manifest.ringBytes > 0 ? "with" : "without") readings"
         )
-        if keepsReadings { try report.say("the readings and statistics that this board had are still in use") }
+        if keepsReadings { try report.say("the readings that this board had are still in use") }
+        if peers.isEmpty {
+            try report.say("a backup has no overrides and silences: give those again that must still hold")
+        }
         for damage in backup.manifest.damage {
             try report.say("this backup is incomplete, as its card was damaged: \(printable(damage.text))")
         }
