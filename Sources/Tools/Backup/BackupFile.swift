@@ -177,7 +177,10 @@ package final class BackupFile {
             if let kind, kept.contains(kind.pattern) { return false }
             return DataFile.folders.contains(name + "/") || kind != nil && kind?.worth != .evidence && kind != .lock
         }
-        let aside = "\(directory)/before-restore-\(time(nil))"
+        // A board without a clock, or a script, may restore twice in the same second.
+        var second = time(nil)
+        var aside: String { "\(directory)/before-restore-\(second)" }
+        while access(aside, F_OK) == 0 { second += 1 }
         if !earlier.isEmpty { try File.makeDirectory(aside) }
         for (names, source, target) in [(earlier, directory, aside), (File.names(in: stage), stage, directory)] {
             for name in names where rename("\(source)/\(name)", "\(target)/\(name)") != 0 {

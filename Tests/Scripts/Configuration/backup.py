@@ -138,7 +138,8 @@ assert [reading["value"] for reading in readings(north, "air/*")] == list(range(
 assert covey("backup", "later.tar.gz", "--config", "north.toml")[0] == 0
 north.send("air", t=20)
 north.kill()
-assert restore("later.tar.gz", "--alone")[0] == 0
+code, text = restore("later.tar.gz", "--alone")
+assert code == 0, text
 north.start()
 assert [reading["value"] for reading in readings(north, "air/*")] == list(range(21))
 
