@@ -16,13 +16,16 @@ package struct BackupWriter {
 
     private let path: String
     private let local: GatewayConfiguration
+    private let conditions: [Condition]
 
     /// - Parameters:
     ///   - path: That of the configuration, or of its last valid copy.
     ///   - local: The configuration, without a site file.
-    package init(path: String, local: GatewayConfiguration) {
+    ///   - conditions: Those of the gateway, if it runs.
+    package init(path: String, local: GatewayConfiguration, conditions: [Condition]) {
         self.path = path
         self.local = local
+        self.conditions = conditions
     }
 
     /// `nil` unless a file begins as a backup does.
@@ -62,6 +65,7 @@ package struct BackupWriter {
             manifest.losses = store.files.losses.filter { DataFile(path: $0.file).map(isWanted) ?? false }.map {
                 "\($0.file) \($0.time.rawValue)"
             }
+            manifest.damage = unsavedData(withReadings: withReadings)
             let named = try readNamedFiles(for: &manifest)
             let data = store.files.inspect(where: isWanted)
             for file in data {
@@ -92,6 +96,14 @@ package struct BackupWriter {
         }
         try archive.finish()
         return manifest
+    }
+
+    /// What the gateway has only in its memory, where a backup cannot read it.
+    private func unsavedData(withReadings: Bool) -> [BackupManifest.Damage] {
+        let kinds: [ConditionKind] = withReadings ? [.saveFailing, .diskNotWritable, .diskHung] : [.saveFailing]
+        return conditions.filter { $0.peer == nil && kinds.map(\.code).contains($0.code) }.map {
+            .init(file: $0.code, text: "the backup lacks what the gateway has only in its memory: \($0.text)")
+        }
     }
 
     private func readNamedFiles(for manifest: inout BackupManifest) throws -> [[UInt8]] {

@@ -156,6 +156,8 @@ def check_orders(fault, beginning, way):
     wait_for("the phone has got save-failing", lambda: "save-failing" in codes(board.phone.faults()))
     assert {each["severity"] for (code, _), each in board.conditions().items() if code == "save-failing"} == {"degraded"}
     assert "data-lost" not in codes(board.conditions()), "the status reports a loss"
+    backup = board.run("backup", "unsaved.tar.gz", "--config", "north.toml")
+    assert backup.returncode == 1 and "only in its memory" in " ".join(backup.stderr.split()), f"the backup hides what it lacks: {backup.stderr}"
     recover(board, card)
     expect_orders_hold(board, tokens, view)
 

@@ -39,10 +39,11 @@ struct BackupCommand: ParsableCommand {
             throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
         }
         let peers = (try? DaemonClient(path: local.api.socket).peers())?.map(\.address)
+        let conditions = (try? DaemonClient(path: local.api.socket).status())?.conditions ?? []
         Progress.begin("checking the files")
         defer { Progress.end() }
         func write(to descriptor: Int32, name: String) throws -> BackupManifest {
-            let writer = BackupWriter(path: recovered?.copy ?? config, local: local)
+            let writer = BackupWriter(path: recovered?.copy ?? config, local: local, conditions: conditions)
             let manifest = try writer.write(
                 to: descriptor, name: name, withReadings: !noReadings, peers: peers ?? [],
                 now: SystemClock(trust: .always).stamp.wall)
