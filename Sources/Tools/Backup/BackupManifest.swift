@@ -48,7 +48,7 @@ package struct BackupManifest: Sendable {
             json.member("covey_backup", Self.format)
             json.member("gateway", gateway)
             json.member("t", time.rawValue)
-            json.member("node", node)
+            if let node { json.member("node", node) }
             json.list("files", files)
             json.member("ring_bytes", ringBytes)
             json.member("address", address)
