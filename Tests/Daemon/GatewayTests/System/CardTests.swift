@@ -168,7 +168,10 @@ struct CardTests {
         try await expectWhole(site, load)
         #expect(try await site.status().ring.retired == 0)
         #expect(await site.gateway?.waitForLog(containing: "covey.db cannot be saved") == true)
-        #expect(try await site.status().conditions.contains { $0.code == "save-failing" })
+        // A failure closes the store. That frees its write-ahead log, which may leave room for the next attempt.
+        if try await !site.status().conditions.contains(where: { $0.code == "save-failing" }) {
+            #expect(await site.gateway?.waitForLog(containing: "covey.db is saved again") == true)
+        }
         try card.empty()
         try await until("the devices are saved") { try await site.status().health == .ok }
         try await load.run(count: 50, rate: nil)
