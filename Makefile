@@ -73,7 +73,7 @@ help:
 	@echo "make bench-covey  clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)"
 	@echo "make bench-adapters  processor time and memory of covey-adapter, for 1,000 points of each protocol"
 	@echo "make soak     load for MINUTES=30 with faults, and a result"
-	@echo "make sim      whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
+	@echo "make sim      the plant and whole clusters in simulated time: SEEDS=1..2000, then the planted bugs"
 	@echo "make sim-plant  a tank, a heater, a meter and a phone with simulated boards that fail: SEEDS=1..2000"
 	@echo "make stamp-events  restarts, kills, power cuts and a partition on a broker with stamps: SHARE=0.1 of a processor (root)"
 	@echo "make power-cuts  the acknowledged messages that each kind of power cut loses, and whether the status reports it (root)"
@@ -253,8 +253,7 @@ board: board-kernel $(if $(PACKAGE),,deb)
 
 SEEDS ?= 1..2000
 
-sim: setup-build
-	$(COMPILE) -c release --product covey-sim
+sim: sim-plant
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" run --seeds $(SEEDS) --jobs $(JOBS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" state --seeds $(SEEDS)
 	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" site --seeds $(SEEDS)
@@ -262,7 +261,7 @@ sim: setup-build
 
 sim-plant: setup-build
 	$(COMPILE) -c release --product covey-sim
-	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS)
+	"$$($(SWIFT) build -c release --show-bin-path)/covey-sim" plant --seeds $(SEEDS) --jobs $(JOBS) --every-check
 
 # Restarts, kills, power cuts and a partition with three gateways on a broker with stamps. With SHARE=0.1 each has a tenth of a processor.
 SHARE ?= 1

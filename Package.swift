@@ -530,7 +530,8 @@ addFolder(
             [
                 "Decoders", "Devices", "Duties", "Environment", "GatewayCore", "GatewaySetup", "GossipState",
                 "HTTPClient",
-                "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model", "Plant", "Replication", "RingLog",
+                "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model", "OutputService", "Outputs", "Plant",
+                "Replication", "RingLog",
                 "Rules",
                 "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads", heap,
             ], fast),

@@ -1,8 +1,11 @@
 """The network side of the plant's devices. The plant itself is in the test, which gets a line for each thing that a person could see.
 
     plant_devices.py sensors ADDRESS PASSWORD PIPE    publishes each line `NAME VALUE QOS` of PIPE, and prints `delivered NAME VALUE`
-    plant_devices.py tasmota NAME ADDRESS PASSWORD    a relay with PowerOnState 0; prints `switched NAME on`, and `expired NAME` for its timer
-    plant_devices.py shelly NAME ADDRESS PASSWORD     the same for a Shelly of Gen 2
+    plant_devices.py tasmota NAME ADDRESS PASSWORD FLASH DELAY LEVEL
+                                                      a relay that starts at LEVEL, keeps its settings in the file FLASH, and reports
+                                                      after DELAY ms. It prints `switched NAME on`, and `expired NAME` for its timer.
+                                                      SIGUSR1 trips it, and SIGUSR2 makes it try again by itself
+    plant_devices.py shelly …                         the same for a Shelly of Gen 2
     plant_devices.py heater HOST PORT                 a Modbus coil; prints `switched heater on`
     plant_devices.py meter HOST PORT FILE             a Modbus register with the number in FILE
     plant_devices.py display ADDRESS PASSWORD TOPIC   prints `total VALUE` for each new value of the topic
@@ -12,8 +15,11 @@
 import http.server
 import json
 import pathlib
+import queue
+import signal
 import sys
 import threading
+import time
 
 import paho.mqtt.client as mqtt
 
@@ -77,6 +83,20 @@ class Relay:
             self.on_expiry()
 
 
+def late_publisher(client, delay):
+    """Returns a function that publishes in order, each message after `delay` ms."""
+    waiting = queue.SimpleQueue()
+
+    def run():
+        while True:
+            due, topic, payload = waiting.get()
+            time.sleep(max(0, due - time.monotonic()))
+            client.publish(topic, payload)
+
+    threading.Thread(target=run, daemon=True).start()
+    return lambda topic, payload: waiting.put((time.monotonic() + int(delay) / 1000, topic, payload))
+
+
 def run_relay(client, name, address, will, words, on_online=lambda: None):
     def on_subscribe(*_):
         client.publish(will, words[0], retain=True)
@@ -89,8 +109,9 @@ def run_relay(client, name, address, will, words, on_online=lambda: None):
     threading.Event().wait()
 
 
-def tasmota(name, address, password):
-    pulse_time = 0
+def tasmota(name, address, password, flash, delay, level):
+    flash = pathlib.Path(flash)
+    pulse_time = int(flash.read_text()) if flash.exists() else 0
 
     def seconds():
         return pulse_time / 10 if pulse_time <= 111 else pulse_time - 100
@@ -99,19 +120,21 @@ def tasmota(name, address, password):
         return "ON" if relay.is_on else "OFF"
 
     def publish_state(topic):
-        client.publish(topic, json.dumps({"POWER": word()}))
+        publish(topic, json.dumps({"POWER": word()}))
 
     def publish_power():
         publish_state(f"stat/{name}/RESULT")
-        client.publish(f"stat/{name}/POWER", word())
+        publish(f"stat/{name}/POWER", word())
 
     def on_message(message):
         nonlocal pulse_time
         command = message.topic.rpartition("/")[2].upper()
         if command == "PULSETIME1":
+            if pulse_time != int(message.payload):
+                flash.write_bytes(message.payload)
             pulse_time = int(message.payload)
             relay.set_timer(seconds())
-            client.publish(f"stat/{name}/RESULT", json.dumps({"PulseTime1": {"Set": pulse_time, "Remaining": pulse_time}}))
+            publish(f"stat/{name}/RESULT", json.dumps({"PulseTime1": {"Set": pulse_time, "Remaining": pulse_time}}))
         elif command == "STATE":
             publish_state(f"stat/{name}/RESULT")
         elif command == "POWER":
@@ -120,18 +143,42 @@ def tasmota(name, address, password):
                 relay.switch(message.payload.upper() == b"ON", seconds())
             publish_power()
 
+    def trip(*_):
+        relay.is_on = False
+        publish(f"stat/{name}/WARNING", json.dumps({"Time": "2026-01-01T12:00:00", "MaxPowerReached": 2434}))
+        publish_power()
+
+    def start_by_itself(*_):
+        relay.is_on = True
+        relay.set_timer(seconds())
+        publish_power()
+
     relay = Relay(name, publish_power)
     client = mqtt_client(name, "sensor", password, f"cmnd/{name}/#", on_message)
+    publish = late_publisher(client, delay)
+    signal.signal(signal.SIGUSR1, trip)
+    signal.signal(signal.SIGUSR2, start_by_itself)
+    if level == "on":
+        start_by_itself()
     run_relay(client, name, address, f"tele/{name}/LWT", ("Online", "Offline"), lambda: publish_state(f"tele/{name}/STATE"))
 
 
-def shelly(name, address, password):
+def shelly(name, address, password, _flash, delay, _level):
+    errors = {}
+
     def status():
-        return {"id": 0, "output": relay.is_on}
+        if relay.is_on:
+            errors.clear()
+        return {"id": 0, "output": relay.is_on, **errors}
+
+    def trip(*_):
+        relay.is_on = False
+        errors["errors"] = ["overpower"]
+        notify()
 
     def notify():
         frame = {"src": name, "dst": f"{name}/events", "method": "NotifyStatus", "params": {"switch:0": status()}}
-        client.publish(f"{name}/events/rpc", json.dumps(frame))
+        publish(f"{name}/events/rpc", json.dumps(frame))
 
     def on_message(message):
         request = json.loads(message.payload)
@@ -142,10 +189,12 @@ def shelly(name, address, password):
             # It notifies only of changes.
             if relay.is_on != result["was_on"]:
                 notify()
-        client.publish(request["src"] + "/rpc", json.dumps({"id": request["id"], "src": name, "result": result}))
+        publish(request["src"] + "/rpc", json.dumps({"id": request["id"], "src": name, "result": result}))
 
     relay = Relay(name, notify)
     client = mqtt_client(name, "sensor", password, f"{name}/rpc", on_message)
+    publish = late_publisher(client, delay)
+    signal.signal(signal.SIGUSR1, trip)
     run_relay(client, name, address, f"{name}/online", ("true", "false"))
 
 

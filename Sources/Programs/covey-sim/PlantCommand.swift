@@ -1,8 +1,9 @@
 import ArgumentParser
+import Glibc
 import Plant
 import Simulator
 
-struct PlantCommand: ParsableCommand {
+struct PlantCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "plant",
         abstract: "Runs tanks, heaters, a meter, a phone and the example sites with gateways that fail.")
@@ -22,21 +23,62 @@ struct PlantCommand: ParsableCommand {
     @Flag(help: "Print every fault, reading, takeover, switching and notification.")
     var trace = false
 
-    func run() throws {
-        let scripted = PlantScenario.all.first { $0.name == scenario }
+    @Option(help: "Histories to simulate at the same time.")
+    var jobs = 1
+
+    @Flag(inversion: .prefixedNo, help: "Shrink the first failure, and print it as a scripted scenario.")
+    var shrink = true
+
+    @Flag(help: "Fail if a check could never have failed. That needs some hundred seeds.")
+    var everyCheck = false
+
+    private var scripted: PlantScenario? { PlantScenario.all.first { $0.name == scenario } }
+
+    func validate() throws {
         if let scenario, scripted == nil { throw ValidationError("there is no scenario \(scenario)") }
+    }
+
+    func run() async throws {
         var exemptions = Exemptions()
-        var failed = 0
-        for seed in seeds.first...seeds.last {
-            let drawn = scripted ?? PlantHistory.scenario(seed: seed, minutes: minutes)
-            let history = PlantHistory.run(drawn, seed: seed, tracer: trace ? { print($0) } : nil)
+        var chances = Chances()
+        var failures: [(seed: UInt64, history: PlantHistory)] = []
+        let start = ContinuousClock.now
+        await seeds.run(jobs: trace ? 1 : jobs) { seed in
+            PlantHistory.run(scenario(of: seed), seed: seed, tracer: trace ? { print($0) } : nil)
+        } report: { seed, history in
             exemptions.add(history.judge.exemptions)
-            guard let fault = history.faults.first else { continue }
-            failed += 1
-            let options = scenario.map { "--scenario \($0)" } ?? "--minutes \(minutes)"
-            print("seed \(seed), \(drawn.name): \(fault)\n  covey-sim plant --seeds \(seed) \(options) --trace")
+            chances.add(history.judge.chances)
+            if !history.faults.isEmpty {
+                failures.append((seed, history))
+                printFailure(history, seed: seed)
+            }
+            let done = Int(seed - seeds.first) + 1
+            if done.isMultiple(of: 25) {
+                let seconds = start.duration(to: .now).components.seconds
+                printError("\(done)/\(seeds.count) histories in \(seconds) s, \(failures.count) failed\n")
+            }
+            return .proceed
         }
-        print("\(seeds.count) histories, \(failed) failed. Exempted: \(exemptions)")
-        if failed > 0 { throw ExitCode(1) }
+        print("How often each check could have failed:\n\(chances)")
+        print("\(seeds.count) histories, \(failures.count) failed. Exempted: \(exemptions)")
+        let idle = everyCheck ? chances.idleChecks : []
+        if !idle.isEmpty { print("Idle checks: " + idle.map(\.rawValue).joined(separator: "; ")) }
+        if shrink, !trace, let (seed, history) = failures.first {
+            print("Seed \(seed) shrinks to:")
+            fflush(nil)
+            print(history.shrink(scenario(of: seed), seed: seed).script)
+        }
+        if !failures.isEmpty || !idle.isEmpty { throw ExitCode(1) }
+    }
+
+    private func scenario(of seed: UInt64) -> PlantScenario {
+        scripted ?? PlantHistory.scenario(seed: seed, minutes: minutes)
+    }
+
+    private func printFailure(_ history: PlantHistory, seed: UInt64) {
+        for fault in history.faults { print("seed \(seed), \(scenario(of: seed).name): \(fault)") }
+        let options = scenario.map { "--scenario \($0)" } ?? "--minutes \(minutes)"
+        print("  covey-sim plant --seeds \(seed) \(options) --trace")
+        fflush(nil)
     }
 }

@@ -8,7 +8,7 @@ package enum PlantDevice: String, Hashable, Sendable {
     case heater
     /// A Modbus register with the power of the load.
     case meter
-    /// A GPIO output of the first board. It is off while that has no power, or its gateway is frozen.
+    /// A GPIO output of the first board.
     case drain
 
     // The relays that only an ``ExampleSite`` has.
@@ -51,6 +51,12 @@ package struct Sensor: Hashable, Sendable {
         self.step = step
         self.qos = qos
     }
+
+    package static func named(_ name: String) -> Sensor {
+        let all = Plant.sensors + [Plant.sump.sensor] + ExampleSite.allCases.flatMap(\.sensors)
+        guard let sensor = all.first(where: { $0.name == name }) else { preconditionFailure("no plant has \(name)") }
+        return sensor
+    }
 }
 
 /// A quantity that a relay raises, and that falls by itself.
@@ -70,4 +76,22 @@ package struct Loop: Sendable {
     func sensorDelay(isRising: Bool) -> Duration {
         .seconds(min(sensor.interval / .seconds(1), sensor.step / (isRising ? rise : fall)))
     }
+}
+
+/// Periods of equal length that recur each day.
+struct Hours: Sendable {
+    /// In minutes after midnight.
+    let starts: [Int]
+    let minutes: Int
+
+    init(from starts: [Int], minutes: Int) {
+        self.starts = starts
+        self.minutes = minutes
+    }
+
+    /// The minutes at which a period begins or ends.
+    var edges: [Int] { starts + starts.map { ($0 + minutes) % 1440 } }
+
+    /// - Parameter time: In seconds after midnight.
+    func contains(_ time: Int) -> Bool { starts.contains { (time / 60 - $0 + 1440) % 1440 < minutes } }
 }

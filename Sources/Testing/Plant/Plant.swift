@@ -7,6 +7,14 @@ import Model
 /// It has no code of a gateway. Its user carries the readings to the gateways, and their commands to
 /// ``switchRelay(_:isOn:)``.
 package struct Plant: Sendable {
+    /// What the devices do by themselves in one step.
+    package struct Output: Sendable {
+        package var readings: [(sensor: Sensor, value: Double)] = []
+        package var tripped: [PlantDevice] = []
+        /// These have started again after a trip.
+        package var retried: [PlantDevice] = []
+    }
+
     package static let tank = Loop(
         relay: .pump, sensor: Sensor("tank", interval: .seconds(20), step: 5, qos: 1), limits: 30...70, range: 0...100,
         rise: 0.5, fall: 0.25)
@@ -27,6 +35,8 @@ package struct Plant: Sendable {
 
     /// Gateways try again to deliver a notification within this time.
     private static let retryTime = Duration.seconds(60)
+    /// Rules have undone a command, or have taken over from an override, within this time.
+    private static let undoTime = Duration.seconds(10)
 
     package let boards: Int
     package let example: ExampleSite?
@@ -39,16 +49,34 @@ package struct Plant: Sendable {
     private let allSensors: [Sensor]
     private var values: [String: Double]
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
-    private var running: Set<PlantDevice> = []
+    private var relays: [PlantDevice: PlantRelay] = [:]
+    private let startTime: Int
+    /// The boards that run and reach the devices. They may lack their card or the time. A split site has none.
+    private(set) var capableBoards: [Int]
+    /// For how long each board has been capable.
+    private var capableTimes: [Duration]
+    /// The time since the last fault, repair or order.
+    private(set) var calmTime = Judge.reactionTime
+    private var splitAt: Duration?
+    package private(set) var edition = Edition.original
+    package private(set) var hasAdjustment = false
+    /// The relays that have tripped since their last reset.
+    private var tripped: Set<PlantDevice> = []
     private var isLoadOn = false
     private var uplinkFailedAt: Duration?
     /// How long the override of each relay may still last. Boards without the time count only while they run.
     private var overrides: [PlantDevice: Duration] = [:]
     private(set) var pumpRun = PumpRun()
 
-    package init(boards: Int, hasSump: Bool = false, example: ExampleSite? = nil) {
-        self.boards = boards
-        self.example = example
+    init(_ scenario: PlantScenario, hasSump: Bool = false) {
+        boards = scenario.boards
+        example = scenario.example
+        startTime = scenario.startTime
+        capableBoards = Array(0..<boards)
+        capableTimes = Array(repeating: Judge.reactionTime, count: boards)
+        for relay in scenario.relays + [.drain] {
+            relays[relay] = PlantRelay(relay.link, hasFactorySettings: scenario.hasFactorySettings)
+        }
         allLoops = example == nil ? Self.loops + (hasSump ? [Self.sump] : []) : []
         let initial =
             example?.initialValues
@@ -64,10 +92,28 @@ package struct Plant: Sendable {
 
     package func value(of sensor: Sensor) -> Double { values[sensor.name] ?? 0 }
 
-    package func isOn(_ relay: PlantDevice) -> Bool { running.contains(relay) }
+    package func isOn(_ relay: PlantDevice) -> Bool { relays[relay]?.onSince != nil }
+
+    func timeOn(_ relay: PlantDevice) -> Duration { now - (relays[relay]?.onSince ?? now) }
+
+    /// `true` if it has started by itself, and gateways have had no time to stop it.
+    func hasJustResumed(_ relay: PlantDevice) -> Bool {
+        relays[relay]?.resumedAt.map { now - $0 <= Judge.reactionTime } ?? false
+    }
+
+    func mayBePaused(_ relay: PlantDevice) -> Bool { tripped.contains(relay) }
+
+    /// `true` if the source is not dry, and its probe can say so.
+    func hasWater(_ source: Sensor) -> Bool { !isDead(source) && value(of: source) > ExampleSite.dryLevel }
+
+    /// Local time, in seconds after midnight.
+    var timeOfDay: Int { (startTime + Int(now.components.seconds)) % 86_400 }
+
+    /// An adjustment belongs to the name of its control.
+    var isAdjusted: Bool { hasAdjustment && edition != .renamedControls }
 
     package func hasPower(_ device: PlantDevice) -> Bool {
-        guard device != .drain else { return hasPower(board: 0) && !has(.frozen, on: 0) }
+        guard device != .drain else { return hasPower(board: 0) }
         return faults.isDisjoint(with: [.deviceOff(device), .blackout])
     }
 
@@ -78,7 +124,14 @@ package struct Plant: Sendable {
     /// In kW. The load is behind the meter.
     package var power: Double { isLoadOn && hasPower(.meter) ? Self.fullLoad : 0 }
 
-    package func has(_ fault: BoardFault, on board: Int) -> Bool { faults.contains(.board(board, fault)) }
+    package func has(_ fault: BoardFault, on board: Int) -> Bool {
+        faults.contains(.board(board, fault)) || fault == .cableOut && faults.contains(.noNetwork)
+    }
+
+    /// `true` if its gateway has a process, which may be frozen.
+    package func runs(board: Int) -> Bool { hasPower(board: board) && !has(.stopped, on: board) }
+
+    package func hasCard(board: Int) -> Bool { !BoardFault.ofCard.contains { has($0, on: board) } }
 
     package func canSend(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.mute, on: board) }
 
@@ -90,54 +143,103 @@ package struct Plant: Sendable {
     /// `true` while gateways that run do not hear each other. Each then does all the work, and they may disagree.
     var isSplit: Bool { faults.contains { if case .separated = $0 { true } else { false } } }
 
-    var hasOnlyBrokenPumps: Bool { faults.allSatisfy { if case .brokenPump = $0 { true } else { false } } }
+    /// Separated gateways need some seconds to find each other.
+    var wasSplit: Bool { splitAt.map { now - $0 <= Judge.reactionTime } ?? false }
+
+    var hasOnlyFaultsOfLoads: Bool { faults.allSatisfy(\.isOfLoad) }
+
+    var isCalm: Bool { calmTime >= Judge.reactionTime }
 
     /// `false` also for a while after an outage of the uplink.
     var reachesPhone: Bool { uplinkFailedAt.map { now - $0 > Self.retryTime } != false }
 
     func isOverridden(_ relay: PlantDevice) -> Bool { overrides[relay] != nil }
 
-    /// The boards that run and reach the devices. They may lack their card or the time. A split site has none.
-    var capableBoards: [Int] {
-        guard !isSplit else { return [] }
-        return (0..<boards).filter { board in
-            hasPower(board: board) && !BoardFault.disabling.contains { faults.contains(.board(board, $0)) }
-        }
+    /// `true` if a gateway can switch the relay, should that have power.
+    func serves(_ relay: PlantDevice) -> Bool {
+        guard relay != .drain else { return runs(board: 0) && !has(.frozen, on: 0) }
+        return !capableBoards.isEmpty && edition != .withoutRelays
     }
+
+    /// `true` if its rules decide.
+    func isAutomatic(_ relay: PlantDevice) -> Bool { serves(relay) && edition.hasRules && !isOverridden(relay) }
+
+    /// The capable boards that have had the time to find each other.
+    var steadyBoards: [Int] { capableBoards.filter { capableTimes[$0] >= Judge.reactionTime } }
+
+    /// `true` if an order reaches the cards of all boards at once.
+    var isWhole: Bool { steadyBoards.count(where: hasCard) == boards }
 
     /// `true` if a capable board has the time.
     var hasTime: Bool { capableBoards.contains { !faults.contains(.board($0, .noClock)) } }
 
     /// `true` if a capable board can write its card.
-    var hasCard: Bool { capableBoards.contains { !has(.readOnlyCard, on: $0) } }
+    var hasCard: Bool { capableBoards.contains(where: hasCard) }
 
     // MARK: Changes
 
-    package mutating func apply(_ event: PlantEvent) {
+    /// The owner needs a gateway that answers, and changes rules only while all boards can follow. The simulator of
+    /// sites checks how files spread otherwise.
+    func permits(_ event: PlantEvent) -> Bool {
+        switch event {
+        case .order(.edit, _): isWhole
+        case .order(.adjust, _): isWhole && edition.hasRules && edition != .renamedControls
+        case .order(_, let board): runs(board: board) && !has(.frozen, on: board)
+        default: true
+        }
+    }
+
+    mutating func apply(_ event: PlantEvent) {
         switch event {
         case .begin(let fault): faults.insert(fault)
         case .end(let fault): faults.remove(fault)
-        case .set(let sensor, let value): values[sensor.name] = value
-        case .load(let isOn): isLoadOn = isOn
-        case .override(let relay, _, _): overrides[relay] = PlantRules.overrideTime
-        case .stateLost: break
+        case .order(let order, _): apply(order)
+        case .set(let sensor, let value): return values[sensor.name] = value
+        case .load(let isOn): return isLoadOn = isOn
+        case .stateLost: return
         }
-        // A relay is off when its power returns, and a sensor then sends at once.
-        running = running.filter(hasPower)
+        // An overload disturbs nothing until the relay trips.
+        if case .begin(.overloaded) = event { return }
+        calmTime = .zero
+        capableBoards = (0..<boards).filter { board in
+            !isSplit && hasPower(board: board) && !BoardFault.disabling.contains { has($0, on: board) }
+        }
+        for board in 0..<boards where !capableBoards.contains(board) { capableTimes[board] = .zero }
+        for relay in networkDevices + [.drain] {
+            let hasPower = hasPower(relay)
+            relays[relay]?.setPower(hasPower, now: now)
+        }
+        // A sensor sends at once when its power returns.
         if faults.contains(.blackout) { lastSent = [:] }
     }
 
-    package mutating func switchRelay(_ relay: PlantDevice, isOn: Bool) {
-        if isOn, hasPower(relay) {
-            running.insert(relay)
-        } else {
-            running.remove(relay)
+    private mutating func apply(_ order: Order) {
+        switch order {
+        case .command(let relay, _): overrides[relay] = max(overrides[relay] ?? .zero, Self.undoTime)
+        case .override(let relay, _, let seconds): overrides[relay] = max(overrides[relay] ?? .zero, .seconds(seconds))
+        case .adjust(let isOn): hasAdjustment = isOn
+        case .edit(let new): edition = new
+        case .endOverride, .reset, .acknowledge: break
         }
     }
 
-    /// Lets a short time pass, and returns the readings that sensors send at its end.
-    package mutating func advance(by elapsed: Duration) -> [(sensor: Sensor, value: Double)] {
+    /// A gateway has carried the order out.
+    mutating func accepted(_ order: Order) {
+        guard isWhole else { return }
+        if case .endOverride(let relay) = order { overrides[relay] = Self.undoTime }
+        if case .reset(let relay) = order { tripped.remove(relay) }
+    }
+
+    mutating func switchRelay(_ relay: PlantDevice, isOn: Bool) {
+        if hasPower(relay) { relays[relay]?.set(isOn: isOn, now: now) }
+    }
+
+    /// Lets a short time pass.
+    mutating func advance(by elapsed: Duration) -> Output {
         now += elapsed
+        calmTime += elapsed
+        if isSplit { splitAt = now }
+        for board in capableBoards { capableTimes[board] += elapsed }
         energy += power * elapsed.inSeconds / 3600
         if faults.contains(.noUplink) { uplinkFailedAt = now }
         let capable = capableBoards.count
@@ -145,6 +247,7 @@ package struct Plant: Sendable {
         pumpRun.advance(
             by: elapsed, isOn: isOn(.pump), isFull: value(of: Self.tank.sensor) > Self.tank.limits.upperBound,
             isServed: capable > 0, isDisturbed: isSplit || isOverridden(.pump))
+        if relays[.pump]?.isSuspended == true { pumpRun.addGap(elapsed) }
         for loop in allLoops {
             let value = value(of: loop.sensor) + (isOn(loop.relay) ? loop.rise : -loop.fall) * elapsed.inSeconds
             values[loop.sensor.name] = min(max(value, loop.range.lowerBound), loop.range.upperBound)
@@ -152,7 +255,16 @@ package struct Plant: Sendable {
         for (sensor, value) in example?.values(after: elapsed.inSeconds, in: self) ?? [] { values[sensor.name] = value }
         let readings = allSensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
         for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
-        return readings
+        var output = Output(readings: readings)
+        for relay in networkDevices {
+            switch relays[relay]?.advance(by: elapsed, isOverloaded: faults.contains(.overloaded(relay)), now: now) {
+            case .trip: output.tripped.append(relay)
+            case .retry: output.retried.append(relay)
+            case nil: break
+            }
+        }
+        tripped.formUnion(output.tripped)
+        return output
     }
 
     private func isDue(_ sensor: Sensor) -> Bool {

@@ -15,10 +15,19 @@ package enum PlantRules {
     static let longestRun = Duration.seconds(135)
     static let rest = Duration.seconds(90)
     /// `min_on` of the drain.
-    package static let shortestDrain = Duration.seconds(10)
-    package static let overrideTime = Duration.seconds(10)
+    static let shortestDrain = Duration.seconds(10)
+    /// The times of its control by day.
+    static let day = Hours(from: [6 * 60], minutes: 720)
     /// The default of `fault_delay`.
     static let faultDelay = Duration.seconds(60)
+
+    /// The owner's commands need it in a cluster.
+    package static let commandBucket = """
+        [[state]]
+        name = "commands"
+        model = "linearizable"
+
+        """
 
     /// The sump, for the file of the first board. Draining it takes much longer than `max_age`.
     package static let sump = """
@@ -71,10 +80,7 @@ package enum PlantRules {
         decoder = "tasmota"
         commands = "tasmota"
 
-        [[state]]
-        name = "commands"
-        model = "linearizable"
-
+        \(commandBucket)
         [[device]]
         id = "heater"
         driver = "modbus"

@@ -2,42 +2,98 @@
 import Environment
 
 extension PlantScenario {
-    /// Faults of all kinds, one or two at a time, while the weather and the load change. One seed gives one scenario.
+    /// Faults of all kinds, one or two at a time, while the weather and the load change and the owner gives orders. One
+    /// seed gives one scenario.
     ///
-    /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, overrides and times of
-    ///   turmoil.
+    /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, slow cards, times of
+    ///   turmoil, and gateways without a site.
     package static func random(
         seed: UInt64, boards: Int, length: Duration, example: ExampleSite? = nil, isSimulated: Bool = false
     ) -> PlantScenario {
         var scenario = PlantScenario("\(example?.rawValue ?? "random")-\(boards)", boards: boards)
         scenario.example = example
-        var dice = Dice(generator: SeededRandom(seed: seed), example: example)
+        var dice = Dice(generator: SeededRandom(seed: seed), scenario: scenario, isSimulated: isSimulated)
+        scenario.drawSettings(length: length, &dice)
         // Each sensor has reported before the first fault.
         scenario.wait(5)
         while scenario.length < length {
-            let special = isSimulated ? dice.roll(0...11) : nil
-            if special == 0, boards > 1 {
-                scenario.addTurmoil(&dice)
-                continue
-            }
-            if special == 1 { scenario.add(dice.override(boards: boards)) }
-            if example != nil, dice.roll(0...7) == 0 {
-                scenario.withoutBoards { $0.passTime(100...180, &dice) }
-                scenario.passTime(20...100, &dice)
-            }
-            let first = special == 2 ? .noUplink : dice.fault(boards: boards)
-            let second = dice.fault(boards: boards)
-            scenario.during(first) { scenario in
-                if dice.roll(0...3) == 0, first.mayOverlap(second) {
-                    scenario.during(second) { $0.passTime(3...40, &dice) }
-                }
-                scenario.passTime(dice.pick([3...20, 20...120]), &dice)
+            switch dice.roll(0...13) {
+            case 0 where isSimulated && boards > 1: scenario.addTurmoil(&dice)
+            case 1 where example != nil: scenario.withoutBoards { $0.passTime(100...180, &dice) }
+            case 2, 3: scenario.addMaintenance(&dice)
+            default: scenario.addFault(&dice)
             }
             scenario.passTime(20...100, &dice)
         }
         // Longer than any property waits.
         scenario.wait(example == nil ? 120 : 300)
         return scenario
+    }
+
+    private mutating func drawSettings(length: Duration, _ dice: inout Dice) {
+        hasSite = boards > 1 || !dice.isSimulated || dice.roll(0...1) == 0
+        hasFactorySettings = dice.roll(0...1) == 0
+        relayDelay = dice.pick([5, 300, 1000])
+        timeZone = dice.pick(["UTC", "Europe/Berlin", "America/New_York", "Asia/Kathmandu", "Australia/Sydney"])
+        // From Monday, 6 January 2025. These zones change their clocks on Sundays.
+        startDay = 20_094 + 7 * dice.roll(0...50) + dice.roll(0...5)
+        let hours = example == nil ? [PlantRules.day] : relays.compactMap { ExampleSite.needs(of: $0).hours }
+        let edges = hours.flatMap(\.edges)
+        if edges.isEmpty || dice.roll(0...3) == 0 {
+            startTime = dice.roll(0...86_399)
+        } else {
+            startTime = max(0, dice.pick(edges) * 60 - dice.roll(0...Int(length.components.seconds)))
+        }
+    }
+
+    /// One in three outlasts every allowance of the checks.
+    private mutating func addFault(_ dice: inout Dice) {
+        let first = dice.fault()
+        let second = dice.fault()
+        during(first) { scenario in
+            if dice.roll(0...3) == 0, first.mayOverlap(second) {
+                scenario.during(second) { $0.passTime(3...40, &dice) }
+            }
+            guard first.isOfLoad || dice.roll(0...2) == 0 else {
+                return scenario.passTime(dice.pick([3...20, 20...120]), &dice)
+            }
+            scenario.addDemand()
+            scenario.passTime(3...60, &dice)
+            if dice.roll(0...3) == 0 { scenario.addMaintenance(&dice, during: first) }
+            scenario.wait(dice.roll(200...400))
+        }
+        if case .overloaded(let relay) = first { add(dice.order(.reset(relay))) }
+    }
+
+    /// The owner works on the plant while its equipment is needed, and may hold a relay off for that.
+    private mutating func addMaintenance(_ dice: inout Dice, during fault: PlantFault? = nil) {
+        addDemand()
+        wait(dice.roll(30...130))
+        let relay = dice.pick(relays)
+        let isHeld = dice.roll(0...1) == 0
+        if isHeld { add(dice.order(.override(relay, isOn: false, seconds: 600))) }
+        for _ in 0...dice.roll(0...2) {
+            if isHeld { wait(dice.roll(5...70)) }
+            let restart = dice.pick([PlantFault.board(dice.board(), .stopped), .noNetwork])
+            switch dice.roll(0...3) {
+            case 0 where example != nil, 1 where example != nil:
+                add(dice.order(.edit(dice.pick(Array(Edition.allCases.dropFirst())))))
+                wait(dice.roll(15...130))
+                add(dice.order(.edit(.original)))
+            case 2 where fault?.mayOverlap(restart) != false:
+                during(restart) { $0.wait(dice.roll(restart == .noNetwork ? 20...55 : 0...5)) }
+            default: add(dice.order(.command(relay, isOn: true)))
+            }
+            wait(dice.roll(15...40))
+        }
+        if isHeld { add(dice.order(.endOverride(relay))) }
+    }
+
+    /// The tank is empty, or the room far from its temperature.
+    private mutating func addDemand() {
+        guard let supply = example?.supply else { return add(.set(Plant.tank.sensor, 0)) }
+        let value = supply.isRaised ? max(0, supply.limits.lowerBound - 30) : supply.limits.upperBound + 8
+        for probe in supply.probes { add(.set(probe, value)) }
     }
 
     /// A minute in which gateways are separated in changing ways, while faults overlap and all quantities jump. Then
@@ -53,8 +109,8 @@ extension PlantScenario {
             switch dice.roll(0...8) {
             case 0, 1: toggled = [.board(board, .powerCut)]
             case 2: toggled = [.separated(from: board, to: other), .separated(from: other, to: board)]
-            case 3: toggled = [dice.pick([.board(board, .frozen), .noUplink, .deviceOff(dice.relays[0])])]
-            case 4: add(dice.override(boards: boards))
+            case 3: toggled = [dice.pick([.board(board, .frozen), .noUplink, .deviceOff(relays[0])])]
+            case 4: add(dice.anyOrder())
             case _ where example != nil: changeExample(&dice)
             case 5: add(.set(Plant.tank.sensor, dice.pick([20, 80])), .set(Plant.room.sensor, dice.pick([14, 20])))
             default: add(.set(dice.pick(Array(Plant.beds.prefix(2))), dice.pick([-3, 10])))
@@ -73,7 +129,8 @@ extension PlantScenario {
         wait(130)
     }
 
-    /// Waits for a random number of seconds. A bed, the load or the supply changes in that time.
+    /// Waits for a random number of seconds. A bed, the load or the supply changes in that time, and the owner may
+    /// give an order.
     private mutating func passTime(_ range: ClosedRange<Int>, _ dice: inout Dice) {
         let seconds = dice.roll(range)
         let before = dice.roll(0...seconds)
@@ -83,6 +140,7 @@ extension PlantScenario {
         } else {
             changeExample(&dice)
         }
+        if dice.roll(0...3) == 0 { add(dice.anyOrder()) }
         wait(seconds - before)
     }
 
@@ -102,9 +160,8 @@ extension PlantScenario {
 /// The algorithms of the standard library may change with its version, and with them the scenario of a seed.
 private struct Dice {
     var generator: SeededRandom
-    let example: ExampleSite?
-
-    var relays: [PlantDevice] { example?.relays ?? [.pump, .heater] }
+    let scenario: PlantScenario
+    let isSimulated: Bool
 
     mutating func roll(_ range: ClosedRange<Int>) -> Int {
         range.lowerBound + Int(generator.next() % UInt64(range.count))
@@ -112,17 +169,33 @@ private struct Dice {
 
     mutating func pick<Choice>(_ choices: [Choice]) -> Choice { choices[roll(0...choices.count - 1)] }
 
-    mutating func override(boards: Int) -> PlantEvent {
-        .override(pick(relays), isOn: pick([true, false]), board: roll(0...boards - 1))
+    mutating func board() -> Int { roll(0...scenario.boards - 1) }
+
+    mutating func order(_ order: Order) -> PlantEvent { .order(order, board: board()) }
+
+    mutating func anyOrder() -> PlantEvent {
+        let relay = pick(scenario.relays)
+        let isOn = pick([true, false])
+        switch roll(0...5) {
+        case 0: return order(.acknowledge)
+        case 1 where scenario.example != nil: return order(.adjust(isOn: isOn))
+        case 1, 2: return order(.command(relay, isOn: isOn))
+        default: return order(.override(relay, isOn: isOn, seconds: pick([10, 10, 120])))
+        }
     }
 
-    mutating func fault(boards: Int) -> PlantFault {
-        switch roll(0...9) {
-        case 0 where example == .pumpHouse: .brokenPump(pick(relays))
+    mutating func fault() -> PlantFault {
+        let example = scenario.example
+        return switch roll(0...14) {
+        case 0 where example == .pumpHouse: .brokenPump(pick(scenario.relays))
         case 0, 1: .deviceOff(pick(example?.relays ?? PlantDevice.onNetwork))
-        case 2: .deadProbe(pick(example?.sensors ?? Plant.sensors).name)
-        case 3: .blackout
-        default: .board(roll(0...boards - 1), pick(BoardFault.allCases))
+        case 2, 3: .deadProbe(pick(example?.sensors ?? Plant.sensors).name)
+        case 4: .blackout
+        case 5: .noNetwork
+        case 6 where isSimulated: .noUplink
+        case 7 where example != nil: .overloaded(pick(scenario.relays.filter(\.usesMQTT)))
+        case 7: .board(board(), .powerCut)
+        default: .board(board(), pick(BoardFault.allCases.filter { isSimulated || $0 != .slowCard }))
         }
     }
 }

@@ -6,11 +6,13 @@ extension PlantScenario {
     package static let scripted = [
         calm, powerCut, fullTank, relayReboot, grownSite, idleLoad, deadMeter, deadRelay, deafBoard, filteredBoard,
         frozenBoard,
-        shortFrost, returningProbe, noTime, longBlackout, deadBoard,
+        shortFrost, returningProbe, noTime, longBlackout, deadBoard, returningRelay,
     ]
     /// With those that need what only the simulator has.
     package static let all =
-        scripted + examples + [deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip]
+        scripted + examples + withOwner + [
+            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip,
+        ]
 
     /// Nothing fails, so every property must hold with any gateway.
     package static var calm: PlantScenario {
@@ -110,6 +112,19 @@ extension PlantScenario {
             scenario.wait(130)
         }
         scenario.wait(20)
+        return scenario
+    }
+
+    /// The pump's relay is off when it loses its power, and is needed for longer than `max_on` before it returns.
+    package static var returningRelay: PlantScenario {
+        var scenario = PlantScenario("returning-relay", boards: 1)
+        scenario.wait(10)
+        scenario.during(.deviceOff(.pump)) { scenario in
+            scenario.wait(10)
+            scenario.add(.set(Plant.tank.sensor, 20))
+            scenario.wait(140)
+        }
+        scenario.wait(90)
         return scenario
     }
 

@@ -10,18 +10,32 @@ package struct PlantScenario: Sendable {
     }
 
     package let name: String
-    package let boards: Int
+    package internal(set) var boards: Int
     /// `nil` for the equipment of ``PlantRules``.
     package var example: ExampleSite?
     package var alarmFile = AlarmFile.site
+    /// Only a single board can be without `[site]`.
+    package var hasSite = true
+    /// `false` if the relays are set to be off when their power returns, as the guide asks.
+    package var hasFactorySettings = false
+    /// How late the relays report, in milliseconds.
+    package var relayDelay = 5
+    package var timeZone = "UTC"
+    /// The local date of its beginning, in days since 1970. The clocks must not change on that day.
+    package var startDay = 20_413
+    /// The local time of its beginning, in seconds after midnight.
+    package var startTime = 4 * 3600 + 40 * 60
     /// In the order of their times.
-    package private(set) var events: [(at: Duration, event: PlantEvent)] = []
-    package private(set) var length = Duration.zero
+    package internal(set) var events: [(at: Duration, event: PlantEvent)] = []
+    package internal(set) var length = Duration.zero
 
     package init(_ name: String, boards: Int) {
         self.name = name
         self.boards = boards
     }
+
+    /// Those on the network.
+    package var relays: [PlantDevice] { example?.relays ?? [.pump, .heater] }
 
     /// Adds events at the present end.
     package mutating func add(_ new: PlantEvent...) { events += new.map { (length, $0) } }

@@ -23,6 +23,12 @@ struct PumpRun: Sendable {
         !wasOn && possibleTime >= PlantRules.longestRun - Judge.reactionTime && offTime < PlantRules.rest
     }
 
+    /// The pump has no power, and will resume. Gateways that find it on count such a gap.
+    mutating func addGap(_ elapsed: Duration) {
+        possibleTime += elapsed
+        offTime = .zero
+    }
+
     /// - Parameter isDisturbed: `true` while a person or a separated gateway may switch it against the gateway that
     ///   counts.
     mutating func advance(by elapsed: Duration, isOn: Bool, isFull: Bool, isServed: Bool, isDisturbed: Bool) {

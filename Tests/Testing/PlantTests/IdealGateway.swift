@@ -29,7 +29,7 @@ struct IdealGateway {
     private var plant: Plant { judge.plant }
 
     init(_ scenario: PlantScenario, mistake: Mistake? = nil) {
-        judge = Judge(boards: scenario.boards)
+        judge = Judge(scenario)
         self.mistake = mistake
         var events = scenario.events[...]
         while plant.now < scenario.length {
@@ -48,7 +48,7 @@ struct IdealGateway {
     }
 
     private mutating func passSecond() {
-        let sent = judge.advance(by: .seconds(1))
+        let sent = judge.advance(by: .seconds(1)).readings
         if plant.isOn(.pump) || mistake == .powerCutCountsAsRun && wanted[.pump] == true { runSeconds += 1 }
         guard !plant.capableBoards.isEmpty else {
             servedSince = plant.now
@@ -71,7 +71,9 @@ struct IdealGateway {
     }
 
     private mutating func control(_ loop: Loop) {
-        guard let (value, time) = readings[loop.sensor.name], time > servedSince else { return }
+        guard let (value, time) = readings[loop.sensor.name], time > servedSince else {
+            return judge.see(.switched(loop.relay, isOn: false))
+        }
         let earlier = wanted[loop.relay] ?? false
         let limits = loop.limits
         let offAbove = mistake == .noHysteresis ? limits.lowerBound : limits.upperBound

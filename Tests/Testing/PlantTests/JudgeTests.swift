@@ -44,10 +44,10 @@ import Testing
     }
 
     @Test func `random scenarios have every kind of fault, and end without any`() {
-        let events = (1...UInt64(6)).flatMap {
-            PlantScenario.random(seed: $0, boards: 2, length: .seconds(1800)).events
+        let events = (1...UInt64(40)).flatMap {
+            PlantScenario.random(seed: $0, boards: 2, length: .seconds(1800), isSimulated: true).events
         }
-        var plant = Plant(boards: 2)
+        var plant = Plant(PlantScenario("empty", boards: 2))
         var seen: Set<PlantFault> = []
         for (_, event) in events {
             plant.apply(event)
@@ -56,6 +56,27 @@ import Testing
         #expect(plant.faults.isEmpty)
         #expect(seen.isSuperset(of: PlantDevice.onNetwork.map(PlantFault.deviceOff) + [.blackout]))
         #expect(BoardFault.allCases.allSatisfy { !seen.isDisjoint(with: [.board(0, $0), .board(1, $0)]) })
+    }
+
+    @Test(arguments: [(60, 0), (150, 1)])
+    func `a check counts only if the fault outlasts its allowance`(seconds: Int, chances: Int) {
+        let judge = IdealGateway(Self.lasting(.deadProbe(Plant.tank.sensor.name), seconds: seconds)).judge
+        #expect(judge.chances[.withoutSensor] == chances)
+        #expect(judge.chances.idleChecks.contains(.withoutSensor) == (chances == 0))
+    }
+
+    @Test func `a failure shrinks to its cause, and is printed as a scenario`() {
+        var scenario = PlantScenario.random(seed: 1, boards: 3, length: .seconds(300))
+        scenario.during(.deadProbe(Plant.tank.sensor.name)) { $0.wait(150) }
+        let small = scenario.shrunk { candidate in
+            IdealGateway(candidate, mistake: .alwaysOK).judge.violations.first { $0.text.hasSuffix("tank is dead") }?
+                .time
+        }
+        let lines = small.script.split(separator: "\n").filter { !$0.hasPrefix("scenario.wait") }
+        #expect(
+            lines == [
+                #"var scenario = PlantScenario("random-3", boards: 1)"#, #"scenario.add(.begin(.deadProbe("tank")))"#,
+            ])
     }
 
     /// The fault begins while the pump and the load run.

@@ -13,13 +13,19 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
     struct Needs: Sendable {
         var minimumOn = Duration.zero
         var minimumOff = Duration.zero
-        var interlocked: PlantDevice?
+        /// It must not run while this one does.
+        var partner: PlantDevice?
+        /// `nil` if it may run at any time.
+        var hours: Hours?
         /// The water that it draws. It runs dry below ``ExampleSite/dryLevel``.
         var source: Sensor?
         /// How long it may run without a flow.
         var proofTime: Duration?
         /// How long it may run without a gateway.
         var timer: Duration?
+
+        var isInterlocked: Bool { partner.map { ExampleSite.needs(of: $0).partner != nil } ?? false }
+        var hasConditions: Bool { source != nil || partner != nil }
     }
 
     /// A quantity that relays keep within limits.
@@ -29,12 +35,21 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
         let probes: [Sensor]
         let limits: ClosedRange<Double>
         let isRaised: Bool
+
+        /// The limits after the owner has adjusted them.
+        var adjustedLimits: ClosedRange<Double> {
+            let shift = (limits.upperBound - limits.lowerBound) / 4
+            return limits.lowerBound + shift...limits.upperBound + shift
+        }
     }
 
     static let dryLevel = 20.0
     /// A gateway uses a value for this long.
     static let maximumAge = Duration.seconds(120)
     static let retryDelay = Duration.seconds(1200)
+    static let defrosts = Hours(from: [2 * 60, 10 * 60, 18 * 60], minutes: 20)
+    /// The compressor may rest from two minutes before each defrost until three after it.
+    static let coolingPauses = Hours(from: defrosts.starts.map { $0 - 2 }, minutes: defrosts.minutes + 5)
 
     static let tank = Sensor("tank/level", interval: .seconds(20), step: 5, qos: 1)
     static let well = Sensor("well/level", interval: .seconds(20))
@@ -76,15 +91,29 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
         }
     }
 
+    /// The control whose limits the owner adjusts, and those limits by their keys.
+    package var adjustment: (control: String, limits: KeyValuePairs<String, Double>) {
+        let limits = supply.adjustedLimits
+        return switch self {
+        case .greenhouse: ("heating", ["on_below": limits.lowerBound, "off_above": limits.upperBound])
+        case .pumpHouse: ("filling", ["on_below": limits.lowerBound, "off_above": limits.upperBound])
+        case .coldStore: ("cooling", ["on_above": limits.upperBound, "off_below": limits.lowerBound])
+        }
+    }
+
     static func needs(of relay: PlantDevice) -> Needs {
         switch relay {
         case .heater: Needs(minimumOn: .seconds(60), minimumOff: .seconds(120))
-        case .drip: Needs(interlocked: .mist, source: cistern, timer: .seconds(120))
-        case .mist: Needs(interlocked: .drip, source: cistern, timer: .seconds(120))
+        case .drip:
+            Needs(partner: .mist, hours: Hours(from: [20 * 60], minutes: 720), source: cistern, timer: .seconds(120))
+        case .mist:
+            Needs(partner: .drip, hours: Hours(from: [8 * 60], minutes: 720), source: cistern, timer: .seconds(120))
         case .pump1, .pump2:
-            Needs(minimumOff: .seconds(60), source: well, proofTime: .seconds(45), timer: .seconds(120))
+            Needs(
+                minimumOn: .seconds(30), minimumOff: .seconds(60), source: well, proofTime: .seconds(45),
+                timer: .seconds(120))
         case .compressor: Needs(minimumOn: .seconds(60), minimumOff: .seconds(180))
-        case .defrost: Needs(timer: .seconds(120))
+        case .defrost: Needs(partner: .compressor, hours: defrosts, timer: .seconds(120))
         case .pump, .meter, .drain: Needs()
         }
     }

@@ -12,8 +12,9 @@ extension PlantScenario {
         let drought: [PlantEvent] = [.set(ExampleSite.moisture, 0), .set(ExampleSite.humidity, 0)]
         scenario.during(.deadProbe(ExampleSite.probes[0].name)) { scenario in
             scenario.wait(30)
-            scenario.add(.override(.drip, isOn: true, board: 0), .override(.mist, isOn: true, board: 1))
-            scenario.wait(300)
+            scenario.add(.order(.override(.drip, isOn: true, seconds: 10), board: 0))
+            scenario.add(.order(.override(.mist, isOn: true, seconds: 10), board: 1))
+            scenario.wait(360)
         }
         for board in 0..<scenario.boards {
             scenario.add(drought[0], drought[1], .set(ExampleSite.cistern, 60))
@@ -73,10 +74,7 @@ extension PlantScenario {
         return scenario
     }
 
-    private init(_ example: ExampleSite, boards: Int) {
-        self.init(example.rawValue, boards: boards)
-        self.example = example
-    }
+    private init(_ example: ExampleSite, boards: Int) { self.init(example.rawValue, example, boards: boards) }
 
     mutating func setProbes(to value: Double) {
         for probe in ExampleSite.probes { add(.set(probe, value)) }

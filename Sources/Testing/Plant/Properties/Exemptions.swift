@@ -14,6 +14,10 @@ package struct Exemptions: Sendable, CustomStringConvertible {
         case deadProbe = "the probe of a control is dead"
         /// Its limits are not checked.
         case overridden = "a person holds a relay"
+        /// It need not run until its owner resets it.
+        case tripped = "a relay has tripped"
+        /// Only the stop of its relays is checked.
+        case noRules = "the rules are removed"
         /// The tank may become too empty.
         case resting = "the tank is low while the pump rests"
         /// Notifications are due later.
@@ -27,6 +31,8 @@ package struct Exemptions: Sendable, CustomStringConvertible {
             switch self {
             case .split: plant.isSplit
             case .overridden: plant.networkDevices.contains(where: plant.isOverridden)
+            case .tripped: plant.networkDevices.contains(where: plant.mayBePaused)
+            case .noRules: !plant.edition.hasRules
             case .resting:
                 plant.example == nil && plant.pumpRun.mayRest
                     && plant.value(of: Plant.tank.sensor) < Plant.tank.limits.lowerBound

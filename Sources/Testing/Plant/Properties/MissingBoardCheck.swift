@@ -6,22 +6,18 @@ struct MissingBoardCheck: Sendable {
     private static let allowance = PlantRules.faultDelay + Judge.reactionTime * 2
 
     let board: Int
-    private var isToldMissing = false
-    /// For how long it has been without power, and all others capable.
-    private var offTime = Duration.zero
-    /// For how long the site has had no fault.
-    private var wellTime = Duration.zero
+    var isToldMissing = false
 
     init(_ board: Int) { self.board = board }
 
-    mutating func notified(isMissing: Bool) { isToldMissing = isMissing }
-
-    /// Returns what the phone lacks; `nil` if it lacks nothing.
-    mutating func advance(by elapsed: Duration, in plant: Plant) -> String? {
+    func check(_ plant: Plant, _ verdicts: inout Verdicts) {
+        let name = "board \(board)"
         let isMissing = plant.boards > 1 && plant.faults == [.board(board, .powerCut)]
-        offTime = isMissing && plant.reachesPhone ? offTime + elapsed : .zero
-        wellTime = plant.faults.isEmpty && plant.reachesPhone ? wellTime + elapsed : .zero
-        if offTime > Self.allowance, !isToldMissing { return "the phone has not got the death of board \(board)" }
-        return wellTime > Judge.reactionTime * 2 && isToldMissing ? "the phone has board \(board) as dead" : nil
+        verdicts.limit(
+            .missedDeath, of: name, to: Self.allowance, while: isMissing && plant.reachesPhone, isWrong: !isToldMissing,
+            "the phone has not got the death of \(name)")
+        verdicts.limit(
+            .missedReturn, of: name, to: Judge.reactionTime * 2, while: plant.faults.isEmpty && plant.reachesPhone,
+            isWrong: isToldMissing, "the phone has \(name) as dead")
     }
 }

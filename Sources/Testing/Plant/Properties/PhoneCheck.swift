@@ -24,16 +24,13 @@ struct PhoneCheck: Sendable {
     /// The boards with a card that were capable when a frost became due that the phone has not got. It may be over by
     /// now.
     private var witnesses: Set<Int> = []
-    /// For how long one of them has been capable, and the phone within reach.
-    private var owedTime = Duration.zero
 
     init(_ bed: Sensor) { self.bed = bed }
 
     /// One reading may be lost.
     private var newsTime: Duration { bed.interval * 2 + Judge.reactionTime }
 
-    /// Returns what the phone lacks; `nil` if it lacks nothing.
-    mutating func advance(by elapsed: Duration, in plant: Plant) -> String? {
+    mutating func advance(by elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
         let earlier = truth
         truth = state(in: plant)
         falseTimes[truth] = .zero
@@ -43,41 +40,46 @@ struct PhoneCheck: Sendable {
         // No connected gateway knows that silence to be false.
         if unheardTime >= PlantRules.silence - Self.timeTolerance { falseTimes[.silent] = .zero }
         if plant.isSplit { falseTimes = Dictionary(uniqueKeysWithValues: BedState.allCases.map { ($0, .zero) }) }
-        owedTime = witnesses.isDisjoint(with: plant.capableBoards) || !plant.reachesPhone ? .zero : owedTime + elapsed
-        if owedTime > Judge.reactionTime { return "the phone has never got the frost of \(bed.name)" }
-        guard !plant.capableBoards.isEmpty, truth == earlier else {
-            truthTime = .zero
-            return nil
-        }
+        verdicts.limit(
+            .lostAlarm, of: bed.name, to: Judge.reactionTime,
+            while: !witnesses.isDisjoint(with: plant.capableBoards) && plant.reachesPhone, isWrong: true,
+            "the phone has never got the frost of \(bed.name)")
+        let applies = !plant.capableBoards.isEmpty && truth == earlier
+        let isWrong = lastNotified != nil && lastNotified != truth
+        verdicts.countChance(
+            of: .missedAlarm, bed.name, after: allowance, while: applies && plant.reachesPhone, isDue: isWrong)
+        guard applies else { return truthTime = .zero }
         truthTime += elapsed
         for state in BedState.allCases where state != truth && plant.reachesPhone { falseTimes[state]? += elapsed }
-        let allowance =
-            switch truth {
-            case .normal: newsTime
-            case .frozen: newsTime + PlantRules.frostHold
-            case .silent: PlantRules.silence + Judge.reactionTime
-            }
-        guard truthTime > allowance, let lastNotified, lastNotified != truth else { return nil }
-        guard plant.reachesPhone else {
-            if truth == .frozen, witnesses.isEmpty {
-                witnesses = Set(plant.capableBoards.filter { !plant.has(.readOnlyCard, on: $0) })
-            }
-            return nil
+        guard truthTime > allowance, isWrong, let lastNotified else { return }
+        if plant.reachesPhone {
+            let text = "\(bed.name) is \(truth.rawValue), but the phone has it as \(lastNotified.rawValue)"
+            verdicts.fail(.missedAlarm, of: bed.name, text)
+        } else if truth == .frozen, witnesses.isEmpty {
+            witnesses = Set(plant.capableBoards.filter(plant.hasCard))
         }
-        return "\(bed.name) is \(truth.rawValue), but the phone has it as \(lastNotified.rawValue)"
+    }
+
+    private var allowance: Duration {
+        switch truth {
+        case .normal: newsTime
+        case .frozen: newsTime + PlantRules.frostHold
+        case .silent: PlantRules.silence + Judge.reactionTime
+        }
     }
 
     mutating func delivered(in plant: Plant) {
         if !plant.capableBoards.isEmpty { unheardTime = .zero }
     }
 
-    /// Returns why the notification is false; `nil` if it is true, or was a short time ago.
-    mutating func notified(_ state: BedState, in plant: Plant) -> String? {
+    /// A notification must be true, or have been a short time ago.
+    mutating func notified(_ state: BedState, in plant: Plant, _ verdicts: inout Verdicts) {
         isSaved = plant.hasCard
         lastNotified = state
-        if state == .frozen { witnesses = [] }
-        if let falseTime = falseTimes[state], falseTime <= newsTime + PlantRules.frostHold { return nil }
-        return "the phone has got \(bed.name) as \(state.rawValue), but it is \(truth.rawValue)"
+        if state == .frozen, !exchange(&witnesses, with: []).isEmpty { verdicts.countChance(of: .lostAlarm) }
+        verdicts.forbid(
+            .falseAlarm, of: bed.name, isWrong: falseTimes[state].map { $0 > newsTime + PlantRules.frostHold } ?? true,
+            "the phone has got \(bed.name) as \(state.rawValue), but it is \(truth.rawValue)")
     }
 
     private func state(in plant: Plant) -> BedState {

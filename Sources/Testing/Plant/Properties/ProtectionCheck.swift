@@ -3,30 +3,22 @@ import Model
 
 /// Checks what the equipment at one relay of an ``ExampleSite`` must be protected from.
 struct ProtectionCheck: Sendable {
-    typealias Finding = (property: PlantProperty, text: String)
-
-    /// A command may cross a reading.
-    private static let crossingTime = Duration.seconds(3)
     /// The plant sees a switching at its next step.
     private static let tolerance = Duration.seconds(1)
 
     let relay: PlantDevice
     private let needs: ExampleSite.Needs
     private var wasOn = false
-    /// When it has last changed; `nil` if it never has.
+    /// When it has last changed; `nil` if it never has, or has started by itself.
     private var changedAt: Duration?
-    private var splitAt: Duration?
-    /// For how long it has run with a capable gateway while its source was dry, its source's probe dead, or the pump
-    /// broken.
-    private var dryTime = Duration.zero
-    private var blindTime = Duration.zero
+    /// For how long it has run without a flow, in an otherwise sound plant.
     private var brokenTime = Duration.zero
     /// Since when the delivered readings of its source have been too low.
     private var reportedDryAt: Duration?
-    private var unservedTime = Duration.zero
+    /// The last time at which a protection may have had a cause to stop it.
+    private var endangeredAt: Duration?
     private var servedTime = Duration.zero
-    /// For how long the phone could have got its failed proof; `nil` if none is owed.
-    private var owedTime: Duration?
+    private var hasFailedProof = false
     private var isFailureNotified = false
 
     init(_ relay: PlantDevice) {
@@ -36,85 +28,135 @@ struct ProtectionCheck: Sendable {
 
     private var name: String { relay.rawValue }
 
-    mutating func advance(by elapsed: Duration, in plant: Plant) -> [Finding] {
+    mutating func advance(by elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
         let isOn = plant.isOn(relay)
-        // It has lost its power.
-        if exchange(&wasOn, with: isOn) != isOn { changedAt = plant.now - elapsed }
-        if plant.isSplit { splitAt = plant.now }
-        let isServed = !plant.capableBoards.isEmpty
+        // The device itself has switched.
+        if exchange(&wasOn, with: isOn) != isOn { changedAt = isOn ? nil : plant.now - elapsed }
+        let isServed = plant.serves(relay)
         servedTime = isServed ? servedTime + elapsed : .zero
-        unservedTime = isServed || plant.isSplit ? .zero : unservedTime + elapsed
-        var findings =
-            dryRun(by: elapsed, isRunning: isOn && isServed, in: plant).map { [(PlantProperty.neverDry, $0)] } ?? []
-        if let timer = needs.timer, isOn, unservedTime > timer + Self.crossingTime {
-            findings.append(
-                (.offWithoutGateways, "\(name) is on, \(unservedTime.components.seconds) s after the last gateway"))
+        if isEndangered(in: plant) { endangeredAt = plant.now }
+        if let source = needs.source { checkWater(from: source, elapsed: elapsed, in: plant, &verdicts) }
+        if let timer = needs.timer {
+            verdicts.limit(
+                .onWithoutGateways, of: name, to: timer + Judge.crossingTime, while: !isServed && !plant.isSplit,
+                isWrong: isOn, "\(name) is on, \(timer.text) after the last gateway")
+            verdicts.countChance(of: .timerRunsOut, name, after: timer, while: isServed && isOn, isDue: true)
         }
-        owedTime = owedTime.map { plant.hasOnlyBrokenPumps && plant.reachesPhone ? $0 + elapsed : .zero }
-        if !isFailureNotified, owedTime ?? .zero > PlantRules.faultDelay + Judge.reactionTime * 2 {
-            findings.append((.phoneIsRight, "the phone has not got the failure of \(name)"))
+        if let partner = needs.partner {
+            verdicts.limit(
+                .runBesidePartner, of: name, to: Judge.reactionTime, while: isServed,
+                isWrong: isOn && plant.isOn(partner), "\(name) runs beside \(partner.rawValue)")
         }
-        return findings
+        if let hours = needs.hours { check(hours, in: plant, &verdicts) }
     }
 
-    private mutating func dryRun(by elapsed: Duration, isRunning: Bool, in plant: Plant) -> String? {
-        guard let source = needs.source else { return nil }
-        let isDry = plant.value(of: source) <= ExampleSite.dryLevel
-        let lacksFlow = needs.proofTime != nil && plant.value(of: ExampleSite.flow) == 0
-        dryTime = isRunning && isDry && !plant.isDead(source) ? dryTime + elapsed : .zero
-        blindTime = isRunning && plant.isDead(source) ? blindTime + elapsed : .zero
-        // A takeover or a reconnection begins `proof_within` anew.
-        brokenTime = isRunning && lacksFlow && plant.hasOnlyBrokenPumps ? brokenTime + elapsed : .zero
+    private func isEndangered(in plant: Plant) -> Bool {
+        if plant.mayBePaused(relay) || plant.edition == .withoutRelays { return true }
+        guard let source = needs.source else { return false }
+        return !plant.hasWater(source) || reportedDryAt != nil || !plant.serves(relay) || plant.isDead(ExampleSite.flow)
+            || plant.faults.contains(.brokenPump(relay))
+    }
+
+    private mutating func checkWater(
+        from source: Sensor, elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts
+    ) {
+        let isOn = plant.isOn(relay)
+        let isServed = plant.serves(relay)
+        let isDead = plant.isDead(source)
         // One reading may be lost.
-        if dryTime > source.interval * 2 + Judge.reactionTime { return "\(name) runs, and \(source.name) is dry" }
-        if blindTime > ExampleSite.maximumAge + Judge.reactionTime { return "\(name) runs without \(source.name)" }
-        guard let time = needs.proofTime, brokenTime > time + ExampleSite.flow.interval + Judge.reactionTime else {
-            return nil
+        verdicts.limit(
+            .dryRun, of: name, to: source.interval * 2 + Judge.reactionTime,
+            while: isServed && !isDead && !plant.hasWater(source), isWrong: isOn,
+            "\(name) runs, and \(source.name) is dry")
+        verdicts.limit(
+            .withoutSourceProbe, of: name, to: ExampleSite.maximumAge + Judge.reactionTime, while: isServed && isDead,
+            isWrong: isOn, "\(name) runs without \(source.name)")
+        guard let proofTime = needs.proofTime else { return }
+        // A takeover or a reconnection begins `proof_within` anew.
+        let isSound = isServed && plant.hasOnlyFaultsOfLoads
+        let lacksFlow = isOn && plant.faults.contains(.brokenPump(relay)) && plant.value(of: ExampleSite.flow) == 0
+        brokenTime = isSound && lacksFlow ? brokenTime + elapsed : .zero
+        verdicts.limit(
+            .withoutFlow, of: name, to: proofTime + ExampleSite.flow.interval + Judge.reactionTime, while: isSound,
+            isWrong: lacksFlow, "\(name) runs without a flow")
+        verdicts.limit(
+            .missedFailure, of: name, to: PlantRules.faultDelay + Judge.reactionTime * 2,
+            while: hasFailedProof && isSound && plant.reachesPhone && plant.calmTime > .zero,
+            isWrong: !isFailureNotified, "the phone has not got the failure of \(name)")
+    }
+
+    private func check(_ hours: Hours, in plant: Plant, _ verdicts: inout Verdicts) {
+        let isOn = plant.isOn(relay)
+        let isDue = hours.contains(plant.timeOfDay)
+        verdicts.limit(
+            .outsideHours, of: name, to: Judge.reactionTime, while: plant.isAutomatic(relay) && !isDue, isWrong: isOn,
+            "\(name) runs outside its hours")
+        guard relay == .defrost else { return }
+        let canRun = [relay, .compressor].allSatisfy { plant.isAutomatic($0) && plant.hasPower($0) }
+        verdicts.limit(
+            .missedDefrost, of: name, to: ExampleSite.needs(of: .compressor).minimumOn + Judge.reactionTime,
+            while: isDue && canRun && plant.hasTime && !plant.mayBePaused(relay) && plant.calmTime > .zero,
+            isWrong: !isOn, "\(name) is off within its hours")
+    }
+
+    mutating func apply(_ event: PlantEvent) {
+        switch event {
+        case .order(.reset(relay), _), .order(.edit(.withoutRelays), _): hasFailedProof = false
+        default: break
         }
-        return "\(name) runs without a flow"
     }
 
     mutating func delivered(_ value: Double, of sensor: String, at time: Duration) {
         if sensor == needs.source?.name { reportedDryAt = value <= ExampleSite.dryLevel ? reportedDryAt ?? time : nil }
     }
 
-    mutating func notified(_ text: String) {
-        if text.contains("relay \(name) was stopped") { isFailureNotified = true }
-    }
+    mutating func notified(_ text: String) { if text.contains("\(name) was stopped") { isFailureNotified = true } }
 
     /// Call it when a gateway has changed the relay.
-    mutating func switched(in plant: Plant) -> Finding? {
+    mutating func switched(in plant: Plant, _ verdicts: inout Verdicts) {
         let time = exchange(&changedAt, with: plant.now).map { plant.now - $0 + Self.tolerance }
         wasOn = plant.isOn(relay)
-        // Separated gateways need some seconds to find each other.
-        guard splitAt.map({ plant.now - $0 > Judge.reactionTime }) != false else { return nil }
-        guard wasOn else {
-            if hasFailedProof(in: plant) { owedTime = owedTime ?? .zero }
-            guard let time, time < needs.minimumOn else { return nil }
-            return (.neverEarly, "\(name) stops after \(time.components.seconds) s")
-        }
-        if let time, time < needs.minimumOff {
-            return (.neverEarly, "\(name) starts after \(time.components.seconds) s")
-        }
-        if let other = needs.interlocked, plant.isOn(other) {
-            return (.neverEarly, "\(name) starts while \(other.rawValue) is on")
-        }
-        guard let reportedDryAt, plant.now - reportedDryAt > Self.crossingTime else { return nil }
-        return (.neverDry, "\(name) starts, although its source was reported as dry")
+        guard !plant.wasSplit else { return }
+        if wasOn { started(after: time, in: plant, &verdicts) } else { stopped(after: time, in: plant, &verdicts) }
     }
 
-    /// `true` if nothing else explains a stop.
-    private func hasFailedProof(in plant: Plant) -> Bool {
-        guard let time = needs.proofTime, brokenTime >= time - Self.tolerance else { return false }
-        return dryTime == .zero && !plant.isOverridden(relay)
-            && plant.value(of: ExampleSite.tank) < ExampleSite.pumpHouse.supply.limits.upperBound
+    private func started(after time: Duration?, in plant: Plant, _ verdicts: inout Verdicts) {
+        // A renewal of its timer may cross the report of a trip.
+        if let time, needs.minimumOff > .zero, time > Judge.crossingTime || !plant.mayBePaused(relay) {
+            verdicts.forbid(
+                .earlyStart, of: name, isWrong: time < needs.minimumOff,
+                "\(name) starts after \(time.components.seconds) s")
+        }
+        if let partner = needs.partner {
+            // Only an interlock sees a start that is not reported yet.
+            let isOn = needs.isInterlocked ? plant.isOn(partner) : plant.timeOn(partner) > Judge.crossingTime
+            verdicts.forbid(
+                .startBesidePartner, of: name, isWrong: isOn && !plant.hasJustResumed(partner),
+                "\(name) starts while \(partner.rawValue) is on")
+        }
+        guard needs.source != nil else { return }
+        verdicts.forbid(
+            .dryStart, of: name, isWrong: reportedDryAt.map { plant.now - $0 > Judge.crossingTime } ?? false,
+            "\(name) starts, although its source was reported as dry")
+    }
+
+    private mutating func stopped(after time: Duration?, in plant: Plant, _ verdicts: inout Verdicts) {
+        // Nothing else explains this stop.
+        if let proofTime = needs.proofTime, brokenTime >= proofTime - Self.tolerance, reportedDryAt == nil,
+            plant.isAutomatic(relay), !plant.mayBePaused(relay),
+            plant.value(of: ExampleSite.tank) < ExampleSite.pumpHouse.supply.limits.upperBound
+        {
+            hasFailedProof = true
+        }
+        guard let time, needs.minimumOn > .zero, endangeredAt.map({ plant.now - $0 > Judge.reactionTime * 2 }) ?? true
+        else { return }
+        verdicts.forbid(
+            .earlyStop, of: name, isWrong: time < needs.minimumOn, "\(name) stops after \(time.components.seconds) s")
     }
 
     /// Call it when the device's own timer has switched it off.
-    mutating func expired(in plant: Plant) -> Finding? {
-        wasOn = false
-        changedAt = plant.now
-        guard let timer = needs.timer, servedTime > timer else { return nil }
-        return (.noNeedlessSwitching, "the timer of \(name) has run out, although a gateway was capable")
+    func expired(_ verdicts: inout Verdicts) {
+        guard let timer = needs.timer, servedTime > timer else { return }
+        verdicts.fail(.timerRunsOut, of: name, "the timer of \(name) has run out, although a gateway was capable")
     }
 }

@@ -7,6 +7,8 @@ package enum Sighting: Sendable {
     case switched(PlantDevice, isOn: Bool)
     /// The dead man's timer of the relay has switched it off.
     case expired(PlantDevice)
+    /// The gateway of this board has answered that the order is carried out.
+    case accepted(Order, board: Int)
     /// The text of any notification.
     case message(String)
     /// The phone has got a notification of the frost alarm.

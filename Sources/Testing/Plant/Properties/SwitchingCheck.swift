@@ -2,9 +2,6 @@
 
 /// Checks ``PlantProperty/noNeedlessSwitching``.
 struct SwitchingCheck: Sendable {
-    /// A command may cross a reading.
-    private static let crossingTime = Duration.seconds(3)
-
     /// The same plant without faults, with controls that act at once.
     private var twin: Plant
     private var twinStarts: [PlantDevice: Int] = [:]
@@ -13,21 +10,19 @@ struct SwitchingCheck: Sendable {
     private var faults = 0
     /// For each sensor whose newest delivered reading is above its limits: that value, and since when they have been.
     private var highReadings: [String: (value: Double, since: Duration)] = [:]
-    private var splitAt: Duration?
 
-    init(hasSump: Bool) { twin = Plant(boards: 1, hasSump: hasSump) }
+    init(hasSump: Bool) { twin = Plant(PlantScenario("twin", boards: 1), hasSump: hasSump) }
 
     mutating func apply(_ event: PlantEvent) {
         switch event {
-        case .begin, .override: faults += 1
+        case .begin, .order: faults += 1
         case .end, .stateLost: break
         case .set, .load: twin.apply(event)
         }
     }
 
     mutating func advance(by elapsed: Duration, in plant: Plant) {
-        if plant.isSplit { splitAt = plant.now }
-        for (sensor, value) in twin.advance(by: elapsed) {
+        for (sensor, value) in twin.advance(by: elapsed).readings {
             guard let loop = twin.allLoops.first(where: { $0.sensor == sensor }), !loop.limits.contains(value) else {
                 continue
             }
@@ -42,22 +37,21 @@ struct SwitchingCheck: Sendable {
         highReadings[sensor] = value > loop.limits.upperBound ? (value, highReadings[sensor]?.since ?? time) : nil
     }
 
-    /// Returns why the start was needless; `nil` if it was not.
-    mutating func started(_ relay: PlantDevice, in plant: Plant) -> String? {
-        let time = plant.now
-        // Separated gateways need some seconds to find each other.
-        guard splitAt.map({ time - $0 > Judge.reactionTime }) != false, !plant.isOverridden(relay) else { return nil }
+    mutating func started(_ relay: PlantDevice, in plant: Plant, _ verdicts: inout Verdicts) {
+        guard !plant.wasSplit, !plant.isOverridden(relay),
+            let sensor = twin.allLoops.first(where: { $0.relay == relay })?.sensor.name
+        else { return }
+        let name = relay.rawValue
+        let high = highReadings[sensor]
+        verdicts.forbid(
+            .startAgainstReading, of: name, isWrong: high.map { plant.now - $0.since > Judge.crossingTime } ?? false,
+            "the \(name) starts, although \(sensor) has reported \(high?.value.text ?? "")")
         let count = starts[relay, default: 0] + 1
         starts[relay] = count
-        if let sensor = twin.allLoops.first(where: { $0.relay == relay })?.sensor.name, let high = highReadings[sensor],
-            time - high.since > Self.crossingTime
-        {
-            return "the \(relay.rawValue) starts, although \(sensor) has reported \(high.value.text)"
-        }
         // The twin may be a cycle behind, and the rhythm of the readings changes the length of a cycle by a quarter.
         let normal = twinStarts[relay, default: 0]
-        guard count > normal + normal / 4 + 1 + faults else { return nil }
-        return
-            "the \(relay.rawValue) has started \(count) times with \(faults) faults, and \(normal) times without them"
+        verdicts.forbid(
+            .tooManyStarts, of: name, isWrong: count > normal + normal / 4 + 1 + faults,
+            "the \(name) has started \(count) times with \(faults) faults, and \(normal) times without them")
     }
 }

@@ -32,7 +32,7 @@ struct TotalCheck: Sendable {
         switch event {
         case .begin, .end: tolerance += Self.energy(of: Self.takeoverTime)
         case .load: tolerance += Self.energy(of: Self.delay)
-        case .set, .override, .stateLost: return
+        case .set, .order, .stateLost: return
         }
         calmTime = .zero
     }
@@ -48,15 +48,16 @@ struct TotalCheck: Sendable {
         if plant.hasCard { unsavedEnergy = 0 }
     }
 
-    /// Returns how the total is wrong; `nil` if it is right.
-    mutating func reported(_ total: Double, in plant: Plant) -> String? {
+    mutating func reported(_ total: Double, in plant: Plant, _ verdicts: inout Verdicts) {
+        if !reports.isEmpty { verdicts.countChance(of: .wrongTotal) }
         let error = total - plant.energy
         let basis = reports.first { abs(error - $0.error) > tolerance - $0.tolerance + Self.energy(of: Self.delay) }
         reports.removeAll { plant.now - $0.time > Self.window }
         if calmTime > Self.takeoverTime { reports.append(Report(time: plant.now, error: error, tolerance: tolerance)) }
-        guard let basis else { return nil }
+        guard let basis else { return }
         let verb = error > basis.error ? "gained" : "lost"
-        return "the total has \(verb) \(abs(error - basis.error).text) kWh since \(basis.time.components.seconds) s"
+        let text = "the total has \(verb) \(abs(error - basis.error).text) kWh since \(basis.time.components.seconds) s"
+        verdicts.fail(.wrongTotal, of: "energy", text)
     }
 
     private static func energy(of time: Duration, at power: Double = Plant.fullLoad) -> Double {

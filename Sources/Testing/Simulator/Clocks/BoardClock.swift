@@ -5,9 +5,11 @@ import Model
 /// The clocks of one board: monotonic time, which restarts with the kernel and drifts, and a wall clock, which can be
 /// wrong or stand still.
 struct BoardClock {
-    /// Wall-clock time at which every history begins, in microseconds since 1970.
+    /// Wall-clock time at which a history begins, in microseconds since 1970.
     static let worldWall: Int64 = 1_763_700_000_000_000
 
+    /// The same for this history. That of a plant has a date of its own.
+    var firstWall = worldWall
     private(set) var boot: BootID
     /// Time of the last boot in simulated nanoseconds.
     private var bootedAt: Int64
@@ -42,7 +44,7 @@ struct BoardClock {
     }
 
     /// Correct wall clock minus uptime, microseconds.
-    private func trueOffset(_ time: Int64) -> Int64 { Self.worldWall + time / 1000 - monotonic(time) / 1000 }
+    private func trueOffset(_ time: Int64) -> Int64 { firstWall + time / 1000 - monotonic(time) / 1000 }
 
     func stamp(_ time: Int64, jitter: Int64) -> Stamp {
         let uptime = monotonic(time) / 1000

@@ -20,6 +20,8 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case interlockLost
     case timerNotSet
     case timerNotRenewed
+    case refusalsIgnored
+    case minimumTimeTooLong
 
     /// Changes the protections that a gateway gets at its start.
     func damage(_ protections: inout Protections, at time: Duration) {
@@ -27,6 +29,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .requirementsLostByRestart where time > .zero: protections.requirements = []
         case .proofLostByRestart where time > .zero: protections.proof = []
         case .minimumTimeLostByRestart where time > .zero: protections.minimumOff = .zero
+        case .minimumTimeTooLong: protections.minimumOff *= 10
         case .interlockLost: protections.interlock = []
         default: break
         }
@@ -44,7 +47,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
 
     package var property: PlantProperty {
         switch self {
-        case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand: .noHarm
+        case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand, .minimumTimeTooLong: .noHarm
         case .currentValuesLost, .timerNotRenewed: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .ledgerNotSaved, .finishedWithoutDelivery, .deathsNotReported:
@@ -53,6 +56,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .requirementsLostByRestart, .proofLostByRestart: .neverDry
         case .minimumTimeLostByRestart, .interlockLost: .neverEarly
         case .timerNotSet: .offWithoutGateways
+        case .refusalsIgnored: .ownerIsObeyed
         }
     }
 
@@ -70,7 +74,8 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .ledgerNotSaved: .unsentAlarm
         case .deathsNotReported: .deadBoard
         case .requirementsLostByRestart, .proofLostByRestart, .timerNotSet, .timerNotRenewed: .pumpHouse
-        case .minimumTimeLostByRestart: .coldStore
+        case .minimumTimeLostByRestart, .minimumTimeTooLong: .coldStore
+        case .refusalsIgnored: .heldPump
         case .interlockLost: .greenhouse
         }
     }
@@ -101,6 +106,16 @@ package struct PlantHistory: Sendable {
         return .random(
             seed: seed, boards: [1, 2, 3, 2, 3, 4][Int(seed % 6)], length: .seconds(minutes * 60), example: example,
             isSimulated: true)
+    }
+
+    /// Returns a small scenario that fails with this seed as this history has.
+    package func shrink(_ scenario: PlantScenario, seed: UInt64, bug: PlantBug? = nil) -> PlantScenario {
+        let check = judge.violations.first?.check
+        return scenario.shrunk { candidate in
+            let history = Self.run(candidate, seed: seed, bug: bug)
+            guard let check else { return history.failures.isEmpty ? nil : history.judge.plant.now }
+            return history.judge.violations.first { $0.check == check }?.time
+        }
     }
 
     /// - Parameter seed: For delays, losses and identities.

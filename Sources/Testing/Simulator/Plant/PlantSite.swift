@@ -1,5 +1,6 @@
 import Environment
 import Model
+import Outputs
 import Plant
 import Settings
 import TOMLConfiguration
@@ -9,6 +10,8 @@ final class PlantSite {
     /// What a power cut leaves of a board, besides its ring.
     struct Board {
         var savedRules: [UInt8]?
+        /// The site file that it starts with.
+        var edition = Edition.original
         /// The faults that the world has applied to it.
         var faults: Set<BoardFault> = []
         /// Messages that wait at its broker while no gateway reads them.
@@ -35,9 +38,12 @@ final class PlantSite {
     /// When the dead man's timer of each relay runs out.
     var timerEnds: [PlantDevice: Int64] = [:]
     var isFloatUp = false
-    var drainStartedAt = Duration.zero
+    /// The output service of the first board.
+    var outputs = OutputMachine()
+    /// The lengths of the timers, which a Tasmota keeps as a setting.
+    var timers: [PlantDevice: Duration] = [:]
     private let tracer: ((String) -> Void)?
-    private var configurations: [Int: GatewayConfiguration] = [:]
+    private var configurations: [Edition: [Int: GatewayConfiguration]] = [:]
 
     var plant: Plant { judge.plant }
 
@@ -45,10 +51,24 @@ final class PlantSite {
         self.scenario = scenario
         self.bug = bug
         self.tracer = tracer
-        judge = Judge(boards: scenario.boards, hasSump: true, example: scenario.example)
+        judge = Judge(scenario, hasSump: true)
         events = scenario.events[...]
         boards = Array(repeating: Board(), count: scenario.boards)
         address = SimulatedAddress(boards: scenario.boards)
+    }
+
+    /// The time at which the boards first start, in microseconds since 1970.
+    var firstWall: Int64 {
+        guard let zone = ZoneFiles.named(scenario.timeZone) else {
+            preconditionFailure("tzdata lacks \(scenario.timeZone)")
+        }
+        return zone.unixTime(local: Int64(scenario.startDay * 86_400 + scenario.startTime)) * 1_000_000 - Self.setUpTime
+            / 1000
+    }
+
+    /// The time until a gateway has the relay's answer. A Modbus server answers before the next poll.
+    func delay(of relay: PlantDevice) -> Int64 {
+        Int64(relay.usesMQTT ? scenario.relayDelay : 10) * SimulatedTime.millisecond
     }
 
     func note(_ text: @autoclosure () -> String) { tracer?("\(plant.now.inSeconds) s: \(text())") }
@@ -70,6 +90,7 @@ final class PlantSite {
 
     /// The board whose broker answers a client of the address, which is a device or the gateway of `board`.
     func broker(for board: Int? = nil) -> Int? {
+        guard scenario.hasSite else { return board ?? (isOnNetwork(0) ? 0 : nil) }
         if let board, address.isMaster(board) { return board }
         guard let target = address.target, address.isMaster(target), isOnNetwork(target),
             board.map(isOnNetwork) != false
@@ -82,7 +103,8 @@ final class PlantSite {
             guard let file = try? SettingsFile(path: example.path) else {
                 preconditionFailure("\(example.path) is missing")
             }
-            return String(decoding: file.bytes, as: UTF8.self)
+            return boards[board].edition.text(from: String(decoding: file.bytes, as: UTF8.self), relays: example.relays)
+                + PlantRules.commandBucket
         }
         var text = PlantRules.equipment(
             address: "10.0.0.50", heater: "10.0.0.21:502", meter: "10.0.0.22:502", monitor: "http://monitor/",
@@ -94,12 +116,23 @@ final class PlantSite {
 
     /// As the daemon parses it.
     func configuration(of board: Int) -> GatewayConfiguration {
-        if let known = configurations[board] { return known }
-        let text = "gateway.name = \"g\(board)\"\n[cluster]\nkey_file = \"key\"\n" + rules(of: board)
+        let edition = boards[board].edition
+        if let known = configurations[edition]?[board] { return known }
+        var tables = rules(of: board).replacing(
+            "\nschedule ", with: "\ntime_zone = \"\(scenario.timeZone)\"\nschedule "
+        )
+        .split(separator: "\n\n")
+        if scenario.hasSite {
+            tables.append("[cluster]\nkey_file = \"key\"")
+        } else {
+            tables =
+                tables.filter { !$0.hasPrefix("[site]") } + ["[[broker]]\nname = \"local\"\nurl = \"mqtt://localhost\""]
+        }
+        let text = "gateway.name = \"g\(board)\"\n" + tables.joined(separator: "\n\n")
         switch GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none) {
         case .failure(let faults): preconditionFailure("the rules of the plant have faults: \(faults)")
         case .success(let configuration):
-            configurations[board] = configuration
+            configurations[edition, default: [:]][board] = configuration
             return configuration
         }
     }

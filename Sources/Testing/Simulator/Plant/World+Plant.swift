@@ -1,6 +1,7 @@
 import Environment
 import GatewaySetup
 import Model
+import Outputs
 import Plant
 import Rules
 import TOMLConfiguration
@@ -18,8 +19,8 @@ extension World {
         if time >= PlantSite.setUpTime {
             while let (moment, event) = site.events.first, moment <= site.plant.now {
                 site.events.removeFirst()
+                guard site.judge.apply(event) else { continue }
                 site.note("\(event)")
-                site.judge.apply(event)
                 for gateway in gateways { followFaults(of: gateway, site) }
                 // A relay reconnects after any power cut, also after one that ends within this step.
                 for relay in site.plant.networkDevices where relay.usesMQTT && !site.plant.hasPower(relay) {
@@ -27,7 +28,9 @@ extension World {
                 }
                 passToGateway(event, site)
             }
-            readings = site.judge.advance(by: .nanoseconds(Self.plantStep))
+            let output = site.judge.advance(by: .nanoseconds(Self.plantStep))
+            readings = output.readings
+            reportProtections(output, site)
         }
         let holder = site.broker()
         site.address.advance(in: site.plant, now: time)
@@ -35,6 +38,7 @@ extension World {
             site.note("the address answers at \(site.broker().map { "g\($0)" } ?? "no board")")
         }
         connectDevices(site)
+        advanceOutputs(site)
         for (sensor, value) in readings where sensor == Plant.sump.sensor && !Plant.sump.limits.contains(value) {
             site.isFloatUp = value < Plant.sump.limits.lowerBound
         }
@@ -44,11 +48,7 @@ extension World {
 
     private func passToGateway(_ event: PlantEvent, _ site: PlantSite) {
         switch event {
-        case .override(let relay, let isOn, let board):
-            let order = RuleOrder.override(device: relay.rawValue, isOn: isOn, length: PlantRules.overrideTime)
-            // A frozen gateway would refuse it after a time.
-            guard gateways[board].parked == nil else { return }
-            schedule(0, gateways[board], .rules(.engine(.order(order, ticket: 0))))
+        case .order(let order, let board): give(order, to: gateways[board], site)
         case .stateLost(let board): site.boards[board].savedRules = nil
         case .begin, .end, .set, .load: break
         }
@@ -70,14 +70,15 @@ extension World {
         gateway.reaches = [site.hasUplink(board)]
         if begun.contains(.powerCut) {
             crash(gateway, powerCut: true)
-            gateway.isGone = true
+            if board == 0 { site.outputs = OutputMachine() }
             site.boards[board].queue = []
         }
         gateway.refusesUntil = faults.contains(.readOnlyCard) ? .max : 0
         gateway.disk.refuse(faults.contains(.readOnlyCard) ? .readOnly : nil)
-        if ended.contains(.powerCut) {
-            gateway.isGone = false
-            gateway.clock.restart(at: time, knowsTime: !faults.contains(.noClock))
+        if begun.contains(.stopped) { stopRules(on: gateway, site) }
+        gateway.isGone = !plant.runs(board: board)
+        if ended.contains(.powerCut) { gateway.clock.restart(at: time, knowsTime: !faults.contains(.noClock)) }
+        if !ended.isDisjoint(with: [.powerCut, .stopped]) {
             schedule(streams.processes.draw(1000, 3000) * SimulatedTime.millisecond, .start(board))
         }
         if ended.contains(.noClock) {
@@ -102,46 +103,62 @@ extension World {
 
     private func connect(_ relay: PlantDevice, _ site: PlantSite) {
         let hasPower = site.plant.hasPower(relay)
-        let earlier = site.relays[relay]?.broker
-        if let earlier, !hasPower {
-            // Its will, after one and a half keep-alives.
-            report(.presenceChanged, of: relay, through: earlier, after: 7500 * SimulatedTime.millisecond, site)
-        }
-        if site.plant.isOn(relay), site.timerEnds[relay].map({ $0 <= time }) == true {
+        let earlier = site.relays[relay]?.connection
+        if !site.plant.isOn(relay) {
+            // For a relay that starts by itself.
+            site.timerEnds[relay] = site.timers[relay].map { time + $0.nanoseconds }
+        } else if site.timerEnds[relay].map({ $0 <= time }) == true {
             site.see(.expired(relay))
-            if let earlier { report(.state(isOn: false), of: relay, through: earlier, site) }
+            reportState(of: relay, site)
         }
         let reachable = site.broker()
-        if site.relays[relay, default: BrokerClient()].advance(
-            reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload), let reachable
-        {
-            report(.presenceChanged, of: relay, through: reachable, site)
-            let state = RelayReport.state(isOn: site.plant.isOn(relay))
-            report(state, of: relay, through: reachable, after: 10 * SimulatedTime.millisecond, site)
+        let isNew = site.relays[relay, default: BrokerClient()].advance(
+            reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
+        if let earlier, site.relays[relay]?.connection == nil {
+            // Its will. The broker misses a relay without power after one and a half keep-alives.
+            report(
+                .presenceChanged, of: relay, through: earlier, after: hasPower ? 0 : 7500 * SimulatedTime.millisecond,
+                site)
+        }
+        if isNew, let reachable {
+            report(.presenceChanged, of: relay, through: reachable, after: 0, site)
+            reportState(of: relay, site)
         }
     }
 
+    private func reportProtections(_ output: Plant.Output, _ site: PlantSite) {
+        for relay in output.tripped { site.note("\(relay.rawValue) trips") }
+        for relay in output.retried { site.note("\(relay.rawValue) starts by itself") }
+        for relay in output.tripped + output.retried { reportState(of: relay, site) }
+    }
+
+    /// Returns `false` if the message does not reach the relay.
+    ///
     /// - Parameter isOn: `nil` only asks for the state.
-    func publish(isOn: Bool?, to relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) {
+    func publish(isOn: Bool?, to relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
         guard let broker = site.broker(for: gateway.index), broker == site.relays[relay]?.broker,
-            site.plant.hasPower(relay)
-        else { return }
+            site.plant.hasPower(relay), let process = gateway.process?.rules
+        else { return false }
         if let isOn {
             site.see(.switched(relay, isOn: isOn))
-            let timer = site.configuration(of: gateway.index).device(configuredAs: relay.rawValue)?.protections
-                .deadManTimer
-            site.timerEnds[relay] = site.bug == .timerNotSet ? nil : timer.map { time + $0.nanoseconds }
+            let timer = process.configuration.device(configuredAs: process.name(of: relay))?.protections.deadManTimer
+            site.timers[relay] = site.bug == .timerNotSet ? nil : timer
+            site.timerEnds[relay] = site.timers[relay].map { time + $0.nanoseconds }
         }
-        report(.state(isOn: site.plant.isOn(relay)), of: relay, through: broker, site)
+        reportState(of: relay, site)
+        return true
+    }
+
+    private func reportState(of relay: PlantDevice, _ site: PlantSite) {
+        guard let broker = site.relays[relay]?.broker else { return }
+        report(.state(isOn: site.plant.isOn(relay)), of: relay, through: broker, after: site.delay(of: relay), site)
     }
 
     private func report(
-        _ report: RelayReport, of relay: PlantDevice, through broker: Int,
-        after delay: Int64 = 5 * SimulatedTime.millisecond,
-        _ site: PlantSite
+        _ report: RelayReport, of relay: PlantDevice, through broker: Int, after delay: Int64, _ site: PlantSite
     ) {
         for gateway in gateways where site.broker(for: gateway.index) == broker {
-            schedule(delay, gateway, .rules(.engine(.relay(relay.rawValue, report))))
+            schedule(delay, gateway, .rules(.report(relay, report)))
         }
     }
 

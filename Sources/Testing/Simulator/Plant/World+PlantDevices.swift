@@ -3,6 +3,8 @@ import Environment
 import GatewayCore
 import GatewaySetup
 import Model
+import OutputService
+import Outputs
 import Plant
 import Rules
 import TOMLConfiguration
@@ -21,9 +23,11 @@ extension World {
         if process.ticks.isMultiple(of: 8) { poll(.heater, from: gateway, process, site) }
         for notifier in process.configuration.monitoring.notifiers {
             beginDelivery(for: process.configuration.duty(of: notifier).id, from: gateway, process)
-            guard process.ticks.isMultiple(of: 20), let duty = process.configuration.heartbeatDuty(of: notifier)?.id,
-                process.duties.holds(duty), reachesReceiver(for: duty, from: gateway, site)
-            else { continue }
+            guard process.ticks.isMultiple(of: 20), notifier.heartbeat != nil else { continue }
+            let duty = process.configuration.heartbeatDuty(of: notifier)?.id
+            guard duty.map(process.duties.holds) ?? true, reachesReceiver(for: duty, from: gateway, site) else {
+                continue
+            }
             let hasFault = conditions(of: gateway, process).contains { $0.severity > .warning }
             site.see(
                 .heartbeat(isOK: !hasFault && (!process.engine.hasFaultOfPeer || site.bug == .faultsOfPeersIgnored)))
@@ -58,7 +62,26 @@ extension World {
 
     // MARK: GPIO
 
+    /// The clock of the output service, which outlives the gateway.
+    private var outputTime: MonotonicInstant { MonotonicInstant(nanoseconds: time) }
+
+    func configureOutputs(of configuration: GatewayConfiguration, _ site: PlantSite) {
+        for output in configuration.outputs {
+            site.outputs.configure(output.name, output.rules, now: outputTime)
+            site.outputs.heartbeat(output.name, now: outputTime)
+        }
+    }
+
+    func advanceOutputs(_ site: PlantSite) {
+        _ = site.outputs.tick(now: outputTime)
+        guard let isOn = site.outputs.level(of: PlantDevice.drain.rawValue), isOn != site.plant.isOn(.drain) else {
+            return
+        }
+        site.see(.switched(.drain, isOn: isOn))
+    }
+
     private func readLines(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        site.outputs.heartbeat(PlantDevice.drain.rawValue, now: outputTime)
         let series = Series(device: DeviceID(Plant.sump.sensor.name), metric: "level")
         let reading = Reading(series: series, stamp: stamp(gateway), value: .flag(site.isFloatUp))
         if exchange(&process.float, with: site.isFloatUp) != site.isFloatUp {
@@ -72,17 +95,22 @@ extension World {
         }
     }
 
-    func switchDrain(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
-        let wasOn = site.plant.isOn(.drain)
+    func switchDrain(isOn: Bool, isForced: Bool, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
+        let name = PlantDevice.drain.rawValue
         var report = RelayReport.state(isOn: isOn)
-        if !isOn, wasOn, site.plant.now - site.drainStartedAt < PlantRules.shortestDrain {
-            if site.bug != .minimumTimeEndsDemand { report = .postponed("it waits for min_on") }
-        } else {
-            if isOn, !wasOn { site.drainStartedAt = site.plant.now }
-            site.see(.switched(.drain, isOn: isOn))
+        do {
+            if isForced { site.outputs.stop(name, now: outputTime) }
+            try site.outputs.perform(isOn ? .on : .off, on: name, now: outputTime)
             gateway.process?.rules?.drain = isOn
+        } catch {
+            if site.bug != .minimumTimeEndsDemand {
+                report =
+                    error.awaitedTime.map { .postponed("it waits for \($0.rawValue)") } ?? .refused(error.description)
+            }
         }
-        schedule(SimulatedTime.millisecond, gateway, .rules(.engine(.relay(PlantDevice.drain.rawValue, report))))
+        advanceOutputs(site)
+        schedule(SimulatedTime.millisecond, gateway, .rules(.report(.drain, report)))
+        return true
     }
 
     // MARK: Modbus
@@ -90,12 +118,12 @@ extension World {
     private func poll(_ device: PlantDevice, from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite)
     {
         let configuration = process.configuration
-        guard let duty = configuration.device(configuredAs: device.rawValue).flatMap(configuration.duty(of:))?.id,
-            process.duties.holds(duty)
-        else { return process.failedPolls[device] = 0 }
-        let id = DeviceID(device.rawValue)
+        guard let element = configuration.device(configuredAs: process.name(of: device)) else { return }
+        let duty = configuration.duty(of: element)?.id
+        guard duty.map(process.duties.holds) ?? true else { return process.failedPolls[device] = 0 }
+        let id = DeviceID(element.id)
         let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(device)
-        step(gateway, duties: .attempt(duty, hasReached: hasReached))
+        if let duty { step(gateway, duties: .attempt(duty, hasReached: hasReached)) }
         process.failedPolls[device] = hasReached ? 0 : process.failedPolls[device, default: 0] + 1
         if process.failedPolls[device] == 3, site.bug != .failedPollsIgnored {
             step(gateway, rules: .inputs([.unreachable(id, stamp(gateway))]))
@@ -107,19 +135,20 @@ extension World {
                 [Reading(series: series, stamp: stamp(gateway), value: .number(site.plant.power))], at: gateway)
         }
         let isOn = site.plant.isOn(device)
-        if site.bug != .coilStatesIgnored { step(gateway, rules: .relay(device.rawValue, .state(isOn: isOn))) }
+        if site.bug != .coilStatesIgnored { step(gateway, rules: .relay(element.id, .state(isOn: isOn))) }
         submit(
             [Reading(series: Series(device: id, metric: "coil"), stamp: stamp(gateway), value: .flag(isOn))],
             at: gateway)
     }
 
-    func switchHeater(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) {
+    func switchHeater(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
         let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(.heater)
         if hasReached { site.see(.switched(.heater, isOn: isOn)) }
         let report = hasReached ? RelayReport.state(isOn: isOn) : .refused("it does not answer")
         schedule(
-            hasReached ? 10 * SimulatedTime.millisecond : Self.modbusTimeout, gateway,
-            .rules(.engine(.relay(PlantDevice.heater.rawValue, report))))
+            hasReached ? site.delay(of: .heater) : Self.modbusTimeout, gateway,
+            .rules(.report(.heater, report)))
+        return hasReached
     }
 
     // MARK: Notifiers
@@ -127,8 +156,8 @@ extension World {
     private func beginDelivery(for notifier: DutyID, from gateway: SimulatedGateway, _ process: RuleProcess) {
         let ticket = notifier.rawValue
         guard process.duties.holds(notifier), process.deliveries[ticket] == nil,
-            process.retries[notifier]?.at ?? 0 <= time,
-            let delivery = process.engine.nextDelivery(for: notifier, at: stamp(gateway))
+            let delivery = process.engine.nextDelivery(for: notifier, at: stamp(gateway)),
+            process.retries[notifier]?.permits(delivery, now: uptime(gateway)) ?? true
         else { return }
         process.deliveries[ticket] = (notifier, delivery)
         step(gateway, rules: .sending(delivery, ticket: ticket))
@@ -139,11 +168,10 @@ extension World {
         let members = delivery.members
         guard reachesReceiver(for: notifier, from: gateway, site) else {
             if site.bug == .finishedWithoutDelivery { step(gateway, rules: .finished(delivery, isDelivered: true)) }
-            let failures = process.retries[notifier]?.failures ?? 0
-            process.retries[notifier] = (failures + 1, time + min(1 << min(failures, 8), 60) * SimulatedTime.second)
+            process.retries[notifier, default: RetrySchedule()].failed(delivery, retryAfter: nil, now: uptime(gateway))
             return
         }
-        process.retries[notifier] = nil
+        _ = process.retries[notifier]?.finished(delivery)
         site.note("g\(gateway.index) delivers \(members["text"] ?? "")")
         site.see(.message(members["text"] ?? ""))
         if let sighting = Sighting(notification: members, boards: gateways.map { "g\($0.index)" }) {
@@ -152,9 +180,9 @@ extension World {
         step(gateway, rules: .finished(delivery, isDelivered: true))
     }
 
-    private func reachesReceiver(for duty: DutyID, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
+    private func reachesReceiver(for duty: DutyID?, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
         let hasReached = site.hasUplink(gateway.index)
-        step(gateway, duties: .attempt(duty, hasReached: hasReached))
+        if let duty { step(gateway, duties: .attempt(duty, hasReached: hasReached)) }
         if hasReached { step(gateway, rules: .answered) }
         return hasReached
     }

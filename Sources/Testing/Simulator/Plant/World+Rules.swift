@@ -15,13 +15,22 @@ final class RuleProcess {
     enum Event {
         case tick
         case observed([Reading])
-        case engine(RuleEngine.Event)
+        case report(PlantDevice, RelayReport)
+        case order(Order)
+        case reload
         /// An MQTT message of a sensor, and when it has reached the gateway.
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
         case saved([UInt8], revision: UInt64)
     }
 
-    let configuration: GatewayConfiguration
+    var configuration: GatewayConfiguration
+    var edition = Edition.original
+    /// The state of the rules that the card has refused.
+    var unsaved: [UInt8]?
+    /// When the last save will be done.
+    var savingUntil: Int64 = 0
+    /// The owner's orders that wait for the engine's answer, by ticket.
+    var orders: [UInt64: Order] = [:]
     var duties: DutyMachine
     var address: AddressMachine
     var engine: RuleEngine
@@ -39,15 +48,17 @@ final class RuleProcess {
     var failedPolls: [PlantDevice: Int] = [:]
     /// The notifications that wait for the engine's answer, by ticket.
     var deliveries: [UInt64: (notifier: DutyID, delivery: Delivery)] = [:]
-    /// For each notifier that has failed: how often, and when it tries again.
-    var retries: [DutyID: (failures: Int, at: Int64)] = [:]
+    var retries: [DutyID: RetrySchedule] = [:]
 
     init(_ configuration: GatewayConfiguration, saved: [UInt8]?, now: Duration, random: inout SeededRandom) {
         self.configuration = configuration
-        duties = DutyMachine(name: configuration.gateway.name, run: random.next(), isAlone: false, now: now)
+        duties = DutyMachine(
+            name: configuration.gateway.name, run: random.next(), isAlone: configuration.cluster == nil, now: now)
         address = AddressMachine(now: now)
         engine = RuleEngine(name: configuration.gateway.name, run: random.next(), saved: saved)
     }
+
+    func name(of relay: PlantDevice) -> String { edition.name(of: relay) }
 }
 
 // The gateways' side of the plant: it passes events to their machines, and performs the directives.
@@ -61,7 +72,7 @@ extension World {
     func uptime(_ gateway: SimulatedGateway) -> Duration { .nanoseconds(now(gateway).nanoseconds) }
 
     /// The gateway whose hardware the device is; `nil` for a device of the site.
-    private static func board(of device: DeviceID) -> String? {
+    static func board(of device: DeviceID) -> String? {
         [Plant.sump.sensor.name, PlantDevice.drain.rawValue].contains(device.rawValue) ? "g0" : nil
     }
 
@@ -73,14 +84,11 @@ extension World {
             process.core.recall(timed.stored)
         }
         let configuration = site.configuration(of: gateway.index)
-        process.rules = RuleProcess(
+        let rules = RuleProcess(
             configuration, saved: site.boards[gateway.index].savedRules, now: uptime(gateway), random: &streams.cores)
-        step(gateway, duties: .offer(configuration.duties))
-        var rules = configuration.ruleSet
-        rules.isOfSite = { Self.board(of: $0) == nil }
-        rules.exists = { $0.board == Self.board(of: $0.series.device) }
-        for index in rules.relays.indices { site.bug?.damage(&rules.relays[index].protections, at: site.plant.now) }
-        step(gateway, rules: .rules(rules, snapshot(of: gateway)))
+        process.rules = rules
+        configureOutputs(of: configuration, site)
+        reload(gateway, rules, site)
         schedule(0, gateway, .rules(.tick))
         if site.plant.has(.frozen, on: gateway.index) { gateway.parked = [] }
     }
@@ -89,7 +97,9 @@ extension World {
         guard let site = plant, let process = gateway.process?.rules else { return }
         switch event {
         case .tick: tick(gateway, process, site)
-        case .engine(let event): step(gateway, rules: event)
+        case .report(let relay, let report): step(gateway, rules: .relay(process.name(of: relay), report))
+        case .order(let order): submit(order, to: gateway, process)
+        case .reload: reload(gateway, process, site)
         case .message(let sensor, let value, let isQueued, let arrival):
             let stamp = stamp(gateway).earlier(by: Microseconds((time - (arrival ?? time)) / 1000))
             let names = sensor.name.split(separator: "/").map(String.init) + ["value"]
@@ -103,11 +113,17 @@ extension World {
             let lifetime = RetainedSchedule.lifetime(of: total, commitWindow: .seconds(1), at: stamp(gateway))
             process.isTotalOverdue = lifetime <= .zero || !publish(total, from: gateway, site)
         case .saved(let bytes, let revision):
-            if !site.plant.has(.readOnlyCard, on: gateway.index), site.bug != .ledgerNotSaved {
-                site.boards[gateway.index].savedRules = bytes
-            }
+            process.unsaved = bytes
+            writeRules(of: gateway, process, site)
             step(gateway, rules: .saved(revision: revision))
         }
+    }
+
+    func writeRules(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        guard !site.plant.has(.readOnlyCard, on: gateway.index), !site.plant.has(.fullCard, on: gateway.index),
+            let bytes = process.unsaved.take(), site.bug != .ledgerNotSaved
+        else { return }
+        site.boards[gateway.index].savedRules = bytes
     }
 
     func submit(_ readings: [Reading], at gateway: SimulatedGateway, window: Duration = .seconds(1)) {
@@ -120,30 +136,36 @@ extension World {
         followMembers(of: gateway, process)
         step(gateway, duties: .tick)
         step(gateway, rules: .tick)
-        renewLease(of: gateway, process, site)
+        if site.scenario.hasSite { renewLease(of: gateway, process, site) }
         useDevices(from: gateway, process, site)
         publishOverdueTotal(from: gateway, process, site)
         guard process.ticks.isMultiple(of: 4) else { return }
         var handicap: Handicap = gateway.clock.isTrusted ? [] : .noTime
-        if gateway.withCore({ $0.isMemoryOnly }) == true { handicap.insert(.noDisk) }
+        if !hasDisk(gateway, process) { handicap.insert(.noDisk) }
         step(gateway, duties: .handicap(handicap))
         let hasLink = site.broker(for: gateway.index) != nil
         let unreached = site.plant.networkDevices.filter { $0.usesMQTT && !hasLink }.map {
-            ($0.rawValue, "the broker does not answer")
+            (process.name(of: $0), "the broker does not answer")
         }
         step(gateway, rules: .readiness(Dictionary(uniqueKeysWithValues: unreached)))
         if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
             step(gateway, rules: .ring(snapshot(of: gateway)))
         }
-        if process.ticks.isMultiple(of: 40) { step(gateway, rules: .conditions(conditions(of: gateway, process))) }
+        guard process.ticks.isMultiple(of: 40) else { return }
+        writeRules(of: gateway, process, site)
+        step(gateway, rules: .conditions(conditions(of: gateway, process)))
+    }
+
+    private func hasDisk(_ gateway: SimulatedGateway, _ process: RuleProcess) -> Bool {
+        process.unsaved == nil && gateway.withCore { !$0.isMemoryOnly } == true
     }
 
     func conditions(of gateway: SimulatedGateway, _ process: RuleProcess) -> [Condition] {
         let missing = process.known.filter { !process.alive.contains($0) && plant?.bug != .deathsNotReported }.map {
             Condition(.peerMissing, $0, "")
         }
-        let hasDisk = gateway.withCore { !$0.isMemoryOnly } == true
-        return missing + process.engine.conditions + (hasDisk ? [] : [Condition(.diskNotWritable, "", "")])
+        return missing + process.engine.conditions
+            + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "")])
     }
 
     private func followMembers(of gateway: SimulatedGateway, _ process: RuleProcess) {
@@ -166,7 +188,7 @@ extension World {
             step(gateway, rules: .answered)
         }
         let look = AddressMachine.Look(
-            isServing: true, hasDisk: gateway.withCore { !$0.isMemoryOnly } == true,
+            isServing: true, hasDisk: hasDisk(gateway, process),
             isHolder: site.address.isMaster(gateway.index), receivedPackets: process.receivedPackets,
             hasClients: hasClients)
         let (state, lease) = process.address.step(look, duties: process.duties, now: uptime(gateway))
@@ -179,13 +201,15 @@ extension World {
         }
     }
 
-    private func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
+    func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
         var snapshot = RingSnapshot()
         guard let core = gateway.core else { return snapshot }
+        let hasSite = plant?.scenario.hasSite == true
         for (table, storer) in [(core.latest, RingSnapshot.Entry.Storer.thisGateway), (core.copiedLatest, .member)] {
             snapshot.latest += table.all.map(\.reading).map { reading in
                 RingSnapshot.Entry(
-                    SiteSeries(reading.series, board: Self.board(of: reading.series.device)), reading.value,
+                    SiteSeries(reading.series, board: hasSite ? Self.board(of: reading.series.device) : nil),
+                    reading.value,
                     quality: reading.quality,
                     time: core.ring.clock.time(of: reading.stamp).time, storer: storer)
             }
@@ -215,34 +239,52 @@ extension World {
             switch directive {
             case .send(let bytes, let peer):
                 guard site.bug?.losesMessage(ofKind: bytes[0]) != true else { break }
-                send(bytes, on: Self.ruleChannel, from: gateway, to: peer)
+                self.send(bytes, on: Self.ruleChannel, from: gateway, to: peer)
             case .store(let readings, let isUrgent):
                 submit(readings, at: gateway, window: isUrgent ? .zero : .seconds(1))
             case .save(let bytes, let revision):
-                schedule(20 * SimulatedTime.millisecond, gateway, .rules(.saved(bytes, revision: revision)))
+                let length = (site.plant.has(.slowCard, on: gateway.index) ? 8000 : 20) * SimulatedTime.millisecond
+                process.savingUntil = max(process.savingUntil + 1, time + length)
+                schedule(process.savingUntil - time, gateway, .rules(.saved(bytes, revision: revision)))
             case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
             case .audit(let line):
                 site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
                 let series = Series(device: DeviceID(line.device), metric: "command")
                 submit([Reading(series: series, stamp: stamp(gateway), value: .text(line.text))], at: gateway)
-            case .switchRelay(let device, let isOn, _): send(isOn: isOn, to: device, from: gateway, site)
-            case .renewTimer(let device):
-                if site.bug != .timerNotRenewed { send(isOn: true, to: device, from: gateway, site) }
-            case .askRelay(let device): send(isOn: nil, to: device, from: gateway, site)
+            case .switchRelay(let device, let isOn, let isForced): send(isOn: isOn, to: device, isForced: isForced)
+            case .renewTimer(let device): if site.bug != .timerNotRenewed { send(isOn: true, to: device) }
+            case .askRelay(let device): send(isOn: nil, to: device)
             case .duties(let event): step(gateway, duties: event)
-            case .answer(let ticket, _): deliver(ticket, from: gateway, process, site)
-            case .command: break
+            case .answer(let ticket, let refusal):
+                if let order = process.orders.removeValue(forKey: ticket) {
+                    complete(order, refusal: refusal, at: gateway, site)
+                } else {
+                    deliver(ticket, from: gateway, process, site)
+                }
+            // The plant's rules use commands only for a relay that no gateway has.
+            case .command(let words, _): site.note("g\(gateway.index) finds nobody for \(words)")
             }
+        }
+
+        func send(isOn: Bool?, to device: String, isForced: Bool = false) {
+            guard process.configuration.device(configuredAs: device) != nil,
+                let relay = (site.scenario.relays + [.drain]).first(where: { process.name(of: $0) == device })
+            else { return }
+            _ = self.send(isOn: isOn, to: relay, isForced: isForced, from: gateway, site)
         }
     }
 
+    /// Returns `false` if the relay does not get it.
+    ///
     /// - Parameter isOn: `nil` only asks for the state.
-    private func send(isOn: Bool?, to device: String, from gateway: SimulatedGateway, _ site: PlantSite) {
-        guard let relay = PlantDevice(rawValue: device) else { preconditionFailure("the plant has no \(device)") }
-        switch relay.link {
-        case .tasmota, .shelly: publish(isOn: isOn, to: relay, from: gateway, site)
-        case .modbus: if let isOn { switchHeater(isOn: isOn, from: gateway, site) }
-        case .gpio: if let isOn { switchDrain(isOn: isOn, from: gateway, site) }
+    func send(
+        isOn: Bool?, to relay: PlantDevice, isForced: Bool = false, from gateway: SimulatedGateway, _ site: PlantSite
+    ) -> Bool {
+        switch (relay.link, isOn) {
+        case (.tasmota, _), (.shelly, _): publish(isOn: isOn, to: relay, from: gateway, site)
+        case (.modbus, let isOn?): switchHeater(isOn: isOn, from: gateway, site)
+        case (.gpio, let isOn?): switchDrain(isOn: isOn, isForced: isForced, from: gateway, site)
+        case (_, nil): false
         }
     }
 

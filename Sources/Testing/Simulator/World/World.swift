@@ -82,7 +82,10 @@ package final class World {
             }
             if index < scenario.configuredNodes { gateway.configuredNode = NodeID(using: &streams.cores) }
             drawBrokers(of: gateway)
-            if plant != nil { gateway.sources = [] }
+            if let plant {
+                gateway.sources = []
+                gateway.clock.firstWall = plant.firstWall
+            }
             if options.records { gateway.recording = Recording(of: gateway.disk, options: ringOptions) }
             gateways.append(gateway)
             heap.push(.start(index), at: streams.processes.draw(0, 2) * SimulatedTime.second)

@@ -14,20 +14,23 @@ final class Drill {
     private let address: String
     private var judge: Judge
     private var journal: [String] = []
+    /// The seconds by which the schedules of the site file are later than those of the plant.
+    private var scheduleShift = 0
     private var totals = 0
     private var heartbeats = 0
     private var starts = 0
 
     init(_ scenario: PlantScenario, program: String) async throws {
         self.scenario = scenario
-        judge = Judge(boards: scenario.boards, example: scenario.example)
+        judge = Judge(scenario)
         let network = try await LabNetwork(scenario.boards + judge.plant.networkDevices.count)
         let directory = try await output(of: ["mktemp", "-d", "/tmp/covey-drill-XXXXXX"])
         self.network = network
         self.directory = directory
         address = network.address(.outside).dropLast() + "50"
         let devices = DrillDevices(
-            judge.plant.networkDevices, of: network, places: Array(network.places.dropFirst(scenario.boards)),
+            judge.plant.networkDevices, relayDelay: scenario.relayDelay, of: network,
+            places: Array(network.places.dropFirst(scenario.boards)),
             address: address, in: directory)
         self.devices = devices
         let clock = directory + "/clock.so"
@@ -69,7 +72,8 @@ final class Drill {
     /// That of an example is the shipped one, with the addresses of this network.
     private func siteFile() throws -> String {
         if let example = scenario.example {
-            return try String(contentsOfFile: example.path, encoding: .utf8)
+            let original = try String(contentsOfFile: example.path, encoding: .utf8)
+            return (judge.plant.edition.text(from: original, relays: example.relays) + PlantRules.commandBucket)
                 .replacing("192.168.1.50", with: address)
                 .replacing("192.168.1.21", with: devices.server(of: .heater))
                 .replacing(/https:\/\/[a-z]+\.example\//, with: devices.phoneURL)
@@ -80,9 +84,23 @@ final class Drill {
         return text + (scenario.alarmFile == .site ? PlantRules.frostAlarm(phone: devices.phoneURL) : "")
     }
 
+    /// Returns its path. The boards have the real time, so the schedules move instead.
+    private func writeSiteFile() throws -> String {
+        let text = try siteFile().replacing("\nschedule ", with: "\ntime_zone = \"UTC\"\nschedule ")
+            .replacing(/(["-])(\d\d:\d\d(?::\d\d)?)/) { match in
+                let parts = zip(match.2.split(separator: ":"), [3600, 60, 1])
+                let time = parts.reduce(scheduleShift) { $0 + (Int($1.0) ?? 0) * $1.1 } % 86_400
+                return String(match.1) + String(format: "%02d:%02d:%02d", time / 3600, time / 60 % 60, time % 60)
+            }
+        try MosquittoBroker.write(text, to: directory + "/site.toml")
+        return directory + "/site.toml"
+    }
+
+    private func alignSchedules() { scheduleShift = Int(Date.now.timeIntervalSince1970) - scenario.startTime }
+
     private func setUp() async throws {
-        let file = directory + "/site.toml"
-        try MosquittoBroker.write(siteFile(), to: file)
+        alignSchedules()
+        let file = try writeSiteFile()
         try devices.startServers()
         try await boards.map(\.board).setUpSite(named: scenario.example?.rawValue ?? PlantRules.siteName, file: file)
         let first = boards[0].board
@@ -92,21 +110,31 @@ final class Drill {
 
     private func play() async throws {
         var events = scenario.events[...]
+        let owner = DrillOwner(boards: boards.map(\.board))
         let start = ContinuousClock.now
+        // The set-up has taken its time.
+        alignSchedules()
+        if scenario.example != nil {
+            owner.give(.edit(.original), at: 0, in: judge.plant, file: try writeSiteFile())
+        }
         while judge.plant.now < scenario.length {
             while let (time, event) = events.first, time <= judge.plant.now {
                 events.removeFirst()
+                guard judge.apply(event) else { continue }
                 note("\(event)")
-                judge.apply(event)
+                guard case .order(let order, let board) = event else { continue }
+                owner.give(order, at: board, in: judge.plant, file: try writeSiteFile())
             }
             for board in boards { try await board.follow(judge.plant) }
             try await devices.follow(judge.plant)
             try await Task.sleep(for: .milliseconds(100))
             let known = judge.violations.count
             while case let rest = start.duration(to: .now) - judge.plant.now, rest > .milliseconds(50) {
-                for (sensor, value) in judge.advance(by: min(rest, .seconds(1))) {
-                    try devices.send(value, from: sensor)
-                }
+                try devices.perform(judge.advance(by: min(rest, .seconds(1))))
+            }
+            for answer in owner.takeAnswers() {
+                note("\(answer.order): \(answer.text)")
+                if answer.isAccepted { judge.see(.accepted(answer.order, board: answer.board)) }
             }
             for line in devices.takeLines() { see(line) }
             for violation in judge.violations.dropFirst(known) { note("VIOLATED \(violation)") }

@@ -52,7 +52,14 @@ final class DrillBoard {
             try card.pull()
             try card.putIn(at: board.folder + "/data")
         }
+        if begun.contains(.fullCard) { try card.fill() }
+        if ended.contains(.fullCard) { try card.empty() }
         if ended.contains(.powerCut) { try await board.powerOn() }
+        if wanted.contains(.stopped), board.isOn { _ = await board.gateway?.terminate() }
+        if ended.contains(.stopped), plant.runs(board: index), !board.isOn {
+            log += board.gateway?.log ?? []
+            try await board.startGateway()
+        }
         if changed.contains(.frozen) || ended.contains(.powerCut) {
             board.gateway?.send(wanted.contains(.frozen) ? SIGSTOP : SIGCONT)
         }

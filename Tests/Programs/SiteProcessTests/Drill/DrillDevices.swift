@@ -13,6 +13,8 @@ final class DrillDevices {
     private static let phonePort = 8080
 
     private let devices: [PlantDevice]
+    /// In milliseconds.
+    private let relayDelay: Int
     private let network: LabNetwork
     private let places: [PlantDevice: LabNetwork.Place]
     private let address: String
@@ -27,10 +29,11 @@ final class DrillDevices {
 
     /// - Parameter address: That of the site.
     init(
-        _ devices: [PlantDevice], of network: LabNetwork, places: [LabNetwork.Place], address: String,
+        _ devices: [PlantDevice], relayDelay: Int, of network: LabNetwork, places: [LabNetwork.Place], address: String,
         in directory: String
     ) {
         self.devices = devices
+        self.relayDelay = relayDelay
         self.network = network
         self.places = Dictionary(uniqueKeysWithValues: zip(devices, places))
         self.address = address
@@ -75,15 +78,19 @@ final class DrillDevices {
             let hasPower = plant.hasPower(device)
             try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
             if hasPower {
-                try powerOn(device)
+                try powerOn(device, isOn: plant.isOn(device))
             } else {
                 await running.removeValue(forKey: device)?.kill()
             }
         }
     }
 
-    func send(_ value: Double, from sensor: Sensor) throws {
-        try sensorPipe?.write(contentsOf: Data("\(sensor.name) \(value) \(sensor.qos)\n".utf8))
+    func perform(_ output: Plant.Output) throws {
+        for (sensor, value) in output.readings {
+            try sensorPipe?.write(contentsOf: Data("\(sensor.name) \(value) \(sensor.qos)\n".utf8))
+        }
+        for relay in output.tripped { running[relay]?.send(SIGUSR1) }
+        for relay in output.retried { running[relay]?.send(SIGUSR2) }
     }
 
     /// What the programs have printed since the last call.
@@ -98,11 +105,15 @@ final class DrillDevices {
         try Data("\(Int(kilowatts))".utf8).write(to: URL(fileURLWithPath: meterFile), options: .atomic)
     }
 
-    private func powerOn(_ device: PlantDevice) throws {
+    private func powerOn(_ device: PlantDevice, isOn: Bool = false) throws {
         let server = [network.address(place(of: device)), "\(Self.modbusPort)"]
         let arguments: [String] =
             switch device.link {
-            case .tasmota, .shelly: [device.link.rawValue, device.rawValue, address, sensorPassword]
+            case .tasmota, .shelly:
+                [
+                    device.link.rawValue, device.rawValue, address, sensorPassword,
+                    "\(directory)/\(device.rawValue).flash", "\(relayDelay)", isOn ? "on" : "off",
+                ]
             case .modbus: [device.rawValue] + server + (device == .meter ? [meterFile] : [])
             case .gpio: preconditionFailure("the boards of a drill have no GPIO lines")
             }

@@ -13,7 +13,7 @@ struct DrillTests {
             ?? scripted.map(\.name) + ["random-2", "random-3"]
     }
 
-    private static let scripted = PlantScenario.scripted + PlantScenario.examples
+    private static let scripted = PlantScenario.scripted + PlantScenario.examples + PlantScenario.withOwner
 
     @Test(arguments: scenarios)
     func `the properties of the plant hold`(name: String) async throws {
