@@ -78,6 +78,27 @@ struct PowerLossTests {
         #expect(kit.tally.failures.first?.failure.rule == "P1")
     }
 
+    @Test("A start that forgets which messages it has stored is detected")
+    func forgottenMarks() {
+        #expect(firstBrokenRule { $0.marksKept = 1 } == "P7")
+    }
+
+    @Test("A start that accepts no more readings is detected")
+    func refusedReadings() {
+        #expect(firstBrokenRule { $0.pendingBytes = 0 } == "P8")
+    }
+
+    private func firstBrokenRule(startingWith change: @escaping @Sendable (inout RingOptions) -> Void) -> String? {
+        var kit = PowerLoss()
+        kit.open = { (disk, options, random) throws(RingError) in
+            var changed = options
+            change(&changed)
+            return try RingLog.open(disk: disk, options: changed, using: &random)
+        }
+        kit.runSite(seed: 3, options: options())
+        return kit.tally.failures.first?.failure.rule
+    }
+
     // MARK: Effects of planted bugs on a segment
 
     private static func blocks(

@@ -169,7 +169,7 @@ struct CrashCheck {
     ) throws(CrashFailure) {
         var ring = opened
         // A full ring that must not evict is right to refuse. It has to go on once its owner allows that.
-        if options.retention == .rejectNew, Self.isFull(ring) {
+        if options.retention == .rejectNew, promised.mayBeFull, Self.isFull(ring) {
             var evicting = options
             evicting.retention = .dropOldest
             ring = try self.opened(disk, with: evicting).0

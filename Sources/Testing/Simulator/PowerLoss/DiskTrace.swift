@@ -59,11 +59,15 @@ package struct DurableState: Sendable {
     package var isAboutRecords = true
     /// Recently acknowledged messages, which must be recognized when they are redelivered.
     package var marks: [DeliveryMark] = []
+    /// `true` if the ring was so nearly full that a start may find it full. Two segments are its reserve, and a start
+    /// may have to give up the two that were being written.
+    private(set) var mayBeFull = false
 
     package init() {}
 
     /// The logs of `ring`, own ones and copies; without small records and marks.
     package init(of ring: RingLog) {
+        mayBeFull = ring.statistics.freeSegments <= 4
         for log in ring.logs {
             let end = log.log == ring.currentLog ? max(log.end, ring.nextOffset) : log.end
             logs.append(Log(log: log.log, isOwn: true, held: ring.ranges(of: log.log), end: end))
