@@ -28,6 +28,7 @@ extension GatewayConfiguration {
                 device.id, isShared: isShared(device), safeLevel: device.source.safeRelayLevel == true,
                 timeout: device.source.commandTerms?.timeout ?? .seconds(5))
             relay.protections = device.protections
+            relay.address = device.relayAddress
             // An interlock holds in both directions, whichever of the two names it.
             relay.protections.interlock = elements.filter { other in
                 (device.protections.interlock.contains(other.id) || other.protections.interlock.contains(device.id))
@@ -62,5 +63,12 @@ extension GatewayConfiguration {
             groups = groups.filter { $0.isDisjoint(with: link) } + [joined]
         }
         return groups.map { $0.sorted() }
+    }
+}
+
+extension DeviceConfiguration {
+    fileprivate var relayAddress: RelayAddress? {
+        if let gpio { return .line(gpio.lineIdentity) }
+        return (mqtt?.commands?.relayIdentity ?? (source as? ModbusSettings)?.relayIdentity).map(RelayAddress.network)
     }
 }

@@ -83,18 +83,15 @@ package struct MQTTOutput: Hashable, Sendable {
         if let customReport { return [customReport] }
         switch dialect {
         case .tasmota:
-            var levels = base.split(separator: "/", omittingEmptySubsequences: false)
-            guard let prefix = levels.firstIndex(of: "cmnd") else { return [] }
-            levels[prefix] = "stat"
-            let stat = levels.joined(separator: "/")
+            guard let stat = tasmotaPrefix("stat") else { return [] }
             let relay = topic.dropFirst(base.count + 1).uppercased()
             // The first relay is POWER on devices that have one, and POWER1 on others.
             let first = ["POWER", "POWER1"]
-            // With SetOption4 the JSON comes at the relay's own topic. STATE repeats the states every few minutes.
+            // With SetOption4 the JSON comes at the command's own topic. STATE repeats the states every few minutes.
             return (first.contains(relay) ? first : [relay]).flatMap {
                 [
                     Report("\(stat)/\($0)", $0), Report("\(stat)/\($0)"), Report("\(stat)/RESULT", $0),
-                    Report("\(telemetry ?? stat)/STATE", $0),
+                    Report("\(stat)/STATE", $0), Report("\(tasmotaPrefix("tele") ?? stat)/STATE", $0),
                 ]
             }
         case .zigbee2mqtt:
@@ -111,20 +108,20 @@ package struct MQTTOutput: Hashable, Sendable {
 
     private var shellySource: String { "\(base)/covey-\(channel)" }
 
-    private var stateKey: String { endpoint.map { "state_" + $0 } ?? "state" }
+    package var stateKey: String { endpoint.map { "state_" + $0 } ?? "state" }
 
-    /// Tasmota's prefix of periodic messages.
-    private var telemetry: String? {
+    /// The beginning of a Tasmota's topics with `stat` for answers, or `tele` for periodic messages.
+    private func tasmotaPrefix(_ word: Substring) -> String? {
         var levels = base.split(separator: "/", omittingEmptySubsequences: false)
         guard dialect == .tasmota, let prefix = levels.firstIndex(of: "cmnd") else { return nil }
-        levels[prefix] = "tele"
+        levels[prefix] = word
         return levels.joined(separator: "/")
     }
 
     /// The topic that says whether the device is connected.
     private var willTopic: String? {
         switch dialect {
-        case .tasmota: telemetry.map { $0 + "/LWT" }
+        case .tasmota: tasmotaPrefix("tele").map { $0 + "/LWT" }
         case .zigbee2mqtt: topic.hasSuffix("/set") ? base + "/availability" : nil
         case .shelly: base + "/online"
         case .template: nil
@@ -145,7 +142,39 @@ package struct MQTTOutput: Hashable, Sendable {
     /// All topics that tell of the device's state.
     package var topics: [String] {
         let reported = reports.map(\.topic)
-        return reported + [willTopic, answerTopic].compactMap(\.self).filter { !reported.contains($0) }
+        return reported + [willTopic, answerTopic, warningTopic].compactMap(\.self).filter { !reported.contains($0) }
+    }
+
+    private var warningTopic: String? { tasmotaPrefix("stat").map { $0 + "/WARNING" } }
+
+    /// Why the device's own protection has switched the relay off; `nil` for other messages.
+    package func trip(in message: Message) -> String? {
+        if message.topic == warningTopic, let json = JSONValue(message.payload) {
+            // A device that measures each relay adds its number (arendst/Tasmota#21695).
+            let has = { (key: String) in json[key] != nil || json["\(key)\(tasmotaRelay ?? 1)"] != nil }
+            if has("MaxPowerReached") || has("MaxPowerReachedRetry") { return "overpower" }
+            return has("MaxEnergyReached") ? "daily energy limit" : nil
+        }
+        guard dialect == .shelly, let status = shellyStatus(in: message), status["output"]?.plain != "true" else {
+            return nil
+        }
+        let protections = ["overpower", "overcurrent", "overtemp", "overvoltage", "undervoltage"]
+        return status["errors"]?.elements.compactMap(\.string).first(where: protections.contains)
+    }
+
+    private func shellyStatus(in message: Message) -> JSONValue? {
+        switch message.topic {
+        case "\(base)/events/rpc": JSONValue(message.payload)?["params"]?["switch:\(channel)"]
+        case "\(base)/status/switch:\(channel)": JSONValue(message.payload)
+        case answerTopic: JSONValue(message.payload)?["result"]
+        default: nil
+        }
+    }
+
+    /// Tells the relay from all others at its broker. Gateways store a hash of it.
+    package var relayIdentity: String {
+        if let tasmotaRelay { return "\(base) \(tasmotaRelay)" }
+        return "\(topic) \(channel) \(endpoint ?? "") \(dialect == .template ? customVerbs["off"]?.payload ?? "" : "")"
     }
 
     /// The message that makes the relay report its state, and changes nothing; `nil` if the dialect has none.

@@ -171,6 +171,7 @@ extension Gateway {
     /// Makes a configuration the one in effect, as far as that needs no restart. The caller has entered ``changes``.
     func adopt(_ configuration: GatewayConfiguration) async -> ReloadReport {
         wanted.withLock { $0 = configuration }
+        await prepareRules(for: ConfigurationChange(started: parts.live.snapshot.started, new: configuration).applied)
         let report = await apply(parts.live.reload(configuration.reading(peers: sitePeers), at: parts.clock.stamp.wall))
         if parts.live.snapshot.started.api.fileDigests != apiFilesAtStart {
             parts.live.postpone("[api]: its tokens or certificates")

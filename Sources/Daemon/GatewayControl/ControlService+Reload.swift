@@ -3,7 +3,6 @@ import ConnectorKit
 import Drivers
 import Logging
 package import MQTTLink
-import Rules
 import StateRuntime
 import Synchronization
 package import TOMLConfiguration
@@ -32,7 +31,7 @@ extension ControlService {
         let retired = old.buckets.filter { bucket in !new.buckets.contains { $0 === bucket } }
         new.devices = devices(
             of: configuration, publishers, claims: new.buckets.first(where: \.isReserved)?.bucket, old.devices)
-        commands.setProtected(Set(configuration.relays.filter { !$0.protections.isEmpty }.map(\.device)))
+        commands.setRelays(Set(configuration.relayElements.map(\.id)))
         commands.replace(
             old.devices.keys.filter { !Self.isSame(old.devices[$0], new.devices[$0]) },
             with: new.devices.filter { !Self.isSame($0.value, old.devices[$0.key]) })

@@ -196,7 +196,7 @@ package final class ControlService: Sendable {
 
     // MARK: Rules
 
-    /// Gets the orders that arrive by MQTT, and the commands for protected relays.
+    /// Gets the orders that arrive by MQTT, and the commands for relays.
     package var orderHandler: OrderHandler {
         get { commands.orderHandler }
         set { commands.orderHandler = newValue }

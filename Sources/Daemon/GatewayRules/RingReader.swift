@@ -41,16 +41,21 @@ actor RingReader {
         let isSite = context.configuration.site != nil
         let outsiders = Set(site.members.filter { !$0.takesPart }.map(\.name))
         var snapshot = RingSnapshot()
+        let ofThisBoot = await context.gateway.read { [boot = context.clock.stamp.boot] in
+            Set($0.latest.all.lazy.map(\.reading).filter { $0.stamp.boot == boot }.map(\.series))
+        }
         snapshot.latest = await context.latestOfAll().map { item, gateway in
             var storer = RingSnapshot.Entry.Storer.thisGateway
             if gateway != context.names.gateway {
                 storer = !isSite || outsiders.contains(gateway) ? .outsider : .member
             }
             let isCommon = isCommon(item.series.device, storedBy: gateway, as: storer, isSite: isSite)
-            return RingSnapshot.Entry(
+            var entry = RingSnapshot.Entry(
                 SiteSeries(item.series, board: isCommon ? nil : gateway), item.value, quality: item.quality,
                 time: item.time,
                 storer: storer)
+            entry.isOfThisBoot = storer == .thisGateway && ofThisBoot.contains(item.series)
+            return entry
         }
         let (own, ofPeers) = await context.gateway.read { ($0.latest.activeAlarms, $0.peerAlarms) }
         snapshot.ownAlarms = Set(own.map(\.reading.series.metric))

@@ -123,7 +123,7 @@ extension RuleService {
 extension RelayState {
     /// - Parameter verb: That of an override.
     fileprivate func hasCarriedOut(_ verb: String) -> Bool {
-        if verb == "reset" { return !isStoppedByProof }
+        if verb == "reset" { return !isStoppedByFailure }
         guard obstacle == nil else { return false }
         guard protection == nil else { return true }
         return SwitchState(rawValue: verb).map { isOverridden && wanted == ($0 == .on) } ?? !isOverridden

@@ -1,5 +1,6 @@
 package import BrokerIngest
 package import GatewayControl
+import Environment
 import GatewayRuntime
 import GatewaySetup
 package import GatewaySite
@@ -8,7 +9,7 @@ package import Model
 import Rules
 package import Supervision
 import Synchronization
-import TOMLConfiguration
+package import TOMLConfiguration
 
 /// The rules and the notifiers of a gateway.
 package final class RuleService: Sendable {
@@ -32,6 +33,7 @@ package final class RuleService: Sendable {
         self.site = site
         runner = RuleRunner(inbox: inbox, site: site, control: control, ring: RingReader(site, links: links))
         _ = reconfigure()
+        site.files.setLossFinder { [weak self] in await self?.losses(under: $0) ?? [] }
         control.orderHandler = { [weak runner, context] order in
             guard context.configuration.needsRules, let runner else { return .invalid(Self.noRules) }
             return await runner.perform(order)
@@ -66,6 +68,26 @@ package final class RuleService: Sendable {
     package func run(_ child: ChildContext) async throws {
         await runner.run { child.heartbeat() }
         try Task.checkCancellation()
+    }
+
+    /// What would end with this configuration, each in a sentence.
+    package func losses(under next: GatewayConfiguration) async -> [String] {
+        var adjusted = next
+        adjusted.monitoring.alarms = next.monitoring.adjusted(by: context.live.adjustments).alarms
+        return await runner.engine.losses(under: adjusted.ruleSet)
+    }
+
+    /// Gives the safe state to the running relays that the next configuration lacks. Returns those that have not
+    /// confirmed it in time.
+    package func releaseRelays(missingIn next: GatewayConfiguration) async -> [String] {
+        let relays = next.relays
+        guard context.configuration.needsRules, relays != context.configuration.relays else { return [] }
+        await runner.handle(.nextRelays(relays))
+        let end = context.clock.now.advanced(by: RuleEngine.releaseTime)
+        while await !runner.engine.unreleasedRelays.isEmpty, context.clock.now < end {
+            do { try await context.clock.sleep(for: .milliseconds(50)) } catch { break }
+        }
+        return await runner.engine.unreleasedRelays
     }
 
     /// Applies the present configuration. Returns the notifiers whose tasks must stop, and those whose tasks must then

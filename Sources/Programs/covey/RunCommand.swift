@@ -67,7 +67,14 @@ struct RunCommand: AsyncParsableCommand {
         let (reloads, reload) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let running = Task { try await gateway.run() }
         let listening = Task {
-            for await number in signals { if number == SIGHUP { reload.yield() } else { running.cancel() } }
+            for await number in signals {
+                if number == SIGHUP {
+                    reload.yield()
+                } else {
+                    await gateway.prepareStop { GatewayConfiguration.load(path: config) }
+                    running.cancel()
+                }
+            }
         }
         let reloading = Task {
             for await _ in reloads {

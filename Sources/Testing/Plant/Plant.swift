@@ -49,7 +49,7 @@ package struct Plant: Sendable {
     private let allSensors: [Sensor]
     private var values: [String: Double]
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
-    private var relays: [PlantDevice: PlantRelay] = [:]
+    private var switches: [PlantDevice: PlantRelay] = [:]
     private let startTime: Int
     /// The boards that run and reach the devices. They may lack their card or the time. A split site has none.
     private(set) var capableBoards: [Int]
@@ -75,7 +75,7 @@ package struct Plant: Sendable {
         capableBoards = Array(0..<boards)
         capableTimes = Array(repeating: Judge.reactionTime, count: boards)
         for relay in scenario.relays + [.drain] {
-            relays[relay] = PlantRelay(relay.link, hasFactorySettings: scenario.hasFactorySettings)
+            switches[relay] = PlantRelay(relay.link, hasFactorySettings: scenario.hasFactorySettings)
         }
         allLoops = example == nil ? Self.loops + (hasSump ? [Self.sump] : []) : []
         let initial =
@@ -92,13 +92,13 @@ package struct Plant: Sendable {
 
     package func value(of sensor: Sensor) -> Double { values[sensor.name] ?? 0 }
 
-    package func isOn(_ relay: PlantDevice) -> Bool { relays[relay]?.onSince != nil }
+    package func isOn(_ relay: PlantDevice) -> Bool { switches[relay]?.onSince != nil }
 
-    func timeOn(_ relay: PlantDevice) -> Duration { now - (relays[relay]?.onSince ?? now) }
+    func timeOn(_ relay: PlantDevice) -> Duration { now - (switches[relay]?.onSince ?? now) }
 
     /// `true` if it has started by itself, and gateways have had no time to stop it.
     func hasJustResumed(_ relay: PlantDevice) -> Bool {
-        relays[relay]?.resumedAt.map { now - $0 <= Judge.reactionTime } ?? false
+        switches[relay]?.resumedAt.map { now - $0 <= Judge.reactionTime } ?? false
     }
 
     func mayBePaused(_ relay: PlantDevice) -> Bool { tripped.contains(relay) }
@@ -207,7 +207,7 @@ package struct Plant: Sendable {
         for board in 0..<boards where !capableBoards.contains(board) { capableTimes[board] = .zero }
         for relay in networkDevices + [.drain] {
             let hasPower = hasPower(relay)
-            relays[relay]?.setPower(hasPower, now: now)
+            switches[relay]?.setPower(hasPower, now: now)
         }
         // A sensor sends at once when its power returns.
         if faults.contains(.blackout) { lastSent = [:] }
@@ -231,7 +231,7 @@ package struct Plant: Sendable {
     }
 
     mutating func switchRelay(_ relay: PlantDevice, isOn: Bool) {
-        if hasPower(relay) { relays[relay]?.set(isOn: isOn, now: now) }
+        if hasPower(relay) { switches[relay]?.set(isOn: isOn, now: now) }
     }
 
     /// Lets a short time pass.
@@ -247,7 +247,7 @@ package struct Plant: Sendable {
         pumpRun.advance(
             by: elapsed, isOn: isOn(.pump), isFull: value(of: Self.tank.sensor) > Self.tank.limits.upperBound,
             isServed: capable > 0, isDisturbed: isSplit || isOverridden(.pump))
-        if relays[.pump]?.isSuspended == true { pumpRun.addGap(elapsed) }
+        if switches[.pump]?.isSuspended == true { pumpRun.addGap(elapsed) }
         for loop in allLoops {
             let value = value(of: loop.sensor) + (isOn(loop.relay) ? loop.rise : -loop.fall) * elapsed.inSeconds
             values[loop.sensor.name] = min(max(value, loop.range.lowerBound), loop.range.upperBound)
@@ -257,7 +257,7 @@ package struct Plant: Sendable {
         for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
         var output = Output(readings: readings)
         for relay in networkDevices {
-            switch relays[relay]?.advance(by: elapsed, isOverloaded: faults.contains(.overloaded(relay)), now: now) {
+            switch switches[relay]?.advance(by: elapsed, isOverloaded: faults.contains(.overloaded(relay)), now: now) {
             case .trip: output.tripped.append(relay)
             case .retry: output.retried.append(relay)
             case nil: break

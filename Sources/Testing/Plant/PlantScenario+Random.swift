@@ -17,10 +17,18 @@ extension PlantScenario {
         // Each sensor has reported before the first fault.
         scenario.wait(5)
         while scenario.length < length {
-            switch dice.roll(0...13) {
+            switch dice.roll(0...21) {
             case 0 where isSimulated && boards > 1: scenario.addTurmoil(&dice)
             case 1 where example != nil: scenario.withoutBoards { $0.passTime(100...180, &dice) }
-            case 2, 3: scenario.addMaintenance(&dice)
+            case 2: scenario.addMaintenance(&dice)
+            case 3, 4:
+                let fault = dice.pick([
+                    dice.fault(), dice.faultOfEquipment()[0], isSimulated ? .noUplink : dice.fault(),
+                ])
+                scenario.during(fault) { $0.addMaintenance(&dice, during: fault) }
+            case 5, 6, 7: scenario.addLongFaults(dice.faultOfEquipment(), &dice)
+            case 8, 9: scenario.addLongFaults([dice.fault()], &dice)
+            case 10: scenario.addLongFaults((0..<boards).map { .board($0, .noClock) }, &dice)
             default: scenario.addFault(&dice)
             }
             scenario.passTime(20...100, &dice)
@@ -46,7 +54,6 @@ extension PlantScenario {
         }
     }
 
-    /// One in three outlasts every allowance of the checks.
     private mutating func addFault(_ dice: inout Dice) {
         let first = dice.fault()
         let second = dice.fault()
@@ -54,26 +61,33 @@ extension PlantScenario {
             if dice.roll(0...3) == 0, first.mayOverlap(second) {
                 scenario.during(second) { $0.passTime(3...40, &dice) }
             }
-            guard first.isOfLoad || dice.roll(0...2) == 0 else {
-                return scenario.passTime(dice.pick([3...20, 20...120]), &dice)
-            }
-            scenario.addDemand()
-            scenario.passTime(3...60, &dice)
-            if dice.roll(0...3) == 0 { scenario.addMaintenance(&dice, during: first) }
-            scenario.wait(dice.roll(200...400))
+            scenario.passTime(dice.pick([3...20, 20...120]), &dice)
         }
-        if case .overloaded(let relay) = first { add(dice.order(.reset(relay))) }
+    }
+
+    /// They begin while the equipment is needed, and can outlast every allowance of the checks.
+    private mutating func addLongFaults(_ faults: [PlantFault], _ dice: inout Dice) {
+        addDemand()
+        wait(dice.roll(5...80))
+        func add(_ faults: ArraySlice<PlantFault>, to scenario: inout PlantScenario) {
+            if let fault = faults.first { return scenario.during(fault) { add(faults.dropFirst(), to: &$0) } }
+            if scenario.example == nil { scenario.add(.set(dice.pick(Plant.beds), -3)) }
+            scenario.wait(dice.roll(200...350))
+            scenario.passTime(3...60, &dice)
+        }
+        add(faults[...], to: &self)
+        for case .overloaded(let relay) in faults { self.add(dice.order(.reset(relay))) }
     }
 
     /// The owner works on the plant while its equipment is needed, and may hold a relay off for that.
     private mutating func addMaintenance(_ dice: inout Dice, during fault: PlantFault? = nil) {
         addDemand()
-        wait(dice.roll(30...130))
+        wait(dice.roll(30...170))
         let relay = dice.pick(relays)
         let isHeld = dice.roll(0...1) == 0
         if isHeld { add(dice.order(.override(relay, isOn: false, seconds: 600))) }
         for _ in 0...dice.roll(0...2) {
-            if isHeld { wait(dice.roll(5...70)) }
+            if isHeld { wait(dice.roll(5...110)) }
             let restart = dice.pick([PlantFault.board(dice.board(), .stopped), .noNetwork])
             switch dice.roll(0...3) {
             case 0 where example != nil, 1 where example != nil:
@@ -94,6 +108,7 @@ extension PlantScenario {
         guard let supply = example?.supply else { return add(.set(Plant.tank.sensor, 0)) }
         let value = supply.isRaised ? max(0, supply.limits.lowerBound - 30) : supply.limits.upperBound + 8
         for probe in supply.probes { add(.set(probe, value)) }
+        if let source = example?.source { add(.set(source, 60)) }
     }
 
     /// A minute in which gateways are separated in changing ways, while faults overlap and all quantities jump. Then
@@ -147,7 +162,7 @@ extension PlantScenario {
     /// The supply jumps beyond one of its limits, or the water comes or goes.
     private mutating func changeExample(_ dice: inout Dice) {
         guard let example else { return }
-        if let source = example.relays.compactMap({ ExampleSite.needs(of: $0).source }).first, dice.roll(0...1) == 0 {
+        if let source = example.source, dice.roll(0...1) == 0 {
             return add(.set(source, dice.pick([10, 60, 60])))
         }
         let limits = example.supply.limits
@@ -182,6 +197,19 @@ private struct Dice {
         case 1, 2: return order(.command(relay, isOn: isOn))
         default: return order(.override(relay, isOn: isOn, seconds: pick([10, 10, 120])))
         }
+    }
+
+    /// What the rules exist for. Several faults take all probes or pumps.
+    mutating func faultOfEquipment() -> [PlantFault] {
+        guard let example = scenario.example else {
+            let loop = pick(Plant.loops)
+            return [pick([.deadProbe(loop.sensor.name), .deviceOff(loop.relay)] + (isSimulated ? [.noUplink] : []))]
+        }
+        var choices = [example.supply.probes.map { PlantFault.deadProbe($0.name) }]
+        choices.append(example.relays.filter(\.usesMQTT).map(PlantFault.overloaded))
+        if let source = example.source { choices.append([.deadProbe(source.name)]) }
+        if example == .pumpHouse { choices.append(example.relays.map(PlantFault.brokenPump)) }
+        return pick(choices)
     }
 
     mutating func fault() -> PlantFault {

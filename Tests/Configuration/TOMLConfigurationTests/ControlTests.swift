@@ -1,3 +1,4 @@
+import Settings
 import TOMLConfiguration
 import Testing
 
@@ -12,7 +13,10 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
         ("[[state]]\nname = 'a'\nvoters = ['x']", "has no meaning with model"),
         ("[[state]]\nname = 'a'\nmodel = 'linearizable'\nvoters = ['x', 'y']", "there is no [cluster]"),
         ("[[state]]\nname = 'commands'", "holds the claims"),
-        ("\(relay)commands = 'tasmota'\(cluster)", "must agree who sends a command"),
+        (
+            "\(relay)commands = 'template'\ncommand_topic = 'a'\nstate_topic = 'b'\nverbs.up = 'UP'\(cluster)",
+            "must agree who sends a command"
+        ),
         ("\(relay)commands = 'shelly'", "needs `command_topic`"),
         ("\(relay)commands = 'tasmota'\nstate_topic = 'cmnd/p/POWER'", "would confirm itself"),
         ("\(relay)command_topic = 'a'", "with `commands`"),
@@ -28,9 +32,29 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
     @Test func aRelayThatOnlyRulesSwitchNeedsNoBucket() {
         let device = "\(relay)commands = 'tasmota'\(cluster)"
         let alarm = "[[alarm]]\nname = 'a'\nseries = 'p/t'\nbelow = 2\n"
+        #expect(faults(device) == [])
         #expect(faults("\(device)[[control]]\nname = 'c'\ndevice = 'p'\nschedule = ['06:00-07:00']\n") == [])
         #expect(faults("\(device)\(alarm)command = ['p', 'on']\nclear_command = ['p', 'off']\n") == [])
         #expect(faults("\(device)\(alarm)command = ['p', 'pulse', '5s']\n").contains { $0.contains("must agree") })
+    }
+
+    @Test(arguments: [("p/t", 2, false), ("p/t", 17, true), ("p/corner", 2, true)])
+    func `an alarm that a satisfied control would overrule gets a warning`(series: String, limit: Int, warns: Bool)
+        throws
+    {
+        let control = "[[control]]\nname = 'c'\ndevice = 'p'\nseries = 'p/t'\non_below = 16\noff_above = 18\n"
+        let alarm = "[[alarm]]\nname = 'a'\nseries = '\(series)'\nbelow = \(limit)\ncommand = ['p', 'on']\n"
+        let notes = try loaded("\(relay)commands = 'tasmota'\n\(control)\(alarm)").notes
+        #expect(notes.contains { $0.message.contains("is satisfied") } == warns)
+    }
+
+    @Test func `the timer of a Zigbee relay needs its endpoint, and has a limit`() throws {
+        let device =
+            "\(relay)commands = 'zigbee2mqtt'\ncommand_topic = 'z/p/set'\nendpoint = 'l2'\ndead_man_timer = '2 h'\n"
+        #expect(faults(device).contains { $0.contains(#"{"state_l2":"ON""#) })
+        let notes = try loaded(device + #"verbs.on = { payload = '{"state":"ON","on_time":{timer}}', state = 'ON' }"#)
+            .notes
+        #expect(["6553 s", "another relay"].allSatisfy { text in notes.contains { $0.message.contains(text) } })
     }
 
     @Test func theCheckRecommendsAResistorAndAWitness() throws {

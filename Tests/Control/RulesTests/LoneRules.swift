@@ -93,10 +93,29 @@ struct LoneRules {
         step(.rules(set, ring))
     }
 
+    /// Replaces the relays by network relays with these names and addresses, by a reload or by a restart.
+    mutating func wire(_ relays: KeyValuePairs<String, String>, controls: [ControlRule]? = nil, restarts: Bool = false)
+    {
+        set.relays = relays.map { [protections = set.relays.first?.protections] name, address in
+            var relay = Relay(name, isShared: false, safeLevel: false, timeout: .seconds(2))
+            relay.protections = protections ?? Protections()
+            relay.address = .network(address)
+            return relay
+        }
+        if !restarts { step(.nextRelays(set.relays)) }
+        set.controls = controls ?? set.controls
+        offer(["phone", "boss"], relays: relays.map(\.key))
+        if restarts { return restart() }
+        step(.rules(set, ring))
+        step(.readiness([:]))
+    }
+
     /// The gateway has a peer from now on, which never answers.
     mutating func losePeer() { _ = duties.step(.peers(alive: [], known: ["south"]), now: now) }
 
-    mutating func offer(_ names: [String]) { _ = duties.step(.offer(names.map { Duty($0) }), now: now) }
+    mutating func offer(_ names: [String], relays: [String] = []) {
+        _ = duties.step(.offer(names.map { Duty($0) } + relays.map { .relay($0) }), now: now)
+    }
 
     mutating func giveUpDuties() { _ = duties.step(.offer([]), now: now) }
 

@@ -127,6 +127,16 @@ import Testing
             ])
     }
 
+    @Test(arguments: [true, nil]) func `no command starts a relay against an override`(level: Bool?) {
+        var rules = heater(hasControl: false) { _ in }
+        rules.order(.override(device: "heater", isOn: false, length: .seconds(100)))
+        rules.order(.command(device: "heater", isOn: level))
+        rules.order(.command(device: "heater", isOn: false))
+        rules.run(100)
+        rules.order(.command(device: "heater", isOn: level))
+        #expect(rules.refusals == ["an override holds it off for another 1.7 min (covey override heater end)"])
+    }
+
     // MARK: Requirements
 
     @Test func `a requirement outranks a control, an override and min_on, and is no conflict`() throws {
@@ -139,6 +149,18 @@ import Testing
         rules.run(1, ["air": 30, "well": 30])
         #expect(rules.switchings == ["1 heater on", "11 heater off", "61 heater on"])
         #expect(rules.refusals == ["relay heater stays off, as it requires well/t > 20"])
+    }
+
+    @Test func `a forced stop waits for no disk, and cancels a start that does`() throws {
+        var rules = try heater { $0.requirements = [try Comparison("well/t > 20")] }
+        rules.run(5, ["air": 30, "well": 30])
+        rules.diskAnswers = false
+        let count = rules.sent.count
+        rules.run(1, ["air": 10, "well": 30])
+        rules.run(1, ["air": 10, "well": 10])
+        #expect(rules.sent.count == count + 1)
+        rules.run(10, ["air": 10, "well": 10])
+        #expect(rules.switchings.isEmpty)
     }
 
     @Test func `an unknown requirement keeps the relay off, and is notified`() throws {

@@ -43,6 +43,21 @@ import Testing
         #expect(rules.switchings == ["33 b on", "42 b off", "82 a on"] && rules.conditions.isEmpty)
     }
 
+    @Test func `a pump keeps its run if its partner returns first from an outage`() throws {
+        var rules = try pumps()
+        rules.run(20, ["air": 10, "flow": 30])
+        rules.deadRelays = ["a", "b"]
+        for pump in ["a", "b"] { rules.step(.relay(pump, .presenceChanged)) }
+        rules.run(45)
+        rules.deadRelays = ["a"]
+        rules.step(.relay("b", .presenceChanged))
+        rules.run(5)
+        rules.deadRelays = []
+        rules.step(.relay("a", .presenceChanged))
+        rules.run(30, ["air": 10, "flow": 30])
+        #expect(rules.switchings == ["1 a on"])
+    }
+
     @Test func `a pump of unknown state loses its turn`() throws {
         var rules = try pumps()
         rules.run(1, ["air": 30])

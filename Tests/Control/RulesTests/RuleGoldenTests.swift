@@ -48,6 +48,15 @@ struct RuleGoldenTests {
         try check(.confirmed(RuleLedger.EntryID(clock: 4, origin: 5)), "0a040500000000000000")
     }
 
+    @Test func `records that earlier versions must leave alone`() throws {
+        try check(
+            .record(RelayRecord(kind: .tripped, device: "d", board: nil, count: 2, detail: "x")),
+            "0b09287472697070656429016401040a320a78010000")
+        try check(
+            .record(RelayRecord(kind: .address, device: "d", board: "b", detail: RelayAddress.line("x").text)),
+            "0b092861646472657373290164010a620a300a6770696f2078010000")
+    }
+
     @Test func `entries of notifications`() throws {
         var notification = SiteNotification(notifier: DutyID(3), notifierName: "p", alarm: key, members: ["k": "v"])
         try check(.notification(notification), "0103000000000000000170010200000000000000017301016f0100016b000176")

@@ -97,9 +97,22 @@ import Testing
         #expect((58...62).contains(remaining))
     }
 
+    @Test(arguments: [150, 5000]) func `a relay that was off when it lost its power does not rest`(seconds: Int) {
+        var site = heating()
+        site.run(5, at: 30)
+        site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
+        site.run(seconds, at: 10)
+        site.deadRelays = []
+        site.answer("heater", isOn: false)
+        let remaining = remainingRun(&site)
+        #expect((98...102).contains(remaining))
+    }
+
     @Test func `a relay that stops answering is switched off after its longest run`() {
         var rule = LoneRules.thermostat
         rule.longestRun = .seconds(100)
+        rule.rest = .seconds(100)
         var site = LoneRules(controls: [rule])
         site.relayAnswers = false
         site.run(102, at: 10)

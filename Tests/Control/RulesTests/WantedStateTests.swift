@@ -38,6 +38,7 @@ import Testing
         var site = LoneRules(alarms: [rule])
         site.run(5, at: 0)
         site.step(.relay("heater", .state(isOn: false)))
+        site.run(1, at: 0)
         #expect(site.sent == [true, true])
     }
 

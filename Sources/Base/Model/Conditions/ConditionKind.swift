@@ -239,11 +239,18 @@ package struct ConditionKind: Hashable, Sendable {
         "relay-overridden", .warning, "A person holds a relay in one state, whatever its rules say.",
         remedy: "it ends by itself, or with covey override DEVICE end")
     package static let relayBlocked = ConditionKind(
-        "relay-blocked", .warning, "A relay is wanted on, but its `requires` or its `proof` keeps it off.",
+        "relay-blocked", .warning, "A relay is wanted on, but its `requires`, its `proof` or a trip keeps it off.",
         remedy: "covey relays shows the protection and its values")
     package static let relayUnproven = ConditionKind(
         "relay-unproven", .degraded, "A relay was stopped, as its `proof` did not hold. It has not held since.",
         remedy: "check the equipment and the sensor; covey override DEVICE reset permits a start at once")
+    package static let relayTripped = ConditionKind(
+        "relay-tripped", .degraded,
+        "The protection of a relay's own device has switched it off. It has not run for 2 min since.",
+        remedy: "check the load and its wiring; covey override DEVICE reset permits a start at once")
+    package static let relayLockedOut = ConditionKind(
+        "relay-locked-out", .degraded, "A relay has tripped three times, and stays off until a person resets it.",
+        remedy: "repair the load, and then run covey override DEVICE reset")
     package static let requirementUnknown = ConditionKind(
         "requirement-unknown", .degraded, "A relay stays off, as a condition in its `requires` has no current value.",
         remedy: "check the sensor, the name of its series, and `max_age` of the relay")
@@ -354,7 +361,8 @@ package struct ConditionKind: Hashable, Sendable {
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
         topicsOpen, brokerRepaired,
-        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven,
+        inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven, relayTripped,
+        relayLockedOut,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced,
         alarmActive, peerNotDurable, ringDamaged, fileRepaired, sharingDoubtful, deviceStale, deviceRejected,

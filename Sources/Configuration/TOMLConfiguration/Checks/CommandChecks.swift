@@ -9,12 +9,13 @@ struct CommandChecks {
     let findings: Findings
     let configuration: GatewayConfiguration
 
-    /// The states of controls and alarms may be sent any number of times, so they need no claims.
-    private func isSwitchedByRules(_ device: String) -> Bool {
-        let rules = configuration.monitoring
-        let commands = rules.alarms.flatMap { [$0.command, $0.clearCommand] }.filter { $0.first == device }
-        return commands.allSatisfy { [[device, "on"], [device, "off"]].contains($0) }
-            && (!commands.isEmpty || rules.controls.contains { $0.devices.contains(device) })
+    /// The states of controls, alarms and overrides may be sent any number of times, so they need no claims.
+    private func needsClaims(_ device: DeviceConfiguration) -> Bool {
+        let commands = configuration.monitoring.alarms.flatMap { [$0.command, $0.clearCommand] }.filter {
+            $0.first == device.id
+        }
+        let states = [[device.id, "on"], [device.id, "off"]]
+        return commands.isEmpty ? device.source.safeRelayLevel == nil : !commands.allSatisfy(states.contains)
     }
 
     func run(_ all: [Located<DeviceConfiguration>]) {
@@ -35,7 +36,7 @@ struct CommandChecks {
                 findings.fault(
                     at: device.position, "device \(quoted(id)) has `commands` twice",
                     suggestion: "give each relay its own id")
-            } else if configuration.isShared(device.value), !isSwitchedByRules(id),
+            } else if configuration.isShared(device.value), needsClaims(device.value),
                 !configuration.buckets.contains(where: { $0.name == StateConfiguration.claimsBucket })
             {
                 findings.fault(
@@ -88,8 +89,25 @@ struct CommandChecks {
         }
     }
 
-    /// In a cluster, the device may be another gateway's.
+    /// A control that is satisfied wants its relay off, and rules that disagree give the safe state.
+    private func checkConflicts(of alarm: Located<AlarmRule>) {
+        let rule = alarm.value
+        guard let device = rule.command.first, rule.command == [device, "on"],
+            configuration.relayElements.first(where: { $0.id == device })?.source.safeRelayLevel != true
+        else { return }
+        let rival = configuration.monitoring.controls.first {
+            $0.devices.contains(device) && $0.mayBeSatisfied(during: rule)
+        }
+        guard let rival else { return }
+        findings.note(
+            at: alarm.position,
+            "alarm \(quoted(rule.name)) cannot switch \(quoted(device)) on while control \(quoted(rival.name)) is satisfied",
+            suggestion: "let the control read the value that matters, such as a [[derived]] `min` of all probes")
+    }
+
     func run(alarms: [Located<AlarmRule>]) {
+        alarms.forEach(checkConflicts)
+        // In a cluster, the device may be another gateway's.
         guard findings.attachments == nil, configuration.cluster == nil else { return }
         let devices = configuration.devices.filter(\.acceptsCommands).map(\.id)
         for alarm in alarms {

@@ -30,10 +30,13 @@ extension Protections {
             proofTime = table.value(
                 "proof_within", .ruleTime, default: proofTime, inSite: true,
                 "How long the proof may be missing. Make it longer than the interval of its sensor.")
+        }
+        let canTrip = [.tasmota, .shelly].contains((source as? MQTTSource)?.commands?.dialect)
+        table.when(table.has("proof") || canTrip, "with proof, or for a Tasmota or a Shelly") {
             let delay = table.value(
                 "retry_after", .duration(.seconds(1) ... .seconds(31 * 86_400), zero: "never"),
                 default: retryDelay ?? .zero, inSite: true,
-                "The pause after a failed proof. `\"never\"` waits for `covey override DEVICE reset`.")
+                "The pause after a failed proof or a trip. `\"never\"` waits for `covey override DEVICE reset`.")
             retryDelay = delay == .zero ? nil : delay
         }
         table.when(table.has("requires") || table.has("proof"), "with requires or proof") {

@@ -117,6 +117,9 @@ package struct GPIOSource: DriverConnector {
 
     package var isOutput: Bool { safeLevel != nil }
     package var input: DeviceInput { isOutput ? .provided : .sampled(GPIODriver(line)) }
+    /// Tells the line from all others of its board.
+    package var lineIdentity: String { "\(line.chip) \(line.line)" }
+
     package var claims: [ResourceClaim] {
         [ResourceClaim(conflict: "two devices read line \(line.line) of \(line.chip)")]
     }

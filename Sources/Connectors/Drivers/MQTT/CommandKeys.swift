@@ -116,11 +116,27 @@ extension MQTTOutput {
         } else if dialect == .zigbee2mqtt, payload?.contains("{timer}") != true {
             table.fault(
                 key, "needs a verb `on` with {timer}, as only some Zigbee devices have a timer",
-                suggestion: #"verbs.on = { payload = '{"state":"ON","on_time":{timer}}', state = "ON" }"#)
+                suggestion: #"verbs.on = { payload = '{"\#(stateKey)":"ON","on_time":{timer}}', state = "ON" }"#)
         } else if payload?.contains("{timer}") == false {
             table.note(
                 key, "is not sent, as the verb `on` lacks {timer}",
                 suggestion: "add it, unless the device has a timer of this length that each `on` restarts")
+        } else if dialect == .zigbee2mqtt, let payload {
+            checkZigbeeTimer(in: payload, table)
+        }
+    }
+
+    private func checkZigbeeTimer(in payload: String, _ table: TableReader) {
+        if endpoint != nil, payload.contains(#""state""#) {
+            table.note(
+                "verbs", "switches `state` on, which is another relay than `\(stateKey)`",
+                suggestion: "write \(quoted(stateKey)) in the payload of `on`")
+        }
+        // Zigbee counts tenths of a second in 16 bits (Koenkk/zigbee2mqtt#25323).
+        if payload.contains("on_time"), let deadManTimer, deadManTimer > .seconds(6553) {
+            table.note(
+                "dead_man_timer", "is above 6553 s, so zigbee2mqtt refuses each `on`",
+                suggestion: "write at most \"109 min\"")
         }
     }
 

@@ -85,6 +85,16 @@ package struct ModbusSettings: DriverConnector {
 
     package var commandTaker: (any CommandTaker)? { terms.map { ModbusCommands(settings: self, terms: $0) } }
 
+    /// Tells the coil of `relay` from all others. Gateways store a hash of it.
+    package var relayIdentity: String? {
+        let place =
+            switch address {
+            case .tcp(let server): server.description
+            case .serial(let port): port.path
+            }
+        return profile.registers.first { $0.metric == relay }.map { "\(place) \(profile.unit.id) \($0.address)" }
+    }
+
     package var claims: [ResourceClaim] { address.claims(isBus: true) }
 
     package var reach: DeviceReach { address.server.flatMap { isShared ? .polled($0) : nil } ?? .board }

@@ -82,6 +82,16 @@ struct AlarmAnnouncer: Sendable {
         } else if !change.command.isEmpty {
             step.directives.append(.command(change.command, for: nil))
         }
+        // An edit has taken the relay from the rule, so nothing else would switch it back.
+        if let claim = alarm?.demand, claim.isOn,
+            ![change.rule.command.first, change.command.first].contains(claim.device),
+            !step.offerers(of: claim.device).isEmpty
+        {
+            let safeLevel = step.rules.relays.first { $0.device == claim.device }?.safeLevel ?? false
+            Demands.release(
+                Demand(device: claim.device, board: claim.board, isOn: safeLevel, source: "the end of \(claim.source)"),
+                &step)
+        }
         let members = change.members(now: step.now, wall: step.wall)
         step.record(members)
         if wasNotified { Outbox.notify(notifiers, members, about: key, &step) }

@@ -44,6 +44,18 @@ package struct ControlRule: Hashable, Sendable {
     /// The keys of shared state that it reads, each as `BUCKET/KEY`.
     package var stateKeys: [String] { [limits?.on.key, limits?.off.key].compactMap(\.self) }
 
+    /// `false` if a value that raises the alarm also starts a run. A limit in a bucket is taken to fit.
+    package func mayBeSatisfied(during alarm: AlarmRule) -> Bool {
+        guard let limits else { return false }
+        guard alarm.series.pattern == series, (limits.raisesValue ? alarm.above : alarm.below) == nil else {
+            return true
+        }
+        guard let start = limits.on.number, let limit = limits.raisesValue ? alarm.below : alarm.above else {
+            return false
+        }
+        return limits.raisesValue ? limit > start : limit < start
+    }
+
     /// Marks its readings in messages, for gateways of earlier versions.
     var id: DutyID { Duty("control \(name)", variant: series ?? "").id }
 }

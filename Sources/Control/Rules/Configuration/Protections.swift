@@ -11,7 +11,7 @@ package struct Protections: Hashable, Sendable {
     /// All of them must hold while the relay is on, except for ``proofTime``.
     package var proof: [Comparison] = []
     package var proofTime = Duration.seconds(30)
-    /// The pause after a failed proof; `nil` waits for a person.
+    /// The pause after a failed proof or a trip; `nil` waits for a person.
     package var retryDelay: Duration? = .seconds(1200)
     /// An older value in a condition is unknown.
     package var maximumAge = Duration.seconds(600)

@@ -122,15 +122,15 @@ struct DerivationMachine: Sendable {
 
     // MARK: Results
 
-    /// Returns the names of the series whose value ends, so that controls do not act on the last one.
-    mutating func tick(_ values: CurrentValues, _ step: inout Step) -> [String] {
+    /// Returns the series whose value ends, so that controls do not act on the last one.
+    mutating func tick(_ values: CurrentValues, _ step: inout Step) -> [DerivedSeries] {
         conditions = derivations.indices.compactMap { condition(of: $0, values, step) }
-        var ended: [String] = []
+        var ended: [DerivedSeries] = []
         for index in derivations.indices where isTrusted(derivations[index].rule, values, step) {
             let rule = derivations[index].rule
             let inputs = awaitsInputs(index, values, step) ? nil : inputs(of: rule, at: step.now, values)
             let isOwner = owns(index, values, step)
-            if isOwner, inputs == nil, rule.function != .energy { ended.append(rule.name) }
+            if isOwner, inputs == nil, rule.function != .energy { ended.append(rule) }
             guard derivations[index].due <= step.now else { continue }
             derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)

@@ -5,6 +5,9 @@ extension RuleEngine {
     package enum Event: Sendable {
         /// Send it first, and after each change of the configuration or of the devices of the site.
         case rules(RuleSet, RingSnapshot)
+        /// The relays of the next configuration. Send it while the present ones can still be switched, and wait for
+        /// ``RuleEngine/unreleasedRelays``.
+        case nextRelays([Relay])
         case inputs([RuleInput])
         /// Send it once a second while ``RuleEngine/needsRing(hasOutsiders:at:)``.
         case ring(RingSnapshot)

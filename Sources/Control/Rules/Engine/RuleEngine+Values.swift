@@ -44,7 +44,7 @@ extension RuleEngine {
                 values.noteRetained(reading.value, of: source(of: reading.series, step), at: reading.stamp.sinceBoot)
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                observations = ends(by: end, step)
+                endValues(by: end, mayBeOutage: end.metric == nil, &step)
             case .mayBeAsleep(let device, let stamp):
                 let source = source(of: Series(device: device, metric: "online"), step)
                 let sleeps = [Observation.sleep(of: source, at: stamp.sinceBoot)]
@@ -53,7 +53,7 @@ extension RuleEngine {
             case .unreachable(let device, let stamp):
                 relays.receive(.presenceChanged, of: device.rawValue, &step)
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                observations = ends(by: ValueEnd(of: device, at: stamp), step)
+                endValues(by: ValueEnd(of: device, at: stamp), mayBeOutage: true, &step)
             }
         }
         observeAndForward(observations, &step)
@@ -85,12 +85,30 @@ extension RuleEngine {
         }
     }
 
-    private func ends(by end: ValueEnd, _ step: Step) -> [Observation] {
-        entries(of: end.device, step).compactMap(\.newest).filter {
-            $0.kind != .ended && end.concerns($0.series.metric)
-        }.map {
+    /// - Parameter mayBeOutage: `true` if only a connection is lost, and not the sensor.
+    private mutating func endValues(by end: ValueEnd, mayBeOutage: Bool, _ step: inout Step) {
+        let concerned = entries(of: end.device, step).filter {
+            $0.newest.map { end.concerns($0.series.metric) } ?? false
+        }
+        let ends = concerned.compactMap(\.newest).filter { $0.kind != .ended }.map {
             Observation(source: $0.source, value: $0.value, time: end.stamp.sinceBoot, kind: .ended)
         }
+        observeAndForward(ends, &step)
+        for value in concerned.compactMap(\.current) where !mayBeOutage || value.kind != .ended {
+            values.keep(mayBeOutage ? value : nil, of: value.source)
+        }
+    }
+
+    /// A result bridges a restart or an outage for as long as its inputs would.
+    mutating func endResult(of rule: DerivedSeries, _ step: inout Step) {
+        let oldest = step.now - rule.maximumAge
+        let usable = rule.inputs.count { input in
+            values.keptValue(of: input, foundOnAt: step.now, since: oldest)?.asNumber != nil
+                || values[input].compactMap(\.current).contains { $0.number != nil && $0.time >= oldest }
+        }
+        let mayResume = usable >= (rule.function.toleratesGaps ? 1 : rule.inputs.count)
+        if mayResume, values["\(DeviceID.derived)/\(rule.name)"].allSatisfy({ $0.current == nil }) { return }
+        endValues(by: ValueEnd(of: .derived, metric: rule.name, at: step.stamp), mayBeOutage: mayResume, &step)
     }
 
     /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a
@@ -183,6 +201,7 @@ extension RuleEngine {
             }
             derivation.inputWillChange(at: step.now, for: match.duties, values)
             values.observe(observation, named: match.name)
+            if observation.hasKnownAge { values.keep(observation, of: observation.source) }
         }
     }
 

@@ -43,7 +43,7 @@ extension RuleEngine {
         if !values.isConsistent { return "CurrentValues" }
         if !contact.isConsistent { return "Contact" }
         if !derivation.isConsistent { return "DerivationMachine" }
-        if !RelayMachine.isConsistent(ledger.index, run: run) { return "RelayMachine" }
+        if !relays.isConsistent(ledger.index, run: run) { return "RelayMachine" }
         if !alarms.isConsistent { return "AlarmMachine" }
         return saving.isConsistent ? nil : "SaveMachine"
     }

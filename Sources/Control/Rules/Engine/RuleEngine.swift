@@ -21,7 +21,7 @@ package struct RuleEngine: Sendable {
     let name: String
     let run: UInt64
     var rules = RuleSet()
-    var ledger = LedgerReplica()
+    var ledger: LedgerReplica
     var intake = Intake()
     var interests = Interests()
     var values = CurrentValues()
@@ -54,6 +54,7 @@ package struct RuleEngine: Sendable {
     package init(name: String, run: UInt64, saved: [UInt8]?) {
         self.name = name
         self.run = run
+        ledger = LedgerReplica(of: name)
         var reader = ByteReader(saved ?? [])
         let state = try? SavedRules(from: &reader)
         hasLostSavedState = saved != nil && state == nil
@@ -80,7 +81,8 @@ package struct RuleEngine: Sendable {
             name: name, run: run, duties: duties, stamp: stamp, siteTime: siteTime(stamp),
             now: now, rules: rules, setpoints: setpoints, formerDuties: formerDuties,
             devicesWithOwnSwitched: devicesWithOwnSwitched,
-            contact: contact, awaitsPeer: exchange.isWaiting, ledger: Swift.exchange(&ledger, with: LedgerReplica()))
+            contact: contact, awaitsPeer: exchange.isWaiting,
+            ledger: Swift.exchange(&ledger, with: LedgerReplica(of: name)))
         alarms.reviewGuesses(&step)
         handle(event, &step)
         step.ledger.commit()
@@ -99,6 +101,7 @@ package struct RuleEngine: Sendable {
         if ledger.ownRevision != before.own || rules.isSite && derivation.revision != before.totals {
             exchange.markChanged()
         }
+        saving.cancelSwitchings(reversedBy: step.directives + step.durableDirectives)
         var directives = step.directives
         if !step.readings.isEmpty {
             directives.append(.store(step.readings, isUrgent: step.readings.contains { $0.series.device == .alarms }))
@@ -111,6 +114,7 @@ package struct RuleEngine: Sendable {
     private mutating func handle(_ event: Event, _ step: inout Step) {
         switch event {
         case .rules(let new, let ring): setRules(new, ring, &step)
+        case .nextRelays(let next): RelayRemoval.begin(keeping: next, &step)
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
         case .conditions(let conditions): faults.record(conditions, &step)
@@ -122,6 +126,9 @@ package struct RuleEngine: Sendable {
             step.author = author
             if let refusal = perform(order, &step) {
                 step.directives.append(.answer(ticket: ticket, refusal: refusal))
+            } else if case .command = order {
+                // A permission changes nothing in the ledger, and would be out of date after a wait.
+                step.directives.append(.answer(ticket: ticket, refusal: nil))
             } else {
                 step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
             }
@@ -176,7 +183,7 @@ package struct RuleEngine: Sendable {
         observeAndForward(current, &step)
         let ended = derivation.tick(values, &step)
         alarms.incompleteResults = Set(derivation.conditions.map(\.subject))
-        receive(ended.map { .ended(ValueEnd(of: .derived, metric: $0, at: step.stamp)) }, &step)
+        for rule in ended { endResult(of: rule, &step) }
         clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
         if isCutOff == step.contact.isCurrent(now: step.now) {
             isCutOff.toggle()
@@ -201,7 +208,8 @@ package struct RuleEngine: Sendable {
             return Demands.override(device, isOn: isOn, for: length, &step).map(invalid)
         case .endOverride(let device): return Demands.endOverride(of: device, &step).map(invalid)
         case .reset(let device): return Demands.reset(device, &step).map(invalid)
-        case .command(let device, let isOn): return relays.permit(device, level: isOn, step).map(OrderRefusal.protected)
+        case .command(let device, let isOn):
+            return relays.permit(device, level: isOn, values, step).map(OrderRefusal.protected)
         }
     }
 

@@ -6,9 +6,9 @@ package enum RuleOrder: Hashable, Sendable {
     case silence(String, length: Duration)
     case override(device: String, isOn: Bool, length: Duration)
     case endOverride(device: String)
-    /// Ends the lockout after a failed proof.
+    /// Ends the pause after a failed proof or a trip.
     case reset(device: String)
-    /// Asks whether the protections of a relay permit a plain command. If so, it must be sent at once. `isOn` is `nil`
+    /// Asks whether protections and overrides permit a plain command. If so, it must be sent at once. `isOn` is `nil`
     /// if its effect is not known.
     case command(device: String, isOn: Bool?)
 
@@ -20,7 +20,7 @@ package enum RuleOrder: Hashable, Sendable {
 package enum OrderRefusal: Hashable, Sendable, CustomStringConvertible {
     /// It names nothing that it could apply to.
     case invalid(String)
-    /// A protection of the relay forbids it.
+    /// A protection or an override of the relay forbids it.
     case protected(String)
 
     package var description: String {

@@ -71,6 +71,14 @@ struct SaveMachine: Sendable {
         disk = .responsive
     }
 
+    /// A state that still waits must not reach its relay after the opposite one was decided.
+    mutating func cancelSwitchings(reversedBy directives: @autoclosure () -> [RuleEngine.Directive]) {
+        guard !held.isEmpty else { return }
+        for case .switchRelay(let device, let isOn, _) in directives() {
+            held.removeAll { if case .switchRelay(device, !isOn, _) = $0.directive { true } else { false } }
+        }
+    }
+
     /// Adds directives that wait for the last save, and returns all that need wait no longer, in their order.
     mutating func release(adding new: [RuleEngine.Directive], now: Duration) -> [RuleEngine.Directive] {
         held += new.map { Held(directive: $0, revision: requestedRevision, deadline: now + Self.patience) }

@@ -83,12 +83,7 @@ extension RuleLedger.Content {
             bytes.append(phase.state.rawValue)
             bytes.append(duration: phase.used)
             bytes.append(flag: phase.hasOverrun)
-        case .record(let record):
-            // Earlier versions refuse a ledger with an unknown kind. They pass this on as the run of a control.
-            let phase = ControlPhase(
-                control: record.kind.rawValue, device: record.device, board: record.board, state: .interrupted,
-                used: record.delay)
-            Self.phase(phase).write(to: &bytes)
+        case .record(let record): Self.phase(record.asPhase).write(to: &bytes)
         case .relay(let state):
             bytes.append(12)
             bytes.append(text: state.device)
@@ -129,10 +124,7 @@ extension RuleLedger.Content {
             let phase = try ControlPhase(
                 control: reader.words(), device: reader.words(), board: reader.optionalWords(), state: reader.choice(),
                 used: reader.duration(), hasOverrun: reader.flag())
-            self =
-                RelayRecord.Kind(rawValue: phase.control).map {
-                    .record(RelayRecord(kind: $0, device: phase.device, board: phase.board, delay: phase.used))
-                } ?? .phase(phase)
+            self = RelayRecord(phase).map(Self.record) ?? .phase(phase)
         case 12:
             self = try .relay(
                 RelayState(
@@ -143,6 +135,33 @@ extension RuleLedger.Content {
         case 15: self = try .switched(reader.demand(), isRelease: reader.flag())
         default: throw FormatError.invalid("entry")
         }
+    }
+}
+
+// Earlier versions refuse a ledger with an unknown kind of entry, so a record has the form of a control's run. They
+// would end such a run on a relay of their own. So the kinds that 53a518a9 does not know have lines in place of the
+// board: the board or nothing, the count, and the detail.
+extension RelayRecord {
+    private static let releasedKinds: [Kind] = [.started, .stopped, .unproven, .replaced, .lastRun]
+
+    fileprivate var asPhase: ControlPhase {
+        let place = Self.releasedKinds.contains(kind) ? board : "\(board ?? "")\n\(count)\n\(detail)"
+        return ControlPhase(control: kind.rawValue, device: device, board: place, state: .interrupted, used: delay)
+    }
+
+    /// `nil` for the run of a control.
+    fileprivate init?(_ phase: ControlPhase) {
+        guard let kind = Kind(rawValue: phase.control) else { return nil }
+        if Self.releasedKinds.contains(kind) {
+            self.init(kind: kind, device: phase.device, board: phase.board, delay: phase.used)
+            return
+        }
+        let lines = (phase.board ?? "").split(separator: "\n", maxSplits: 2, omittingEmptySubsequences: false).map(
+            String.init)
+        guard lines.count == 3, let count = UInt8(lines[1]) else { return nil }
+        self.init(
+            kind: kind, device: phase.device, board: lines[0].isEmpty ? nil : lines[0], count: Int(count),
+            detail: lines[2])
     }
 }
 

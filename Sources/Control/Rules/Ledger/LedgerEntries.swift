@@ -22,9 +22,9 @@ struct ActiveAlarm: Hashable, Sendable {
     /// Those of its first notification.
     let members: [String: String]
     /// The state in which it wants a relay.
-    let demand: Demand?
+    var demand: Demand?
     /// For the case that its rule is removed.
-    let clearCommand: [String]
+    var clearCommand: [String]
 
     var name: String { members["alarm"] ?? "" }
     /// Its metric in the device `(alarms)`.
@@ -98,7 +98,7 @@ struct Fault: Hashable, Sendable {
 
 /// A state that somebody wants a relay to have.
 struct Demand: Hashable, Sendable {
-    let device: String
+    var device: String
     /// The gateway whose relay is meant, if several may have one of that name.
     let board: String?
     let isOn: Bool
@@ -117,8 +117,8 @@ struct ControlPhase: Hashable, Sendable {
         case resting
     }
 
-    let control: String
-    let device: String
+    var control: String
+    var device: String
     /// `nil` for a relay that several gateways reach.
     let board: String?
     var state = State.running
@@ -130,7 +130,7 @@ struct ControlPhase: Hashable, Sendable {
 
 /// A relay as the gateway that switches it sees it.
 package struct RelayState: Hashable, Sendable {
-    package let device: String
+    package internal(set) var device: String
     /// `nil` while nobody wants a state.
     package let wanted: Bool?
     /// Who wants it, and why.
@@ -139,18 +139,4 @@ package struct RelayState: Hashable, Sendable {
     package let reported: Bool?
     /// Why the wanted state is not confirmed yet; `nil` if it is.
     package let obstacle: String?
-
-    static let overrideReason = "an override"
-    static let protectionPrefix = "protection, as "
-    static let proofPrefix = "its proof "
-    static let doubt = "it waits for a peer or a newer value"
-
-    package var isOverridden: Bool { reason == Self.overrideReason }
-
-    package var isStoppedByProof: Bool { protection?.hasPrefix(Self.proofPrefix) == true }
-
-    /// Why a protection keeps it off; `nil` if none does.
-    package var protection: String? {
-        reason.flatMap { $0.hasPrefix(Self.protectionPrefix) ? String($0.dropFirst(Self.protectionPrefix.count)) : nil }
-    }
 }

@@ -23,10 +23,17 @@ struct LedgerIndex: Sendable {
     private(set) var phases: [Item<ControlPhase>] = []
     private(set) var relays: [Item<RelayState>] = []
     private(set) var records: [Item<RelayRecord>] = []
+    let names: RelayNames
     private var alarmPlaces: [AlarmKey: Int] = [:]
 
-    init(_ ledger: RuleLedger) {
-        for entry in ledger.entries { add(entry) }
+    init(_ ledger: RuleLedger, gateway: String) {
+        names = RelayNames(ledger, gateway: gateway)
+        for entry in ledger.entries { add(names.translated(entry)) }
+    }
+
+    /// The last that was shown of a relay of this gateway.
+    func state(of relay: Relay, at gateway: String) -> RelayState? {
+        relays.last { $0.content.device == relay.device && (relay.isShared || $0.entry.author == gateway) }?.content
     }
 
     func alarm(_ key: AlarmKey) -> ActiveAlarm? { alarmPlaces[key].map { alarms[$0].content } }
@@ -66,7 +73,7 @@ struct LedgerIndex: Sendable {
         case .switched(let demand, let isRelease): switchings.append((entry, (demand, isRelease)))
         case .phase(let phase): phases.append((entry, phase))
         case .relay(let state): relays.append((entry, state))
-        case .record(let record): records.append((entry, record))
+        case .record(let record): if record.kind != .address { records.append((entry, record)) }
         }
     }
 

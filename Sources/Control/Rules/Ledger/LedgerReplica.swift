@@ -6,7 +6,8 @@ import Model
 /// Invariant: between two steps, no removal waits.
 struct LedgerReplica: Sendable {
     private(set) var set = RuleLedger()
-    private(set) var index = LedgerIndex(RuleLedger())
+    private(set) var index: LedgerIndex
+    private let gateway: String
     /// Increases with each change.
     private(set) var revision: UInt64 = 0
     /// Increases with each change that this gateway has made.
@@ -18,6 +19,11 @@ struct LedgerReplica: Sendable {
     /// The ages that entries had at their arrival, as far as peers or the last run have said.
     private var agesAtArrival: [RuleLedger.EntryID: Duration] = [:]
     private var stampedRevision: UInt64?
+
+    init(of gateway: String) {
+        self.gateway = gateway
+        index = LedgerIndex(set, gateway: gateway)
+    }
 
     var isCommitted: Bool { removed.isEmpty && endedAlarms.isEmpty }
 
@@ -87,8 +93,14 @@ struct LedgerReplica: Sendable {
         }
         removed = []
         endedAlarms = [:]
-        index = LedgerIndex(set)
+        index = LedgerIndex(set, gateway: gateway)
         markChanged()
+    }
+
+    /// Call it after a change of the ``RelayNames``.
+    mutating func rebuildIndex() {
+        commit()
+        index = LedgerIndex(set, gateway: gateway)
     }
 
     mutating func merge(_ other: RuleLedger) {
@@ -97,7 +109,7 @@ struct LedgerReplica: Sendable {
         set.merge(other)
         guard set.entries != before else { return }
         revision += 1
-        index = LedgerIndex(set)
+        index = LedgerIndex(set, gateway: gateway)
     }
 
     /// Notes the arrival of the entries that are new.

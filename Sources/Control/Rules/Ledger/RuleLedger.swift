@@ -53,7 +53,7 @@ package struct RuleLedger: Hashable, Sendable {
         /// When that was, by its clock.
         let time: UnixTime
         let isTimeTrusted: Bool
-        let content: Content
+        var content: Content
     }
 
     /// Runs without entries that are remembered. A gateway that was away for more of them may repeat a notification.

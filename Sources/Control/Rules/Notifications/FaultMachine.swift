@@ -19,6 +19,7 @@ struct FaultMachine: Sendable {
     /// These pass to the next holder, if their relay is shared.
     private static let relayKinds: [ConditionKind] = [
         .relayNotFollowing, .relayConflict, .controlUnable, .controlOverrun, .relayUnproven, .requirementUnknown,
+        .relayTripped, .relayLockedOut,
     ]
     private static let notifierCodes = [ConditionKind.notifierFailing, .notifierBudgetUsed].map(\.code)
     /// In place of an alarm's name.

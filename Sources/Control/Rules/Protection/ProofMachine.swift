@@ -45,7 +45,7 @@ struct ProofMachine: Sendable {
     ///
     /// - Parameter isReady: `false` while the gateway has no link to the relay, and so perhaps none to the sensor.
     mutating func step(_ relay: Relay, _ times: RelayTimes, isReady: Bool, _ values: CurrentValues, _ step: inout Step)
-        -> String?
+        -> StopCause?
     {
         let protections = relay.protections
         let failures = step.records(.unproven, of: relay).map(\.entry)
@@ -54,9 +54,7 @@ struct ProofMachine: Sendable {
             return nil
         }
         evaluate(relay, values, step)
-        let lockout =
-            Self.text(of: relay) + " has failed"
-            + (protections.retryDelay.map { " less than \($0.text) ago" } ?? ", and nobody has reset it")
+        let lockout = StopCause.failedProof(protections.proof, pause: protections.retryDelay)
         if failures.contains(where: { entry in protections.retryDelay.map { step.age(of: entry) < $0 } != false }) {
             count = nil
             return lockout
@@ -72,7 +70,7 @@ struct ProofMachine: Sendable {
         let counted = advanceCount(level: times.level, times, isReady: isReady, now: step.now)
         let time = counted.whileOn + (times.level == nil ? counted.whileUnseen : .zero)
         guard time >= protections.proofTime else { return nil }
-        guard times.level == false else { return Self.text(of: relay) + " does not hold" }
+        guard times.level == false else { return .unproven(protections.proof) }
         guard wasOn else { return nil }
         step.addRecord(.unproven, of: relay)
         return lockout
@@ -104,17 +102,11 @@ struct ProofMachine: Sendable {
     /// The fault lasts through further attempts, so that people get one message.
     func condition(of relay: Relay, _ step: Step) -> Condition? {
         guard !relay.protections.proof.isEmpty, !step.records(.unproven, of: relay).isEmpty else { return nil }
-        let next =
-            relay.protections.retryDelay.map { "it may start again after \($0.text)" }
-            ?? "it stays off until covey override \(relay.device) reset"
+        let next = StopCause.outlook(of: relay.device, pause: relay.protections.retryDelay)
+        let proof = StopCause.text(of: relay.protections.proof)
         let text =
-            "relay \(relay.device) was stopped, as \(Self.text(of: relay)) did not hold for \(relay.protections.proofTime.text)"
+            "relay \(relay.device) was stopped, as \(proof) did not hold for \(relay.protections.proofTime.text)"
         return Condition(
             .relayUnproven, relay.device, text + (evaluation.unknown.map { " (\($0.cause))" } ?? "") + "; " + next)
-    }
-
-    /// `its proof flow/rate > 2`
-    private static func text(of relay: Relay) -> String {
-        RelayState.proofPrefix + relay.protections.proof.map(\.description).joined(separator: " and ")
     }
 }

@@ -5,7 +5,7 @@ import Model
 ///
 /// | protection | effect | outranks |
 /// |---|---|---|
-/// | `requires`, `proof`, an interlocked relay that was on first | the relay is forced off | everything, also `min_on` |
+/// | `requires`, `proof`, a trip, an interlocked relay that was on first | the relay is forced off | everything, also `min_on` |
 /// | `min_on`, `min_off`, `interlock`, `interlock_pause` | a change is held back | every wish |
 /// | `dead_man_timer` | it is renewed while the relay is on, and may stay so | |
 ///
@@ -31,23 +31,33 @@ struct RelayGuard: Sendable {
 
     var relay: Relay
     private(set) var times: RelayTimes
-    /// `it requires well/level > 20`; `nil` unless a condition keeps the relay off.
-    private(set) var stopCause: String?
+    /// `nil` unless a condition or a trip keeps the relay off.
+    private(set) var stopCause: StopCause?
     /// `true` if the relay was wanted off in the last step.
     var isWantedOff = false
     /// The interlocked relay that has waited for this one in the last step.
     var waitingPartner: String?
     private var requirements = Evaluation()
     private var proof = ProofMachine()
+    private var trips: TripMachine
+    /// By its last report, also if that was before a gap or a restart.
+    private var wasOn: Bool
     private var isReady = false
     private let startedAt: Duration
     private var lastStep: Duration
+    /// Until then, a report may be one that has waited during a suspension.
+    private var catchesUpUntil = Duration.zero
     /// The first and the last question since the relay's state has become uncertain.
     private var questions: ClosedRange<Duration>?
     private var renewal = TimerRenewal()
     private var hasExpired = false
 
-    init(_ relay: Relay, now: Duration) {
+    /// - Parameter last: What the ledger has of the relay.
+    init(_ relay: Relay, last: RelayState?, _ step: Step) {
+        let now = step.now
+        stopCause = TripMachine.stopCause(of: relay, step)
+        trips = TripMachine(lastReport: last?.reported ?? last?.wanted)
+        wasOn = last?.reported ?? last?.wanted ?? false
         self.relay = relay
         times = RelayTimes(now: now)
         startedAt = now
@@ -58,10 +68,13 @@ struct RelayGuard: Sendable {
 
     // MARK: Events
 
-    mutating func receive(_ report: RelayReport, now: Duration) {
+    mutating func receive(_ report: RelayReport, _ step: inout Step) {
+        let now = step.now
         noticeSuspension(now: now)
         switch report {
         case .state(let isOn):
+            wasOn = isOn
+            trips.report(isOn: isOn, now: now)
             if isOn, times.level != true, times.unanswered?.isOn != true { renewal.setRenewed(at: nil) }
             let isUnrenewed = renewal.report(isOn: isOn, timer: protections.deadManTimer, now: now)
             if isUnrenewed, times.unanswered?.isOn != false { hasExpired = true }
@@ -74,6 +87,7 @@ struct RelayGuard: Sendable {
         case .postponed: times.cancelSending()
         case .commanded:
             if let sent = times.unanswered { times.report(isOn: sent.isOn, timeout: relay.timeout, now: now) }
+        case .tripped(let cause): trips.reportTrip(cause, of: relay, &step)
         case .refused: break
         }
     }
@@ -84,12 +98,11 @@ struct RelayGuard: Sendable {
         if isOn { renewal.setRenewed(at: now) }
     }
 
-    /// Returns why a plain command must not be sent; `nil` if it may, and is on its way from now on.
+    /// Returns why a plain command comes too early; `nil` if it does not, and is on its way from now on.
     ///
     /// - Parameter level: `nil` for a verb whose effect is not known. It counts as a change.
     mutating func permit(_ level: Bool?, partners: [RelayGuard], _ step: Step) -> String? {
         let isOn = level ?? (times.level != true)
-        if isOn, let stopCause { return "it stays off, as " + stopCause }
         if stopCause == nil, let hold = hold(isOn: isOn, partners: partners, step) {
             return hold.refusal ?? hold.obstacle
         }
@@ -112,6 +125,7 @@ struct RelayGuard: Sendable {
     private mutating func noticeSuspension(now: Duration) {
         let earlier = exchange(&lastStep, with: now)
         guard now - earlier > Self.suspensionTime, relay.isShared || protections.deadManTimer != nil else { return }
+        if relay.isShared { catchesUpUntil = now + Self.suspensionTime }
         markLevelUnknown(now: now)
     }
 
@@ -123,6 +137,8 @@ struct RelayGuard: Sendable {
         proof.follow(relay, times, level: relay.isPolled ? shown : times.level, values, step)
         renewal.setRenewed(at: nil)
         hasExpired = false
+        wasOn = times.level ?? shown ?? wasOn
+        stopCause = TripMachine.stopCause(of: relay, step)
     }
 
     /// Call it at each step while this gateway switches the relay, before the questions below.
@@ -134,31 +150,35 @@ struct RelayGuard: Sendable {
         }
         times.record(relay, &step)
         requirements = Evaluation(
-            protections.requirements, maximumAge: protections.maximumAge, for: relay, values, step)
-        if let cause = proof.step(relay, times, isReady: isReady, values, &step) {
-            stopCause = cause
-        } else if let failed = requirements.failed {
-            stopCause = "it requires \(failed)"
-        } else {
-            stopCause = requirements.unknown.map { "it requires \($0.comparison), and \($0.cause)" }
-        }
+            protections.requirements, maximumAge: protections.maximumAge, for: relay,
+            foundOnAt: foundOnAt(now: step.now), values, step)
+        trips.step(relay, level: times.level, &step)
+        stopCause =
+            proof.step(relay, times, isReady: isReady, values, &step) ?? requirements.failed.map(StopCause.requirement)
+            ?? requirements.unknown.map(StopCause.unknownRequirement) ?? TripMachine.stopCause(of: relay, step)
     }
 
-    // MARK: Decisions
+    // MARK: Facts
 
-    /// Returns the goal that replaces all others; `nil` if there is none.
-    ///
+    /// When a network relay that runs came back into reach; `now` while it is out of reach. `nil` for any other relay.
+    func foundOnAt(now: Duration) -> Duration? {
+        guard wasOn, relay.address?.isOnNetwork == true else { return nil }
+        return times.level == nil ? now : times.returnedAt
+    }
+
+    /// `true` if `requires` permits the relay to stay on, but not to start.
+    var usesKeptValue: Bool { requirements.usesKeptValue }
+
     /// - Parameter partners: Those of the interlocked relays.
-    func forcedGoal(partners: [RelayGuard], _ step: Step) -> RelayDrive.Goal? {
+    func stopCause(beside partners: [RelayGuard], _ step: Step) -> StopCause? {
         let first = times.level == true ? partners.first { $0.hasStarted(before: self, step) } : nil
-        if let cause = stopCause ?? first.map({ Self.conflict(with: $0.relay.device) }) {
-            return RelayDrive.Goal(
-                isOn: false, reason: RelayState.protectionPrefix + cause, maintains: true, isForced: true)
-        }
-        // A relay that answers no question can only confirm a state.
-        guard let waitingPartner, times.level != true, !times.isConfirmedOff, isQuestionOverdue(now: step.now)
-        else { return nil }
-        return RelayDrive.Goal(isOn: false, reason: "its interlock with \(waitingPartner)", maintains: true)
+        return stopCause ?? first.map { .interlock(partner: $0.relay.device) }
+    }
+
+    /// The interlocked relay for which this one must get an `off`. A relay that answers no question can only confirm a
+    /// state.
+    func partnerNeedingOff(now: Duration) -> String? {
+        times.level != true && !times.isConfirmedOff && isQuestionOverdue(now: now) ? waitingPartner : nil
     }
 
     private func hasStarted(before other: RelayGuard, _ step: Step) -> Bool {
@@ -166,10 +186,9 @@ struct RelayGuard: Sendable {
         return step.records(.started, of: other.relay).last.map { own.entry.id < $0.entry.id } == true
     }
 
-    private static func conflict(with partner: String) -> String { "\(partner) is on, and the two are interlocked" }
-
     /// Returns why the state must not be sent now; `nil` if it may.
     func hold(isOn: Bool, partners: [RelayGuard], _ step: Step) -> Hold? {
+        if step.now < catchesUpUntil { return Hold(obstacle: RelayState.doubt) }
         guard !times.stays(isOn) else { return nil }
         guard isOn else { return holdOfStop(step) }
         if let hold = Self.wait("off", for: protections.minimumOff - times.timeOff(relay, step)) {
@@ -221,7 +240,9 @@ struct RelayGuard: Sendable {
     private func interlockHold(by name: String, _ partner: RelayGuard?, _ step: Step) -> Hold? {
         guard let partner, partner.times.isConfirmedOff else {
             let isOn = partner?.times.level == true || partner?.times.unanswered?.isOn == true
-            let text = isOn ? Self.conflict(with: name) : "\(name) has not confirmed off, and the two are interlocked"
+            let text =
+                isOn
+                ? StopCause.interlock(partner: name).text : "\(name) has not confirmed off, and the two are interlocked"
             // A partner that does not go off has a fault of its own.
             return Hold(
                 obstacle: text, refusal: isOn ? nil : "\(text): send it off first",
@@ -249,14 +270,14 @@ struct RelayGuard: Sendable {
 
     /// Call it only while the relay may stay on.
     mutating func renewTimer(now: Duration) -> TimerRenewal.Action? {
-        guard let timer = protections.deadManTimer, isReady, times.level == true,
+        guard let timer = protections.deadManTimer, isReady, times.level == true, now >= catchesUpUntil,
             times.unanswered.map({ $0.isOn || now - $0.sentAt >= relay.timeout }) != false
         else { return nil }
         return renewal.step(timer: timer, now: now)
     }
 
     func conditions(_ step: Step) -> [Condition] {
-        var conditions = [proof.condition(of: relay, step)].compactMap(\.self)
+        var conditions = [proof.condition(of: relay, step)].compactMap(\.self) + TripMachine.conditions(of: relay, step)
         if let unknown = requirements.unknown,
             !unknown.isUnseen
                 || !step.awaitsFirstReading(
@@ -281,7 +302,7 @@ struct RelayGuard: Sendable {
 }
 
 extension Duration {
-    fileprivate var roundedUpToSeconds: Duration {
+    var roundedUpToSeconds: Duration {
         .seconds(components.seconds + (components.attoseconds > 0 ? 1 : 0))
     }
 }

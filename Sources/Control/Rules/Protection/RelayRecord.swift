@@ -10,16 +10,30 @@ struct RelayRecord: Hashable, Sendable {
         case replaced = "(replaced)"
         /// Of the relays of its control, it has had the last run.
         case lastRun = "(last run)"
+        /// Its device has switched it off. The detail is the cause.
+        case tripped = "(tripped)"
+        /// It has run well since its last trip.
+        case recovered = "(recovered)"
+        /// The detail is its ``RelayAddress``, for ``RelayNames``.
+        case address = "(address)"
+        // The stages of a ``RelayRemoval``.
+        case leaving = "(leaving)"
+        case removed = "(removed)"
+        case abandoned = "(abandoned)"
 
-        var isFailure: Bool { self == .unproven || self == .replaced }
+        var isFailure: Bool { self == .unproven || self == .replaced || self == .tripped }
+        var isOfRemoval: Bool { self == .leaving || self == .removed || self == .abandoned }
     }
 
     let kind: Kind
-    let device: String
+    var device: String
     /// `nil` for a relay that several gateways reach.
     let board: String?
     /// The time from the event to this entry.
     var delay = Duration.zero
+    /// The number of trips in a row.
+    var count = 0
+    var detail = ""
 }
 
 extension Step {
@@ -31,9 +45,13 @@ extension Step {
     }
 
     /// Replaces the relay's records of this kind.
-    mutating func addRecord(_ kind: RelayRecord.Kind, of relay: Relay, delay: Duration = .zero) {
+    mutating func addRecord(
+        _ kind: RelayRecord.Kind, of relay: Relay, delay: Duration = .zero, count: Int = 0, detail: String = ""
+    ) {
         remove(records(kind, of: relay).map(\.entry))
-        add(.record(RelayRecord(kind: kind, device: relay.device, board: board(of: relay), delay: delay)))
+        let record = RelayRecord(
+            kind: kind, device: relay.device, board: board(of: relay), delay: delay, count: count, detail: detail)
+        add(.record(record))
         ledger.commit()
     }
 

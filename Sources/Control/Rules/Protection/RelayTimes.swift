@@ -17,6 +17,8 @@ struct RelayTimes: Sendable {
 
     /// `nil` unless the relay has reported since it was last out of reach.
     private(set) var level: Bool?
+    /// When the level last became known; `nil` if it never was.
+    private(set) var returnedAt: Duration?
     /// The last state that was sent, until the relay has answered it.
     private(set) var unanswered: (isOn: Bool, sentAt: Duration)?
     /// `true` until a report shows that it is off.
@@ -39,7 +41,10 @@ struct RelayTimes: Sendable {
 
     /// - Parameter timeout: A report before that may have crossed the last state that was sent.
     mutating func report(isOn: Bool, timeout: Duration, now: Duration) {
-        if level == nil { extendGap(until: now) }
+        if level == nil {
+            extendGap(until: now)
+            returnedAt = now
+        }
         if isOn || mayBeOn { lastOnAt = now }
         if let sent = unanswered, sent.isOn == isOn || now - sent.sentAt >= timeout { unanswered = nil }
         mayBeOn = isOn

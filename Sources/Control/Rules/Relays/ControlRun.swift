@@ -91,10 +91,9 @@ struct ControlRun {
             phase?.used += elapsed
             phase = phase?.advanced(by: offTime, under: rule)
         } else {
-            let isAwaited = position.past == .notKnownYet && gap > Self.tolerance && seen < Self.longestWait
-            let offline = position.lostAt.map { step.now - $0 }.flatMap {
-                isOverrun && $0 < Self.longestWait ? $0 : nil
-            }
+            let offline = isOverrun ? position.lostAt.map { step.now - $0 } : nil
+            let isAwaited =
+                position.past == .notKnownYet && gap > Self.tolerance && (seen < Self.longestWait || offline != nil)
             elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, isAwaited ? gap + seen : .zero))
             phase = content.advanced(by: elapsed, under: rule)
             guard phase?.state == .running else { return }
@@ -106,26 +105,26 @@ struct ControlRun {
 
     var wish: Wish {
         if phase?.state == .resting || isOverrunUnproven {
-            return wish(false, "resting after its longest run", verdict == .outsideSchedule ? .outsideSchedule : .rule)
+            return wish(false, .resting, verdict == .outsideSchedule ? .outsideSchedule : .rule)
         }
         let safeLevel = rule.safeLevel ?? relay.safeLevel
-        let running = "until its limit is reached"
         switch verdict {
-        case .withinSchedule: return wish(true, "within its schedule", .rule)
-        case .outsideSchedule: return wish(false, "outside its schedule", .outsideSchedule)
-        case .start(let time): return wish(true, running, .controlValue(time))
-        case .betweenLimits(let time) where phase != nil: return wish(true, running, .controlValue(time))
-        case .betweenLimits(let time), .stop(let time): return wish(false, "as it is not needed", .controlValue(time))
-        case .noInput(let cause), .awaitingInput(let cause): return wish(safeLevel, "as " + cause, .noInput)
-        case .noTime: return wish(safeLevel, "as " + Controller.noTime, .noTime)
+        case .withinSchedule: return wish(true, .withinSchedule, .rule)
+        case .outsideSchedule: return wish(false, .outsideSchedule, .outsideSchedule)
+        case .start(let time): return wish(true, .running, .controlValue(time))
+        case .betweenLimits(let time) where phase != nil: return wish(true, .running, .controlValue(time))
+        case .betweenLimits(let time), .stop(let time): return wish(false, .satisfied, .controlValue(time))
+        case .keptValue: return wish(phase != nil, phase == nil ? .satisfied : .running, .keptValue)
+        case .noInput(let cause), .awaitingInput(let cause): return wish(safeLevel, .unable(cause), .noInput)
+        case .noTime: return wish(safeLevel, .unable(Controller.noTime), .noTime)
         }
     }
 
     /// What it wants of its other relays. An alarm may add one of them to a run.
-    var standbyWish: Wish { wish.isOn ? wish(false, "as \(relay.device) has the turn", .standby) : wish }
+    var standbyWish: Wish { wish.isOn ? wish(false, .standby(relay.device), .standby) : wish }
 
-    private func wish(_ isOn: Bool, _ cause: String, _ basis: Wish.Basis) -> Wish {
-        Wish(isOn: isOn, reason: "control \(rule.name), \(cause)", basis: basis)
+    private func wish(_ isOn: Bool, _ cause: Wish.ControlCause, _ basis: Wish.Basis) -> Wish {
+        Wish(isOn: isOn, source: .control(rule.name, cause), basis: basis)
     }
 
     private var isOver: Bool {
@@ -201,6 +200,13 @@ struct ControlRun {
 
 extension ControlPhase {
     func concerns(_ relay: Relay, _ step: Step) -> Bool { device == relay.device && board == step.board(of: relay) }
+
+    /// The same run for a new entry, whose age begins at zero.
+    func renewed(after elapsed: Duration) -> ControlPhase {
+        var next = self
+        if state != .interrupted { next.used += elapsed }
+        return next
+    }
 
     /// What the passing of time alone makes of it; `nil` if the run is over.
     fileprivate func advanced(by elapsed: Duration, under rule: ControlRule) -> ControlPhase? {

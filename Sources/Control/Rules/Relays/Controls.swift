@@ -13,7 +13,8 @@ struct Controls: Sendable {
         step.remove(orphans.map(\.entry))
         // A relay must not stay on because its control is gone.
         for relay in new.relays where step.switches(relay) {
-            guard let control = old.controls.last(where: { $0.devices.contains(relay.device) }),
+            let name = relay.place(among: old.relays).map { old.relays[$0].device } ?? relay.device
+            guard let control = old.controls.last(where: { $0.devices.contains(name) }),
                 !new.controls.contains(where: { $0.devices.contains(relay.device) })
             else { continue }
             step.remove(Self.phases(of: relay, step).map(\.entry))
@@ -35,11 +36,12 @@ struct Controls: Sendable {
             guard !own.isEmpty, own.count == step.rules.relays.count(where: { rule.devices.contains($0.device) }) else {
                 return nil
             }
-            let chosen = Rotation.choose(for: rule, among: own, &step)
-            return ControlRun(
-                rule, of: chosen.relay, at: chosen.position,
-                verdict: controller.verdict(for: chosen.relay, values, step),
-                entries: ControlRun.entries(of: rule, on: own.map(\.relay), step), step)
+            let chosen = Rotation.choose(for: rule, among: own, step)
+            Rotation.record(chosen, for: rule, among: own, &step)
+            let entries = ControlRun.entries(of: rule, on: own.map(\.relay), step)
+            let foundOnAt = entries.isEmpty ? nil : chosen.foundOnAt
+            let verdict = controller.verdict(for: chosen.relay, foundOnAt: foundOnAt, values, step)
+            return ControlRun(rule, of: chosen.relay, at: chosen.position, verdict: verdict, entries: entries, step)
         }
     }
 
@@ -55,7 +57,7 @@ struct Controls: Sendable {
     /// Those of the controls that cannot reach a relay.
     func conditions(_ step: Step) -> [Condition] {
         controllers.compactMap { controller in
-            controller.rule.devices.lazy.compactMap { Self.idleness(of: controller.rule, on: $0, step) }.first
+            controller.rule.devices.compactMap { Self.idleness(of: controller.rule, on: $0, step) }.first
         }
     }
 
@@ -63,12 +65,21 @@ struct Controls: Sendable {
         step.index.phases.filter { $0.content.concerns(relay, step) }
     }
 
-    /// A relay must not stay on because its control was removed while no gateway ran.
+    /// A renamed control goes on with its run. A relay must not stay on because its control was removed while no
+    /// gateway ran.
     private static func endFormerRuns(on relay: Relay, _ step: inout Step) {
-        let names = step.rules.controls.filter { $0.devices.contains(relay.device) }.map(\.name)
-        for (entry, phase) in phases(of: relay, step) where !names.contains(phase.control) {
+        let controls = step.rules.controls.filter { $0.devices.contains(relay.device) }
+        for (entry, phase) in phases(of: relay, step) where !controls.contains(where: { $0.name == phase.control }) {
             step.remove([entry])
-            if names.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
+            if controls.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
+            let successor = controls.first { rule in
+                rule.schedule?.contains(step.wall) != false
+                    && ControlRun.entries(of: rule, on: step.rules.relays, step).isEmpty
+            }
+            guard let successor else { continue }
+            var run = phase.renewed(after: step.age(of: entry))
+            run.control = successor.name
+            step.add(.phase(run))
         }
     }
 

@@ -64,7 +64,7 @@ enum Demands {
         }
         let demand = Demand(
             device: device, board: board(of: device, preferring: step.name, step), isOn: isOn, maintains: true,
-            source: RelayState.overrideReason)
+            source: RelayDecision.Cause.override.text)
         let earlier = step.index.overrides.filter {
             $0.content.demand.device == device && $0.content.demand.board == demand.board
         }
@@ -98,7 +98,7 @@ enum Demands {
         }?.content.protection.map { "relay \(device) stays off, as \($0)" }
     }
 
-    /// Ends a lockout after a failed proof. Returns why it cannot be done; `nil` for success.
+    /// Ends the pause after a failed proof or a trip. Returns why it cannot be done; `nil` for success.
     static func reset(_ device: String, _ step: inout Step) -> String? {
         let isOwn = step.rules.relays.contains { $0.device == device && !$0.isShared }
         let failures = step.index.records.filter { _, record in
@@ -107,8 +107,9 @@ enum Demands {
         guard !failures.isEmpty else { return "relay \"\(device)\" has no failure to reset" }
         step.remove(failures.map(\.entry))
         // The fault ends at once, so that the next failure is notified again.
+        let codes = [ConditionKind.relayUnproven, .relayTripped, .relayLockedOut].map(\.code)
         let faults = step.index.faults.filter { entry, fault in
-            fault.code == ConditionKind.relayUnproven.code && fault.subject == device
+            codes.contains(fault.code) && fault.subject == device
                 && (!isOwn || entry.author == step.name)
         }
         step.remove(faults.map(\.entry))
@@ -116,18 +117,24 @@ enum Demands {
         return nil
     }
 
-    /// Returns the state that a person holds the relay in. One whose time is over leaves the safe state behind.
-    static func activeOverride(of relay: Relay, claims: [LedgerIndex.Item<Demand>], _ step: inout Step) -> Bool? {
-        let all = step.index.overrides.filter { applies($0.content.demand, to: relay, step) }
-        guard let (entry, newest) = all.last else { return nil }
-        unconfirm(claims, &step)
-        step.remove(all.dropLast().map(\.entry))
-        guard step.age(of: entry) >= newest.length else { return newest.demand.isOn }
-        step.remove([entry])
+    /// The state that a person holds the relay in.
+    static func activeOverride(of relay: Relay, _ step: Step) -> (id: RuleLedger.EntryID, isOn: Bool, rest: Duration)? {
+        guard let (entry, newest) = step.index.overrides.last(where: { applies($0.content.demand, to: relay, step) })
+        else { return nil }
+        let rest = newest.length - step.age(of: entry)
+        return rest > .zero ? (entry.id, newest.demand.isOn, rest) : nil
+    }
+
+    /// Removes the overrides that are replaced or over. The last one leaves the safe state behind.
+    static func expireOverrides(of relay: Relay, _ step: inout Step) {
+        let all = step.index.overrides.filter { applies($0.content.demand, to: relay, step) }.map(\.entry)
+        guard !all.isEmpty else { return }
+        unconfirm(claims(on: relay, step), &step)
+        guard activeOverride(of: relay, step) == nil else { return step.remove(all.dropLast()) }
+        step.remove(all)
         release(
             Demand(device: relay.device, board: step.name, isOn: relay.safeLevel, source: "the end of an override"),
             &step)
         step.ledger.commit()
-        return nil
     }
 }

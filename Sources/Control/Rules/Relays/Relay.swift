@@ -17,6 +17,8 @@ package struct Relay: Hashable, Sendable {
     package var isPolled = false
     /// The duty that the gateways offer which know its protections; `nil` if it has none, or is not shared.
     package var protectionDuty: DutyID?
+    /// Identifies the hardware, whatever its name; `nil` if only the name does.
+    package var address: RelayAddress?
 
     package init(_ device: String, isShared: Bool, safeLevel: Bool, timeout: Duration) {
         self.device = device
@@ -25,6 +27,29 @@ package struct Relay: Hashable, Sendable {
         self.timeout = timeout
         duty = Duty.relay(device).id
     }
+
+    /// The place of the same hardware among the relays of another configuration.
+    func place(among others: [Relay]) -> Int? {
+        others.firstIndex { $0.address == address && $0.device == device }
+            ?? others.firstIndex { $0.address == address && address != nil }
+    }
+}
+
+/// Where a relay is connected. The ledger has its text, so each version must derive the same.
+package struct RelayAddress: Hashable, Sendable {
+    private static let linePrefix = "gpio "
+
+    let text: String
+
+    package static func line(_ name: String) -> RelayAddress { RelayAddress(text: linePrefix + name) }
+
+    /// The description is hashed, as a payload may have a secret.
+    package static func network(_ description: String) -> RelayAddress {
+        RelayAddress(text: String(description.stableHash, radix: 36))
+    }
+
+    /// `true` if the relay keeps its state without a gateway.
+    var isOnNetwork: Bool { !text.hasPrefix(Self.linePrefix) }
 }
 
 /// News of a relay.
@@ -40,6 +65,8 @@ package enum RelayReport: Hashable, Sendable {
     case commanded
     /// It has gone offline or has come back, so that its state is not known.
     case presenceChanged
+    /// The protection of its device has switched it off, for a cause such as `overpower`. That may be old news.
+    case tripped(String)
 }
 
 /// A line of the audit trail of a relay.

@@ -1,104 +1,80 @@
-import Duties
-import Model
+/// The state that a relay should have, and why. ``decide(_:)`` is the only place that chooses it.
+struct RelayDecision: Sendable {
+    enum Cause: Sendable {
+        case protection(StopCause)
+        /// This interlocked relay waits for a confirmed off.
+        case interlock(partner: String)
+        case removal
+        case override
+        case rule(Wish)
+        /// An alarm, an override or a control has ended.
+        case release(source: String)
+    }
 
-/// The state that a relay should have in one step.
-///
-/// | first that exists | state |
-/// |---|---|
-/// | a protection that forces it off | off, and that is no conflict |
-/// | an override | that of the newest |
-/// | active alarms and controls | that of those that do not ``Wish/yields(to:)``; the safe one if they disagree |
-/// | a release | that of the newest, once |
-struct RelayDecision {
-    /// For an alarm whose rule only another gateway has.
-    private static let defaultMaximumAge = AlarmRule(name: "", series: "").maximumAge
+    /// All that the decision depends on.
+    struct Facts {
+        let safeLevel: Bool
+        var stop: StopCause?
+        /// An interlocked relay that cannot start, as this one answers no question.
+        var waitingPartner: String?
+        /// `true` if a rule has switched it, and its device is about to be removed.
+        var isLeaving = false
+        var override: Bool?
+        /// Of the controls and the active alarms.
+        var wishes: [Wish] = []
+        var release: Demand?
 
-    /// `nil` if nobody wants a state.
-    private(set) var goal: RelayDrive.Goal?
-    private(set) var conditions: [Condition] = []
-    private let relay: Relay
-    private let claims: [LedgerIndex.Item<Demand>]
+        /// Those that yield to no other.
+        var decidingWishes: [Wish] { wishes.filter { wish in !wishes.contains(where: wish.yields) } }
 
-    /// It writes the runs on this relay to the ledger.
-    ///
-    /// - Parameter runs: Those of the controls that have the relay, also if another one has the turn.
-    init(for relay: Relay, forced: RelayDrive.Goal?, runs: [ControlRun], _ values: CurrentValues, _ step: inout Step) {
-        self.relay = relay
-        claims = Demands.claims(on: relay, step)
-        let override = Demands.activeOverride(of: relay, claims: claims, &step)
-        let all =
-            runs.map { $0.relay == relay ? $0.wish : $0.standbyWish } + claims.map { wish(of: $0, values, step) }
-        let wishes = all.filter { wish in !all.contains(where: wish.yields) }
-        let winner = wishes.first { $0.isOn == relay.safeLevel } ?? wishes.first
-        let own = runs.filter { $0.relay == relay }
-        var running: [String] = []
-        for run in own {
-            // A control that yields still limits the run.
-            let hasYielded = all.contains(where: run.wish.yields)
-            let isRunning = forced == nil && override == nil && winner?.isOn == true && (run.wish.isOn || hasYielded)
-            if isRunning { running.append(run.rule.name) }
-            conditions += run.store(isRunning: isRunning, hasYielded: hasYielded, &step)
-        }
-        let releases = step.index.releases.filter { Demands.applies($0.content, to: relay, step) }
-        if let forced {
-            enforce(forced, against: override ?? winner?.isOn ?? releases.last?.content.isOn, &step)
-        } else if let override {
-            goal = RelayDrive.Goal(isOn: override, reason: RelayState.overrideReason, maintains: true, isOverride: true)
-        } else if let winner {
-            // Otherwise they would wait for the end of the control.
-            if !runs.isEmpty { step.remove(releases.map(\.entry)) }
-            adopt(winner, among: wishes, &step)
-            goal?.awaitsReport = own.contains(where: \.awaitsReport)
-            goal?.controls = running
-        } else if let release = releases.last?.content {
-            goal = RelayDrive.Goal(
-                isOn: release.isOn, reason: release.source, isRelease: true, unconfirmed: releases.map(\.entry.id))
+        var withoutProtections: Facts {
+            Facts(safeLevel: safeLevel, override: override, wishes: wishes, release: release)
         }
     }
 
-    private mutating func enforce(_ forced: RelayDrive.Goal, against isWantedOn: Bool?, _ step: inout Step) {
-        goal = forced
-        // They must be served when this has ended.
-        Demands.unconfirm(claims.filter(\.content.isOn), &step)
-        guard isWantedOn == true, forced.isForced else { return }
-        conditions.append(
-            Condition(
-                .relayBlocked, relay.device, "relay \(relay.device) is wanted, but stays off for \(forced.reason)"))
-    }
+    let isOn: Bool
+    let cause: Cause
 
-    private mutating func adopt(_ winner: Wish, among wishes: [Wish], _ step: inout Step) {
-        if let loser = wishes.first(where: { $0.isOn != winner.isOn }) {
-            let text =
-                "relay \(relay.device) is \(winner.isOn ? "on" : "off") for \(winner.reason), against \(loser.reason)"
-            conditions.append(Condition(.relayConflict, relay.device, text))
+    /// Follows the table "Who decides" of `Documentation/Reference/Relays.md`. Returns `nil` if nobody wants a state.
+    static func decide(_ facts: Facts) -> RelayDecision? {
+        if let stop = facts.stop { return RelayDecision(isOn: false, cause: .protection(stop)) }
+        if let partner = facts.waitingPartner { return RelayDecision(isOn: false, cause: .interlock(partner: partner)) }
+        if facts.isLeaving { return RelayDecision(isOn: facts.safeLevel, cause: .removal) }
+        if let isOn = facts.override { return RelayDecision(isOn: isOn, cause: .override) }
+        let wishes = facts.decidingWishes
+        if let winner = wishes.first(where: { $0.isOn == facts.safeLevel }) ?? wishes.first {
+            return RelayDecision(isOn: winner.isOn, cause: .rule(winner))
         }
-        // They must be served when this has ended.
-        Demands.unconfirm(claims.filter { $0.content.isOn != winner.isOn }, &step)
-        let agreeing = wishes.filter { $0.isOn == winner.isOn }
-        let confirmed = Set(step.index.confirmations.map(\.content))
-        let unconfirmed = claims.filter { $0.content.isOn == winner.isOn && !confirmed.contains($0.entry.id) }
-        goal = RelayDrive.Goal(
-            isOn: winner.isOn, reason: winner.reason, maintains: agreeing.contains(where: \.maintains),
-            isDoubted: relay.isShared && winner.isOn != relay.safeLevel && agreeing.allSatisfy { isDoubted($0, step) },
-            unconfirmed: unconfirmed.map(\.entry.id))
+        return facts.release.map { RelayDecision(isOn: $0.isOn, cause: .release(source: $0.source)) }
     }
 
-    private func isDoubted(_ wish: Wish, _ step: Step) -> Bool {
-        guard case .controlValue(let time) = wish.basis else { return false }
-        return step.contact.doubts(valueOf: time)
-    }
-
-    private func wish(of claim: LedgerIndex.Item<Demand>, _ values: CurrentValues, _ step: Step) -> Wish {
-        var basis = Wish.Basis.rule
-        if case .alarm(let alarm) = claim.entry.content, !alarm.isSilence, let source = alarm.source {
-            if claim.content.isOn != relay.safeLevel, step.isBlind(relay, to: source) {
-                let reason = "\(claim.content.source), as \(Input.noNetwork)"
-                return Wish(isOn: relay.safeLevel, reason: reason, basis: .noInput)
-            }
-            let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? Self.defaultMaximumAge
-            if values.isCurrent(source, maximumAge: age, now: step.now) { basis = .alarmValue }
+    /// `true` for a stop that waits neither for `min_on` nor for the disk.
+    var isForced: Bool {
+        switch cause {
+        case .protection, .removal: !isOn
+        case .interlock, .override, .rule, .release: false
         }
-        return Wish(
-            isOn: claim.content.isOn, reason: claim.content.source, basis: basis, maintains: claim.content.maintains)
     }
+
+    /// `true` if a command must not start the relay.
+    var forbidsStart: Bool {
+        switch cause {
+        case .protection, .interlock, .removal, .override: !isOn
+        case .rule, .release: false
+        }
+    }
+}
+
+/// Why a protection keeps a relay off.
+enum StopCause: Sendable {
+    /// The relay runs without its proof.
+    case unproven([Comparison])
+    /// It was stopped for that. Without a `pause`, it waits for a person.
+    case failedProof([Comparison], pause: Duration?)
+    case requirement(Comparison)
+    case unknownRequirement(Evaluation.Unknown)
+    /// Both are on, and the partner was first.
+    case interlock(partner: String)
+    /// Its device has switched it off.
+    case trip(cause: String, pause: Duration?)
 }

@@ -1,36 +1,38 @@
 import Model
 
-/// Brings one relay to the wanted state.
+/// Brings one relay to the state of a ``RelayDecision``. It can delay that state, but never chooses another.
 ///
-/// | situation | action |
-/// |---|---|
-/// | a new demand | send it, whatever the relay has reported before, unless it is on and has a `min_off` |
-/// | a run from before the start, of a relay that has not reported yet | ask it, and wait one timeout for its report |
-/// | no report of that state | send it again after the timeout, which doubles up to 30 s |
-/// | a protection holds the state back | send it when that ends |
-/// | a minimum time of a GPIO output | send it again twice a second |
-/// | a maintained state is lost | send it again; after 5 s the second time, and then with doubling pauses |
-/// | it has returned to the safe state three times | somebody else wants that: leave it so for 5 min, except for an override or a protection |
+/// | state | event | next |
+/// |---|---|---|
+/// | idle | a new goal, or a report that is out of date | pursuing: it sends when the ``Gate`` lets it |
+/// | idle | a maintained state is lost | pursuing, after the pause of ``Restorations`` |
+/// | pursuing | no report of that state | it sends again after the timeout, which doubles up to 30 s |
+/// | pursuing | a minimum time of a GPIO output | it sends again twice a second |
+/// | pursuing | a report of that state, or the end of the goal | idle |
+/// | pursuing | the duty moves | handed over, until a successor achieves the state |
 struct RelayDrive: Sendable {
     struct Goal: Sendable {
-        let isOn: Bool
-        let reason: String
-        var maintains = false
-        var isOverride = false
-        /// `true` if a protection keeps the relay off, whatever its `min_on` says.
-        var isForced = false
-        var isRelease = false
-        /// `true` if the state must not be sent yet, as a peer may have had a reason to end it.
-        var isDoubted = false
-        /// `true` if it matters whether the relay was on until now, which its answer to a state would hide.
-        var awaitsReport = false
-        /// The controls whose runs it is part of.
-        var controls: [String] = []
+        let decision: RelayDecision
+        let gate: Gate
+        /// A new one ends the pauses.
+        let override: RuleLedger.EntryID?
+        var maintains = true
         /// The entries that wait for one confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
-        var hold: RelayGuard.Hold?
-        /// `true` if the last report is enough. An `on` that crosses the `off` of a peer would cut `min_off` short.
-        var trustsReport = false
+
+        var isOn: Bool { decision.isOn }
+    }
+
+    /// When the state may be sent.
+    enum Gate: Sendable {
+        case open
+        /// Only if the relay has not reported it. An `on` could cross the `off` of a peer, or that of the device.
+        case unlessReported
+        /// After a question and one timeout. The answer to a state would hide whether the relay was on until now.
+        case afterQuestion
+        case held(RelayGuard.Hold)
+
+        var hold: RelayGuard.Hold? { if case .held(let hold) = self { hold } else { nil } }
     }
 
     enum Action {
@@ -40,55 +42,81 @@ struct RelayDrive: Sendable {
         case confirm([RuleLedger.EntryID])
     }
 
-    /// The last answer that was not the wanted state.
-    private enum Answer: Sendable {
-        case otherState
-        case refused(String)
+    private enum State: Sendable {
+        case idle
+        case pursuing(Pursuit)
+        /// The duty of a relay that nobody reaches moves on before any holder has lost its patience.
+        case handedOver(Trouble)
+    }
+
+    private enum Report: Equatable, Sendable {
+        case unknown
+        /// From before the last attempt, or before the connection.
+        case outdated(isOn: Bool)
+        case fresh(isOn: Bool)
+    }
+
+    private struct Trouble: Sendable {
+        let isOn: Bool
+        let since: Duration
+        let obstacle: String
     }
 
     private struct Pursuit: Sendable {
+        enum Stage: Equatable {
+            /// Something else has switched the relay at this time.
+            case pausing(since: Duration)
+            case unsent
+            case sent
+            /// The last attempt is known to have had no effect.
+            case ineffective
+        }
+
+        /// The last answer that was not the wanted state.
+        enum Answer {
+            case otherState
+            case refused(String)
+        }
+
         let id: String
         let isOn: Bool
         let source: String
+        var stage: Stage
         var since: Duration
         var attempts = 0
         var nextAttempt: Duration
         var answer: Answer?
-        /// `true` if the last attempt is known to have had no effect.
-        var isLastAttemptVoid = false
         var postponedAt: Duration?
         var hold: RelayGuard.Hold?
+
+        var pausedAt: Duration? { if case .pausing(let time) = stage { time } else { nil } }
+
+        mutating func retry(at time: Duration) {
+            nextAttempt = time
+            if pausedAt != nil { stage = .unsent }
+        }
     }
 
     private static let longestPause = Duration.seconds(30)
     /// A relay that has not followed for this long has a fault.
     static let patience = Duration.seconds(30)
-    /// A state that has lasted this long ends the counting of restorations.
-    private static let calmTime = Duration.seconds(300)
-    private static let restorationLimit = 3
 
     var relay: Relay
-    private(set) var reported: Bool?
     var position: RelayPosition
     /// When the relay last came into reach; `nil` if it never was.
     private(set) var returnedAt: Duration?
+    /// The state that was last confirmed for the present goal.
+    private(set) var reached: Bool?
+    private var state = State.idle
+    private var report = Report.unknown
+    private var lastGoal: Goal?
+    private var restorations = Restorations()
     private var notReadyReason: String? = "not connected yet"
     /// When the relay was asked for its state; `nil` if it has connected since.
     private var askedAt: Duration?
     /// Since the relay has last connected.
     private var sendings = 0
-    /// `true` if ``reported`` is later than the last attempt, and than the connection.
-    private var isFresh = false
-    private var pursuit: Pursuit?
-    /// The state that was last confirmed for the present goal.
-    private(set) var reached: Bool?
-    private var served: [RuleLedger.EntryID] = []
-    private var restorations = 0
-    private var restoredAt = Duration.zero
-    private var count: UInt64 = 0
-    /// What this gateway could not achieve before its duty has moved, until a successor achieves it. The duty of a
-    /// relay that nobody reaches moves on before any holder has lost its patience.
-    private var failure: (isOn: Bool, since: Duration, obstacle: String)?
+    private var pursuitCount: UInt64 = 0
 
     /// - Parameter lastReport: What the ledger has of the relay.
     init(_ relay: Relay, lastReport: Bool?, now: Duration) {
@@ -96,27 +124,47 @@ struct RelayDrive: Sendable {
         position = RelayPosition(lastReport: lastReport, now: now)
     }
 
-    mutating func receive(_ report: RelayReport, now: Duration) {
+    var reported: Bool? {
         switch report {
+        case .unknown: nil
+        case .outdated(let isOn), .fresh(let isOn): isOn
+        }
+    }
+
+    private var pursuit: Pursuit? {
+        get { if case .pursuing(let pursuit) = state { pursuit } else { nil } }
+        set { if newValue != nil || pursuit != nil { state = newValue.map(State.pursuing) ?? .idle } }
+    }
+
+    private var handedOver: Trouble? { if case .handedOver(let trouble) = state { trouble } else { nil } }
+
+    /// `true` if it pursues nothing but the last decision, and nothing holds a forced stop back.
+    var isConsistent: Bool {
+        guard let pursuit else { return true }
+        return pursuit.isOn == lastGoal?.isOn && (pursuit.hold == nil || lastGoal?.decision.isForced == false)
+    }
+
+    // MARK: Events
+
+    mutating func receive(_ news: RelayReport, now: Duration) {
+        switch news {
         case .state(let isOn):
             // A relay that is back need not wait for the timeout of an attempt that it never got.
-            if reported == nil, pursuit?.answer != nil || pursuit?.attempts != 1 { pursuit?.nextAttempt = now }
+            if report == .unknown, pursuit?.answer != nil || pursuit?.attempts != 1 { pursuit?.retry(at: now) }
             if case .refused = pursuit?.answer { returnedAt = now }
             position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
-            reported = isOn
-            isFresh = true
+            report = .fresh(isOn: isOn)
             if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
                 pursuit?.answer = .otherState
-                pursuit?.isLastAttemptVoid = true
+                pursuit?.stage = .ineffective
             }
         case .notReadyReason(let reason):
             if reason != nil {
                 position.loseLink(lastReport: reported)
-                isFresh = false
+                outdateReport()
                 askedAt = nil
-            }
-            if reason == nil, notReadyReason != nil {
-                pursuit?.nextAttempt = now
+            } else if notReadyReason != nil {
+                pursuit?.retry(at: now)
                 returnedAt = now
             }
             notReadyReason = reason
@@ -124,25 +172,25 @@ struct RelayDrive: Sendable {
         case .postponed(let reason):
             if pursuit?.isOn == true { position.report(isOn: false, isFirstAnswer: false, now: now) }
             pursuit?.answer = .refused(reason)
-            pursuit?.isLastAttemptVoid = true
+            pursuit?.stage = .ineffective
             pursuit?.postponedAt = now
-            pursuit?.nextAttempt = now + .milliseconds(500)
+            pursuit?.retry(at: now + .milliseconds(500))
         case .presenceChanged:
             position.beginGap(lastReport: reported, now: now)
-            isFresh = false
-            reported = nil
+            report = .unknown
             askedAt = nil
             sendings = 0
-            pursuit?.nextAttempt = now
+            pursuit?.retry(at: now)
             pursuit?.answer = nil
-        case .commanded: break
+        case .commanded, .tripped: break
         }
     }
 
-    /// Another gateway may have switched the relay, so the next goal is sent again.
+    private mutating func outdateReport() { report = reported.map(Report.outdated) ?? .unknown }
+
+    /// A peer or the dead man's timer may have switched the relay, so the next goal is sent again, without a pause.
     mutating func forgetConfirmedState() {
         reached = nil
-        // The pause is meant for a person who switches the relay back, and this was a peer.
         if pursuit?.attempts == 0 { pursuit = nil }
     }
 
@@ -150,92 +198,101 @@ struct RelayDrive: Sendable {
     ///
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func follow(_ states: [RelayState], now: Duration) -> [Action] {
-        if !states.isEmpty { position.leaveToPeer(now: now) }
+        if states.contains(where: { $0.reported != nil }) { position.leaveToPeer(now: now) }
+        var trouble = handedOver
         if let pursuit, let obstacle, pursuit.attempts > 0, pursuit.postponedAt == nil {
-            failure = (pursuit.isOn, pursuit.since, obstacle)
+            trouble = Trouble(isOn: pursuit.isOn, since: pursuit.since, obstacle: obstacle)
         }
-        if states.contains(where: { $0.obstacle == nil || $0.wanted != failure?.isOn }) { failure = nil }
         reached = nil
-        return abandon()
+        let actions = abandon()
+        if let trouble, states.allSatisfy({ $0.obstacle != nil && $0.wanted == trouble.isOn }) {
+            state = .handedOver(trouble)
+        }
+        return actions
     }
 
     private mutating func abandon() -> [Action] {
-        guard let old = pursuit.take(), old.attempts > 0 else { return [] }
+        guard case .pursuing(let old) = exchange(&state, with: .idle), old.attempts > 0 else { return [] }
         return [audit(old, old.postponedAt == nil ? .unknown : .failed)]
     }
 
+    // MARK: Steps
+
     /// - Parameter goal: `nil` if nobody wants a state.
     mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
-        var actions: [Action] = []
-        if now - restoredAt > Self.calmTime, pursuit == nil { restorations = 0 }
-        let isNeeded = goal.map { $0.maintains || !$0.unconfirmed.isEmpty } ?? false
-        if !isNeeded || pursuit?.isOn != goal?.isOn { actions += abandon() }
-        let failedSince = failure.take().flatMap { $0.isOn == goal?.isOn ? $0.since : nil }
-        guard let goal, isNeeded else {
+        guard let goal, goal.maintains || !goal.unconfirmed.isEmpty else {
             reached = nil
-            return actions
+            return abandon()
         }
-        let isNew = reached != goal.isOn || goal.unconfirmed.contains { !served.contains($0) }
-        served = goal.unconfirmed
-        if pursuit == nil, isNew || !isFresh || reported != goal.isOn {
-            begin(goal, isRestoration: !isNew && isFresh, run: run, now: now)
-            if let failedSince { pursuit?.since = failedSince }
+        // A relay that is offline does not become sound because another state is wanted of it.
+        let failedSince =
+            (report == .unknown ? pursuit?.since : nil) ?? handedOver.flatMap { $0.isOn == goal.isOn ? $0.since : nil }
+        let abandoned = pursuit?.isOn == goal.isOn ? [] : abandon()
+        let earlier = exchange(&lastGoal, with: goal)
+        let isNew = reached != goal.isOn || goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
+        if isNew || goal.override != nil && goal.override != earlier?.override { restorations = Restorations() }
+        if pursuit == nil, isNew || report != .fresh(isOn: goal.isOn) {
+            let isLost = !isNew && report == .fresh(isOn: !goal.isOn)
+            if isLost { restorations.stateLost() }
+            pursuitCount += 1
+            pursuit = Pursuit(
+                id: "w" + String(run & 0xFFFF_FFFF, radix: 36) + "-\(pursuitCount)", isOn: goal.isOn,
+                source: goal.decision.cause.text, stage: isLost ? .pausing(since: now) : .unsent,
+                since: failedSince ?? now, nextAttempt: now)
         }
-        if notReadyReason == nil, goal.hold?.isWaiting == true { pursuit?.since = now }
-        pursuit?.hold = goal.hold
-        guard var current = pursuit else { return actions }
-        if isFresh, reported == goal.isOn, current.attempts > 0 || restorations > 0 || goal.trustsReport {
-            pursuit = nil
-            reached = goal.isOn
-            return actions + (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]
+        if notReadyReason == nil, goal.gate.hold?.isWaiting == true { pursuit?.since = now }
+        pursuit?.hold = goal.gate.hold
+        guard let pursuit else {
+            restorations.stateLasts(now: now)
+            return abandoned
         }
-        if goal.isOverride || goal.isForced, current.attempts == 0 {
-            current.nextAttempt = min(current.nextAttempt, restoredAt + .seconds(goal.isForced ? 1 : 5))
+        return abandoned + (complete(pursuit, goal, now: now) ?? attempt(pursuit, goal, now: now))
+    }
+
+    /// Returns `nil` unless the relay has confirmed the state.
+    private mutating func complete(_ current: Pursuit, _ goal: Goal, now: Duration) -> [Action]? {
+        guard report == .fresh(isOn: goal.isOn) else { return nil }
+        // A new demand is sent whatever the relay has reported before.
+        if current.stage == .unsent {
+            guard case .unlessReported = goal.gate else { return nil }
         }
-        guard notReadyReason == nil, goal.hold == nil, current.nextAttempt <= now else { return actions }
-        if goal.awaitsReport, now < (askedAt ?? now) + relay.timeout { return actions + ask(now: now) }
-        if current.attempts == 0 { actions.append(audit(current, .attempt)) }
-        if !exchange(&current.isLastAttemptVoid, with: false), goal.isOn { position.mayBeOn(now: now) }
+        state = .idle
+        reached = goal.isOn
+        restorations.stateRestored(now: now)
+        return (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]
+    }
+
+    private mutating func attempt(_ current: Pursuit, _ goal: Goal, now: Duration) -> [Action] {
+        let pause = restorations.pause(before: goal.decision, safeLevel: relay.safeLevel)
+        guard notReadyReason == nil, now >= current.pausedAt.map({ $0 + pause }) ?? current.nextAttempt else {
+            return []
+        }
+        switch goal.gate {
+        case .held: return []
+        case .afterQuestion where askedAt == nil:
+            askedAt = now
+            return [.ask]
+        case .afterQuestion where now < (askedAt ?? now) + relay.timeout: return []
+        case .open, .unlessReported, .afterQuestion: break
+        }
+        if goal.isOn, current.stage != .ineffective { position.mayBeOn(now: now) }
+        if reached != goal.isOn { reached = nil }
         sendings += 1
-        current.nextAttempt =
-            now + max(relay.timeout, relay.timeout.doubled(current.attempts, upTo: Self.longestPause))
-        current.attempts += 1
-        pursuit = current
-        isFresh = false
-        return actions + [.send(isOn: goal.isOn)]
-    }
-
-    private mutating func ask(now: Duration) -> [Action] {
-        guard notReadyReason == nil, askedAt == nil else { return [] }
-        askedAt = now
-        return [.ask]
-    }
-
-    private mutating func begin(_ goal: Goal, isRestoration: Bool, run: UInt64, now: Duration) {
-        var pause = Duration.zero
-        if isRestoration {
-            restorations += 1
-            restoredAt = now
-            let yields = restorations > Self.restorationLimit && goal.isOn != relay.safeLevel
-            if yields {
-                pause = Self.calmTime
-            } else if restorations > 1 {
-                pause = Duration.seconds(5).doubled(restorations - 2, upTo: Self.calmTime)
-            }
-        } else {
-            restorations = 0
-        }
-        count += 1
-        pursuit = Pursuit(
-            id: "w" + String(run & 0xFFFF_FFFF, radix: 36) + "-\(count)", isOn: goal.isOn, source: goal.reason,
-            since: now,
-            nextAttempt: now + pause)
+        var next = current
+        next.stage = .sent
+        next.attempts += 1
+        next.nextAttempt = now + max(relay.timeout, relay.timeout.doubled(current.attempts, upTo: Self.longestPause))
+        state = .pursuing(next)
+        outdateReport()
+        return (current.attempts == 0 ? [audit(current, .attempt)] : []) + [.send(isOn: goal.isOn)]
     }
 
     private func audit(_ pursuit: Pursuit, _ stage: RelayAudit.Stage) -> Action {
         .audit(
             RelayAudit(device: relay.device, id: pursuit.id, isOn: pursuit.isOn, stage: stage, source: pursuit.source))
     }
+
+    // MARK: Views
 
     /// Why the wanted state is not confirmed; `nil` if it is.
     var obstacle: String? {
@@ -255,18 +312,23 @@ struct RelayDrive: Sendable {
     /// `true` if the relay itself has not followed for long.
     func isFaulty(now: Duration) -> Bool { pursuit?.hold?.isInterlock != true && trouble(now: now) != nil }
 
-    private func trouble(now: Duration) -> (isOn: Bool, since: Duration, obstacle: String)? {
-        var trouble = failure
+    private func trouble(now: Duration) -> Trouble? {
+        var trouble = handedOver
         if let pursuit, let obstacle {
-            trouble = (pursuit.isOn, max(pursuit.postponedAt ?? pursuit.since, pursuit.since), obstacle)
+            let since = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
+            trouble = Trouble(isOn: pursuit.isOn, since: since, obstacle: obstacle)
         }
         return trouble.flatMap { now - $0.since > max(Self.patience, relay.timeout) ? $0 : nil }
     }
 
     func condition(now: Duration) -> Condition? {
         let device = relay.device
-        if restorations >= Self.restorationLimit, reached != nil {
+        switch lastGoal?.decision.cause {
+        // The device's own attempts are part of that fault.
+        case .protection(.trip): break
+        case _ where restorations.isContested && reached != nil && reported != nil:
             return Condition(.relayConflict, device, "something else keeps switching relay \(device) back")
+        default: break
         }
         guard let trouble = trouble(now: now) else { return nil }
         return Condition(

@@ -3,9 +3,14 @@ import Model
 
 /// Steers each relay that this gateway switches: its own, and the shared ones whose duty it holds.
 ///
-///     Controller ─▶ Rotation ─▶ ControlRun ─┐
-///                                  Demands ─┼▶ RelayDecision ─▶ RelayDrive
-///                               RelayGuard ─┴───────────────────────┘
+/// | stage | where | changes the ledger |
+/// |---|---|---|
+/// | update protections, overrides and turns | ``RelayGuard``, ``Demands``, ``Controls`` | yes |
+/// | gather what each wants | ``RelayRequests`` | no |
+/// | choose the state; commands ask here too | ``RelayDecision/decide(_:)`` | no |
+/// | find what it must wait for | ``gate(for:_:at:_:)`` | no |
+/// | record runs and demands | ``RelayRequests/record(_:_:)`` | yes |
+/// | send it until it is confirmed | ``RelayDrive`` | yes |
 ///
 /// Invariant: a shared relay gets a state only from the holder of its duty, and only after that has the states of its
 /// peers.
@@ -20,43 +25,43 @@ struct RelayMachine: Sendable {
     private var controls = Controls()
     private var switchings = Switchings()
     private var unserved = UnservedDemands()
+    /// The records of ``RelayNames`` that were last checked. A peer may bring older ones of this gateway.
+    private var checkedNames: [RuleLedger.EntryID] = []
 
     /// `true` if this run has entered at most one state for each relay, and one run for each control.
-    static func isConsistent(_ index: LedgerIndex, run: UInt64) -> Bool {
+    func isConsistent(_ index: LedgerIndex, run: UInt64) -> Bool {
         let relays = index.relays.filter { $0.entry.id.origin == run }.map(\.content.device)
         let runs = index.phases.filter { $0.entry.id.origin == run }.map { [$0.content.control, $0.content.device] }
-        return Set(relays).count == relays.count && Set(runs).count == runs.count
+        return Set(relays).count == relays.count && Set(runs).count == runs.count && drives.allSatisfy(\.isConsistent)
     }
 
     // MARK: Events
 
     mutating func setRules(after old: RuleSet, _ step: inout Step) {
         let new = step.rules
+        RelayNames.update(&step)
         controls.setRules(after: old, &step)
-        guards = new.relays.map { relay in
-            var kept = guards.first { $0.relay.device == relay.device } ?? RelayGuard(relay, now: step.now)
-            kept.relay = relay
-            return kept
+        let earlier = (drives: exchange(&drives, with: []), guards: exchange(&guards, with: []))
+        for relay in new.relays {
+            let place = relay.place(among: old.relays)
+            if place == nil { RelayRemoval.cancel(for: relay, &step) }
+            let last = step.index.state(of: relay, at: step.name)
+            var drive = place.map { earlier.drives[$0] } ?? RelayDrive(relay, lastReport: last?.reported, now: step.now)
+            var protector = place.map { earlier.guards[$0] } ?? RelayGuard(relay, last: last, step)
+            drive.relay = relay
+            protector.relay = relay
+            drives.append(drive)
+            guards.append(protector)
         }
         series = new.relays.map { relay in
             series.first { $0.series.device.rawValue == relay.device } ?? RelaySeries(relay.device)
-        }
-        drives = new.relays.map { relay in
-            let last = step.index.relays.last {
-                $0.content.device == relay.device && (relay.isShared || $0.entry.author == step.name)
-            }
-            var drive =
-                drives.first { $0.relay.device == relay.device }
-                ?? RelayDrive(relay, lastReport: last?.content.reported, now: step.now)
-            drive.relay = relay
-            return drive
         }
     }
 
     mutating func receive(_ report: RelayReport, of device: String, _ step: inout Step) {
         guard let place = place(of: device) else { return }
         drives[place].receive(report, now: step.now)
-        guards[place].receive(report, now: step.now)
+        guards[place].receive(report, &step)
         let relay = drives[place].relay
         switch report {
         case .state where relay.isShared: step.contact.answered(at: step.now, now: step.now)
@@ -84,12 +89,29 @@ struct RelayMachine: Sendable {
     }
 
     /// Returns why a plain command must not be sent; `nil` if it may.
-    mutating func permit(_ device: String, level: Bool?, _ step: Step) -> String? {
+    ///
+    /// - Parameter level: `nil` for a verb whose effect is not known. It counts as a change.
+    mutating func permit(_ device: String, level: Bool?, _ values: CurrentValues, _ step: Step) -> String? {
         guard let place = place(of: device) else { return "its protections are not loaded yet" }
-        guard step.isInformed, step.switches(drives[place].relay) else {
+        let relay = drives[place].relay
+        // Overrides and trips are in the ledger, so any gateway knows them.
+        guard relay.protections.isEmpty || step.isInformed && step.switches(relay) else {
             return "its protections are passing to another gateway; try again"
         }
-        return guards[place].permit(level, partners: partners(of: place, step), step)
+        let partners = partners(of: place, step)
+        // A control forbids no command, but undoes it.
+        let facts = RelayRequests(guards[place], partners: partners, runs: [], values, step).facts
+        if level ?? (guards[place].times.level != true), let decision = RelayDecision.decide(facts),
+            decision.forbidsStart
+        {
+            if case .protection(let stop) = decision.cause { return "it stays off, as " + stop.text }
+            guard let rest = Demands.activeOverride(of: relay, step)?.rest else {
+                return "it stays off for " + decision.cause.text
+            }
+            return
+                "an override holds it off for another \(rest.roundedUpToSeconds.wholeUnits.text) (covey override \(device) end)"
+        }
+        return relay.protections.isEmpty ? nil : guards[place].permit(level, partners: partners, step)
     }
 
     // MARK: Steering
@@ -98,11 +120,15 @@ struct RelayMachine: Sendable {
     mutating func steer(_ values: CurrentValues, _ step: inout Step) -> [RuleInput] {
         // A returning gateway may have demands that the others have ended.
         guard step.isInformed else { return [] }
+        if checkedNames != step.index.names.records.map(\.entry.id) {
+            RelayNames.update(&step)
+            checkedNames = step.index.names.records.map(\.entry.id)
+        }
         conditions = []
         presentPeers = step.duties.presentPeers
         let own = drives.indices.filter { step.switches(drives[$0].relay) }
         for place in drives.indices where !own.contains(place) { follow(place, values, &step) }
-        for place in own { guards[place].update(values, &step) }
+        for place in own { update(place, values, &step) }
         let runs = controls.runs(among: own.map { candidate($0, step) }, values, &step)
         var waiting: [String: String] = [:]
         // A pump that has failed stops before its partner starts.
@@ -112,6 +138,7 @@ struct RelayMachine: Sendable {
         }
         for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
         conditions += guards.compactMap { $0.conditionOfPeers(step) }
+        conditions += RelayRemoval.review(&step)
         conditions += unserved.serve(&step)
         conditions += controls.conditions(step)
         removeStaleEntries(&step)
@@ -125,8 +152,10 @@ struct RelayMachine: Sendable {
             entry.author == step.name ? place(of: state.device) == nil : step.isDead(entry.author)
         }
         step.remove(states.map(\.entry))
+        for state in states where state.entry.author == step.name { RelayRemoval.complete(state, &step) }
         let records = step.index.records.filter { entry, record in
-            entry.author == step.name && place(of: record.device) == nil && step.offerers(of: record.device).isEmpty
+            entry.author == step.name && !record.kind.isOfRemoval && place(of: record.device) == nil
+                && step.offerers(of: record.device).isEmpty
         }
         step.remove(records.map(\.entry))
         switchings.removeThoseOfFormerRelays(&step)
@@ -145,57 +174,100 @@ struct RelayMachine: Sendable {
         let states = stateAtPeers(of: drives[place].relay, step)
         guards[place].follow(states, values, step)
         series[place].leaveToPeer()
-        perform(drives[place].follow(states, now: step.now), at: place, for: nil, &step)
+        perform(drives[place].follow(states, now: step.now), at: place, for: nil, controls: [], &step)
         if let condition = drives[place].condition(now: step.now) { conditions.append(condition) }
         show(nil, of: drives[place].relay, &step)
+    }
+
+    private mutating func update(_ place: Int, _ values: CurrentValues, _ step: inout Step) {
+        let relay = drives[place].relay
+        guards[place].update(values, &step)
+        Demands.expireOverrides(of: relay, &step)
+        switchings.reconcile(&drives[place], &step)
+        let hasExpired = guards[place].consumeExpiry()
+        if hasExpired { drives[place].forgetConfirmedState() }
+        // An alarm that does not maintain its state leaves the relay to people, but not to a power cut or a timer.
+        if let level = drives[place].position.takeLostLevel() ?? (hasExpired ? true : nil) {
+            Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
+            step.ledger.commit()
+        }
     }
 
     /// Returns what holds the wanted state back.
     private mutating func steer(_ place: Int, _ runs: [ControlRun], _ values: CurrentValues, _ step: inout Step)
         -> RelayGuard.Hold?
     {
-        let relay = drives[place].relay
-        switchings.reconcile(&drives[place], &step)
-        // An alarm that does not maintain its state leaves the relay to people, but not to a power cut or a timer.
-        let hasExpired = guards[place].consumeExpiry()
-        if let level = drives[place].position.takeLostLevel() ?? (hasExpired ? true : nil) {
-            Demands.unconfirm(Demands.claims(on: relay, step).filter { $0.content.isOn == level }, &step)
-            step.ledger.commit()
+        let requests = RelayRequests(guards[place], partners: partners(of: place, step), runs: runs, values, step)
+        let decision = RelayDecision.decide(requests.facts)
+        var goal: RelayDrive.Goal?
+        if let decision, let gate = gate(for: decision, requests, at: place, step) {
+            goal = requests.goal(for: decision, gate: gate, step)
         }
-        let partners = partners(of: place, step)
-        let decision = RelayDecision(
-            for: relay, forced: guards[place].forcedGoal(partners: partners, step),
-            runs: runs.filter { $0.rule.devices.contains(relay.device) }, values, &step)
-        var goal = decision.goal
-        if let wanted = goal, !wanted.isForced {
-            goal?.hold = guards[place].hold(isOn: wanted.isOn, partners: partners, step) ?? holdForPeers(place, step)
-            goal?.trustsReport = wanted.isOn && relay.protections.minimumOff > .zero && guards[place].times.stays(true)
+        let ofRequests = requests.record(decision, &step)
+        guards[place].isWantedOff = decision?.isOn == false
+        let actions = drives[place].pursue(goal, run: step.run, now: step.now)
+        perform(actions, at: place, for: decision, controls: requests.runningControls(under: decision), &step)
+        askAndRenew(place, after: actions, &step)
+        let isDoubted = decision != nil && goal == nil
+        report(decision, at: place, obstacle: isDoubted ? RelayState.doubt : drives[place].obstacle, ofRequests, &step)
+        return drives[place].obstacle == nil ? nil : goal?.gate.hold
+    }
+
+    /// Returns `nil` if the state must not be pursued yet, as a peer may have had a reason to end it.
+    private func gate(for decision: RelayDecision, _ requests: RelayRequests, at place: Int, _ step: Step) -> RelayDrive
+        .Gate?
+    {
+        if decision.isForced { return .open }
+        let protector = guards[place]
+        let relay = protector.relay
+        let bases = requests.supporters(of: decision).map(\.basis)
+        let isDoubted = bases.allSatisfy {
+            if case .controlValue(let time) = $0 { step.contact.doubts(valueOf: time) } else { false }
         }
-        guards[place].isWantedOff = goal?.isOn == false
-        let actions = drives[place].pursue(goal?.isDoubted == true ? nil : goal, run: step.run, now: step.now)
-        perform(actions, at: place, for: goal, &step)
+        if relay.isShared, decision.isOn != relay.safeLevel, !bases.isEmpty, isDoubted { return nil }
+        let mayOnlyStayOn = protector.usesKeptValue || !bases.isEmpty && bases.allSatisfy { $0 == .keptValue }
+        if decision.isOn, mayOnlyStayOn {
+            guard !protector.times.stays(true) else { return .unlessReported }
+            // Not every relay can be asked after a start.
+            let isWaiting = protector.times.returnedAt == nil
+            return .held(
+                RelayGuard.Hold(obstacle: "it waits for its report, or for a current value", isWaiting: isWaiting))
+        }
+        let hold = protector.hold(isOn: decision.isOn, partners: partners(of: place, step), step)
+        if let hold = hold ?? holdForPeers(place, step) { return .held(hold) }
+        if decision.isOn, relay.protections.minimumOff > .zero, protector.times.stays(true) { return .unlessReported }
+        return !bases.isEmpty && requests.runs.contains(where: \.awaitsReport) ? .afterQuestion : .open
+    }
+
+    private mutating func askAndRenew(_ place: Int, after actions: [RelayDrive.Action], _ step: inout Step) {
+        let device = drives[place].relay.device
         if guards[place].scheduleQuestion(now: step.now), !actions.contains(where: \.reachesRelay) {
-            step.directives.append(.askRelay(relay.device))
+            step.directives.append(.askRelay(device))
         }
-        let drive = drives[place]
-        switch drive.isStopping ? nil : guards[place].renewTimer(now: step.now) {
-        case .ask: step.directives.append(.askRelay(relay.device))
-        case .renew: step.directives.append(.renewTimer(relay.device))
+        switch drives[place].isStopping ? nil : guards[place].renewTimer(now: step.now) {
+        case .ask: step.directives.append(.askRelay(device))
+        case .renew: step.directives.append(.renewTimer(device))
         case nil: break
         }
-        if let goal, goal.isOverride {
-            let text = "relay \(relay.device) is held \(goal.isOn ? "on" : "off") by an override"
-            conditions.append(
-                Condition(.relayOverridden, relay.device, text + (drive.obstacle.map { ", but " + $0 } ?? "")))
+    }
+
+    /// Puts the result into words, for people and for peers.
+    private mutating func report(
+        _ decision: RelayDecision?, at place: Int, obstacle: String?, _ ofRequests: [Condition], _ step: inout Step
+    ) {
+        let relay = drives[place].relay
+        if let decision, case .override = decision.cause {
+            let text = "relay \(relay.device) is held \(decision.isOn ? "on" : "off") by an override"
+            conditions.append(Condition(.relayOverridden, relay.device, text + (obstacle.map { ", but " + $0 } ?? "")))
         }
         let replacement = Rotation.condition(of: relay, level: guards[place].times.level, &step)
-        conditions += decision.conditions + guards[place].conditions(step)
-        if let condition = drive.condition(now: step.now) ?? replacement { conditions.append(condition) }
+        conditions += ofRequests + guards[place].conditions(step)
+        if let condition = drives[place].condition(now: step.now) ?? replacement { conditions.append(condition) }
         let state = RelayState(
-            device: relay.device, wanted: goal?.isOn, reason: goal?.reason, reported: drive.reported,
-            obstacle: goal?.isDoubted == true ? RelayState.doubt : drive.obstacle)
+            device: relay.device, wanted: decision?.isOn, reason: decision?.cause.text,
+            reported: drives[place].reported,
+            obstacle: obstacle)
         show(state, of: relay, &step)
-        return drive.obstacle == nil ? nil : goal?.hold
     }
 
     /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have
@@ -207,23 +279,28 @@ struct RelayMachine: Sendable {
         return RelayGuard.Hold(obstacle: RelayState.doubt)
     }
 
+    /// - Parameter controls: Those whose runs the state is part of.
     private mutating func perform(
-        _ actions: [RelayDrive.Action], at place: Int, for goal: RelayDrive.Goal?, _ step: inout Step
+        _ actions: [RelayDrive.Action], at place: Int, for decision: RelayDecision?, controls: [String],
+        _ step: inout Step
     ) {
         let relay = drives[place].relay
         for action in actions {
             switch action {
             case .send(let isOn):
-                if let goal, drives[place].position.offSince == nil {
-                    Controls.resumeRuns(of: goal.controls, on: relay, &step)
-                }
-                switchings.record(relay, to: goal, isConfirmed: false, &step)
+                precondition(isOn == decision?.isOn, "relay \(relay.device) gets a state that was not decided")
+                if drives[place].position.offSince == nil { Controls.resumeRuns(of: controls, on: relay, &step) }
+                switchings.record(relay, to: decision, isConfirmed: false, &step)
                 guards[place].send(isOn: isOn, now: step.now)
-                step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn, isForced: goal?.isForced == true))
+                if decision?.isForced == true {
+                    step.directives.append(.switchRelay(relay.device, isOn: false, isForced: true))
+                } else {
+                    step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn, isForced: false))
+                }
             case .ask: step.directives.append(.askRelay(relay.device))
             case .audit(let line): step.directives.append(.audit(line))
             case .confirm(let ids):
-                switchings.record(relay, to: goal, isConfirmed: true, &step)
+                switchings.record(relay, to: decision, isConfirmed: true, &step)
                 Demands.confirm(ids, &step)
             }
         }
@@ -245,11 +322,13 @@ struct RelayMachine: Sendable {
 
     private func candidate(_ place: Int, _ step: Step) -> Rotation.Candidate {
         let relay = drives[place].relay
-        let override = step.index.overrides.last { Demands.applies($0.content.demand, to: relay, step) }
+        let times = guards[place].times
         var state: Rotation.Candidate.State = drives[place].isFaulty(now: step.now) ? .notFollowing : .available
-        if guards[place].stopCause != nil || override?.content.demand.isOn == false { state = .keptOff }
+        if guards[place].stopCause != nil || Demands.activeOverride(of: relay, step)?.isOn == false { state = .keptOff }
         return Rotation.Candidate(
-            relay: relay, state: state, level: guards[place].times.level, position: drives[place].position)
+            relay: relay, state: state, level: times.level,
+            timeInReach: times.level == nil ? .zero : step.now - (times.returnedAt ?? step.now),
+            foundOnAt: guards[place].foundOnAt(now: step.now), position: drives[place].position)
     }
 }
 

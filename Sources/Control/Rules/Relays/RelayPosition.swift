@@ -22,7 +22,7 @@ struct RelayPosition: Sendable {
     }
 
     private(set) var past = Past.notKnownYet
-    /// When the relay went offline while it was on; `nil` once it has reported.
+    /// When the relay went offline; `nil` once it has reported.
     private(set) var lostAt: Duration?
     private var state: State
     /// The last report before the relay went offline, or before this gateway started.
@@ -57,18 +57,18 @@ struct RelayPosition: Sendable {
 
     mutating func beginGap(lastReport: Bool?, now: Duration) {
         loseLink(lastReport: lastReport)
-        guard case .on = state else { return }
-        state = .unknown(since: now)
-        lostAt = now
+        lostAt = lostAt ?? now
+        if case .on = state { state = .unknown(since: now) }
     }
 
     mutating func mayBeOn(now: Duration) {
         if case .off = state { state = .unknown(since: now) }
     }
 
-    /// Another gateway switches the relay, so this one cannot say that it was off until now.
+    /// Another gateway reaches the relay, so this one cannot say that it was off until now.
     mutating func leaveToPeer(now: Duration) {
         lostLevel = nil
+        lostAt = nil
         if case .on = state { return }
         state = .unknown(since: now)
     }

@@ -20,36 +20,60 @@ enum Rotation {
         let state: State
         /// `nil` while it is not known.
         let level: Bool?
+        /// For how long the level has been known.
+        let timeInReach: Duration
+        let foundOnAt: Duration?
         let position: RelayPosition
     }
 
+    /// After an outage of the network, the relays return within this time of each other.
+    private static let returnTime = Duration.seconds(15)
+
     /// - Parameter candidates: At least one, in the order of the configuration.
-    static func choose(for rule: ControlRule, among candidates: [Candidate], _ step: inout Step) -> Candidate {
+    static func choose(for rule: ControlRule, among candidates: [Candidate], _ step: Step) -> Candidate {
         guard candidates.count > 1 else { return candidates[0] }
         let entries = ControlRun.entries(of: rule, on: candidates.map(\.relay), step)
-        let turns = candidates.flatMap { step.records(.lastRun, of: $0.relay) }.sorted { $0.entry.id < $1.entry.id }
         func place(of device: String?) -> Int? { candidates.firstIndex { $0.relay.device == device } }
         func successor(of place: Int) -> Candidate? {
             let available = (candidates[(place + 1)...] + candidates[...place]).filter { $0.state == .available }
             return available.first { $0.level != nil } ?? available.first
         }
         guard let run = ControlRun.strictest(of: entries), let current = place(of: run.content.device) else {
-            return successor(of: place(of: turns.last?.content.device) ?? candidates.count - 1) ?? candidates[0]
+            return successor(of: place(of: turns(of: candidates, step).last?.content.device) ?? candidates.count - 1)
+                ?? candidates[0]
         }
         let running = candidates[current]
-        let relay = running.relay
-        if turns.last.map({ $0.content.device != relay.device && $0.entry.id < run.entry.id }) != false {
-            step.remove(turns.map(\.entry))
-            step.addRecord(.lastRun, of: relay)
-        }
         guard running.state != .available, let next = successor(of: current) else { return running }
         // The other could not start either.
-        if running.level == nil, next.relay.protections.interlock.contains(relay.device) { return running }
-        if running.state == .notFollowing { step.addRecord(.replaced, of: relay) }
+        if running.level == nil, next.relay.protections.interlock.contains(running.relay.device) { return running }
+        return running.state == .notFollowing && next.timeInReach < returnTime ? running : next
+    }
+
+    /// Records whose turn it is, and moves the run to the chosen relay.
+    static func record(_ chosen: Candidate, for rule: ControlRule, among candidates: [Candidate], _ step: inout Step) {
+        guard candidates.count > 1 else { return }
+        let entries = ControlRun.entries(of: rule, on: candidates.map(\.relay), step)
+        guard let run = ControlRun.strictest(of: entries),
+            let running = candidates.first(where: { $0.relay.device == run.content.device })
+        else { return }
+        let turns = turns(of: candidates, step)
+        if turns.last.map({ $0.content.device != run.content.device && $0.entry.id < run.entry.id }) != false {
+            step.remove(turns.map(\.entry))
+            step.addRecord(.lastRun, of: running.relay)
+        }
+        guard chosen.relay.device != run.content.device else { return }
+        if running.state == .notFollowing { step.addRecord(.replaced, of: running.relay) }
+        var moved = run.content.renewed(after: step.age(of: run.entry))
+        moved.device = chosen.relay.device
+        // That relay has not started yet.
+        if moved.state == .running { moved.state = .interrupted }
         step.remove(entries.map(\.entry))
-        step.add(.phase(run.content.moved(to: next.relay.device, after: step.age(of: run.entry))))
+        step.add(.phase(moved))
         step.ledger.commit()
-        return next
+    }
+
+    private static func turns(of candidates: [Candidate], _ step: Step) -> [LedgerIndex.Item<RelayRecord>] {
+        candidates.flatMap { step.records(.lastRun, of: $0.relay) }.sorted { $0.entry.id < $1.entry.id }
     }
 
     /// A relay that follows its `off` would otherwise look well, and nobody would know that one pump is left.
@@ -65,14 +89,5 @@ enum Rotation {
         let text = "relay \(relay.device) did not follow in its last run, and was replaced"
         return Condition(
             .relayNotFollowing, relay.device, text + (level == nil ? "; it does not answer, and may still be on" : ""))
-    }
-}
-
-extension ControlPhase {
-    /// The same run on another relay, which has not started yet.
-    fileprivate func moved(to device: String, after elapsed: Duration) -> ControlPhase {
-        ControlPhase(
-            control: control, device: device, board: board, state: state == .resting ? .resting : .interrupted,
-            used: state == .interrupted ? used : used + elapsed, hasOverrun: hasOverrun)
     }
 }

@@ -11,10 +11,11 @@ struct Switchings: Sendable {
         step.index.switchings.filter { $0.content.demand.device == relay.device }
     }
 
-    mutating func record(_ relay: Relay, to goal: RelayDrive.Goal?, isConfirmed: Bool, _ step: inout Step) {
-        guard relay.isShared, let goal else { return }
-        let demand = Demand(device: relay.device, board: nil, isOn: goal.isOn, source: goal.reason)
-        let record = RuleLedger.Content.switched(demand, isRelease: goal.isRelease)
+    mutating func record(_ relay: Relay, to decision: RelayDecision?, isConfirmed: Bool, _ step: inout Step) {
+        guard relay.isShared, let decision else { return }
+        let demand = Demand(device: relay.device, board: nil, isOn: decision.isOn, source: decision.cause.text)
+        let isRelease = if case .release = decision.cause { true } else { false }
+        let record = RuleLedger.Content.switched(demand, isRelease: isRelease)
         let earlier = all(of: relay, step).map(\.entry)
         let peers = step.duties.presentPeers
         let formerPeers = peersAtLastSwitching.updateValue(peers, forKey: relay.device)

@@ -1,9 +1,26 @@
 /// What a control or an alarm wants of a relay.
-struct Wish {
+struct Wish: Sendable {
+    enum Source {
+        case control(String, ControlCause)
+        /// With the `source` of its demand.
+        case alarm(String)
+        /// An alarm whose series this board cannot hear.
+        case blindAlarm(String)
+    }
+
+    enum ControlCause {
+        case running, satisfied, resting, withinSchedule, outsideSchedule
+        /// It runs this other relay.
+        case standby(String)
+        case unable(String)
+    }
+
     /// What the rule knows. Knowledge outranks ignorance.
-    enum Basis {
+    enum Basis: Equatable {
         /// A control with a current value, from this time.
         case controlValue(Duration)
+        /// A control with a value from before a restart or an outage. That keeps a relay on, but starts none.
+        case keptValue
         /// An alarm whose series has a current value.
         case alarmValue
         /// A schedule, a rest after `max_on`, or an alarm without a current value.
@@ -18,7 +35,7 @@ struct Wish {
     }
 
     let isOn: Bool
-    let reason: String
+    let source: Source
     let basis: Basis
     var maintains = true
 

@@ -11,6 +11,8 @@ struct CurrentValues: Sendable {
         /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
         fileprivate var confirmation: Observation?
         fileprivate var undated: Observation?
+        /// The last value before a restart or a lost connection, until the series has a current one again.
+        fileprivate var kept: Observation?
         /// Until then a change may have been lost.
         fileprivate var doubtedAt: Duration?
         /// When a broker has had this value as its retained one.
@@ -48,10 +50,14 @@ struct CurrentValues: Sendable {
                 guard let newest else { return confirmation = observation }
                 // A line that is read again, or a value within its deadband, is proof by itself.
                 let fits = observation.value == newest.value || newest.kind == .ended || newest.origin == .ring
-                if fits, observation.time > newest.time { confirmation = observation }
+                if fits, observation.time > newest.time {
+                    confirmation = observation
+                    kept = nil
+                }
             } else if observation.time >= dated?.time ?? observation.time {
                 dated = observation
                 confirmation = nil
+                kept = nil
             }
         }
     }
@@ -101,6 +107,21 @@ struct CurrentValues: Sendable {
         guard let observation = self[source]?.current else { return false }
         return observation.kind != .ended && now - observation.time <= maximumAge
     }
+
+    /// The value with which a running relay may bridge a restart or an outage; `nil` if the series has a current one.
+    ///
+    /// - Parameters:
+    ///   - foundOnAt: When the relay came back into reach. A sensor that went offline later has failed by itself.
+    ///   - oldest: An earlier value does not count.
+    func keptValue(of name: String, foundOnAt: Duration?, since oldest: Duration) -> Value? {
+        guard let foundOnAt, self[name].count == 1, let entry = self[name].first, let kept = entry.kept,
+            kept.time >= oldest, entry.current.map({ $0.kind == .ended && $0.time <= foundOnAt }) ?? true
+        else { return nil }
+        // A reading from the broker's queue is later, whatever its age.
+        return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.value
+    }
+
+    mutating func keep(_ value: Observation?, of source: SiteSeries) { change(source) { $0.kept = value } }
 
     /// `false` if the table has this observation already, or a later one.
     func isNews(_ observation: Observation) -> Bool {

@@ -17,18 +17,29 @@ struct Evaluation: Sendable {
     private(set) var doubted: Comparison?
     /// The time of the oldest value; `nil` if there is none.
     private(set) var oldest: Duration?
+    /// `true` if a condition holds only by a value from before a restart or an outage.
+    private(set) var usesKeptValue = false
 
     var isTrue: Bool { failed == nil && unknown == nil }
 
     /// That of an empty list, which is true.
     init() {}
 
+    /// - Parameter foundOnAt: ``RelayGuard/foundOnAt(now:)``; `nil` accepts only current values.
     init(
-        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, _ values: CurrentValues, _ step: Step
+        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, foundOnAt: Duration? = nil,
+        _ values: CurrentValues, _ step: Step
     ) {
+        // Most lists are empty, and this runs several times a second for each rule.
+        guard !comparisons.isEmpty else { return }
         for comparison in comparisons {
             guard let limit = comparison.threshold.value(in: step.setpoints) else {
                 addUnknown(comparison, comparison.threshold.fault(in: step.setpoints) ?? "")
+                continue
+            }
+            let kept = values.keptValue(of: comparison.series, foundOnAt: foundOnAt, since: step.now - maximumAge)
+            if let value = kept?.number(comparedWith: [limit]), comparison.holds(value, against: limit) {
+                usesKeptValue = true
                 continue
             }
             switch Input(comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, values, step) {

@@ -63,7 +63,8 @@ struct Intake: Sendable {
         ring.latest.filter { $0.storer != .outsider && [nil, gateway].contains($0.source.board) }.map { entry in
             Observation(
                 source: entry.source, value: entry.quality == .bad ? .text("bad") : entry.value,
-                time: stamp.sinceBoot(at: entry.time), kind: .undated, origin: .ring)
+                time: stamp.sinceBoot(at: entry.time), kind: .undated, origin: .ring,
+                hasKnownAge: entry.hasKnownAge(at: stamp))
         }
     }
 
@@ -71,5 +72,15 @@ struct Intake: Sendable {
         guard let earlier = lastStep else { return }
         lastStep = now
         if now - earlier > Self.suspensionThreshold { suspension = now...now + Self.suspensionThreshold }
+    }
+}
+
+extension RingSnapshot.Entry {
+    fileprivate func hasKnownAge(at stamp: Stamp) -> Bool {
+        switch quality {
+        case .bad, .stale: false
+        case .clockUnsynced: isOfThisBoot && time <= stamp.wall
+        case .good, .edgesMissed: (isOfThisBoot || stamp.isTrusted) && time <= stamp.wall
+        }
     }
 }

@@ -55,6 +55,8 @@ struct Observation: Sendable {
     var time: Duration
     var kind = Kind.sent
     var origin = Origin.thisGateway
+    /// `true` for a value of the ring whose time is on a clock that still holds.
+    var hasKnownAge = false
 
     var series: Series { source.series }
     /// `nil` after the end of the value.
@@ -79,6 +81,8 @@ package struct RingSnapshot: Sendable {
         let quality: Quality
         let time: UnixTime
         let storer: Storer
+        /// `true` if the board has not rebooted since, so that even a clock without the time gives its age.
+        package var isOfThisBoot = false
 
         package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: UnixTime, storer: Storer) {
             self.source = source

@@ -97,6 +97,12 @@ final class MQTTActuator: Actuator {
     }
 
     func receive(_ message: Message) -> [DeviceNews] {
+        // The rules must know of a trip before they see that the relay is off.
+        let trip = message.isRetained ? nil : output.trip(in: message)
+        return (trip.map { [.tripped($0)] } ?? []) + stateNews(in: message)
+    }
+
+    private func stateNews(in message: Message) -> [DeviceNews] {
         state.withLock { state in
             if let isOffline = output.isOffline(by: message) {
                 return exchange(&state.isOffline, with: isOffline) != isOffline || !message.isRetained
@@ -134,4 +140,5 @@ enum DeviceNews {
     case remark(ticket: UInt64, String)
     case level(Bool)
     case presenceChanged
+    case tripped(String)
 }

@@ -33,8 +33,8 @@ final class CommandService: Sendable {
         var switches: [String: (ticket: UInt64, isOn: Bool)] = [:]
         /// The ticket of each device's last command, if that switches it.
         var plainSwitches: [String: UInt64] = [:]
-        /// The relays that a command may switch only if the rules permit it.
-        var protected: Set<String> = []
+        /// A command may switch these only if the rules permit it.
+        var relays: Set<String> = []
         var orderHandler = ControlService.noRules
     }
 
@@ -68,7 +68,7 @@ final class CommandService: Sendable {
         }
     }
 
-    func setProtected(_ devices: Set<String>) { state.withLock { $0.protected = devices } }
+    func setRelays(_ devices: Set<String>) { state.withLock { $0.relays = devices } }
 
     var orderHandler: ControlService.OrderHandler {
         get { state.withLock { $0.orderHandler } }
@@ -143,6 +143,7 @@ final class CommandService: Sendable {
         let (sent, plain) = state.withLock { ($0.switches[device], $0.plainSwitches[device]) }
         switch news {
         case .presenceChanged: relayReports.offer((device, .presenceChanged))
+        case .tripped(let cause): relayReports.offer((device, .tripped(cause)))
         case .level(let isOn): relayReports.offer((device, .state(isOn: isOn)))
         case .remark(let ticket, let text):
             if ticket == sent?.ticket { relayReports.offer((device, .refused(text))) }
@@ -181,7 +182,7 @@ final class CommandService: Sendable {
                 let actuator = state.targets[command.device]?.actuator
                 let isOn = actuator?.level(after: command)
                 // Any verb of an MQTT device may switch it, as `toggle` does.
-                guard state.protected.contains(command.device), isOn != nil || actuator is MQTTActuator else {
+                guard state.relays.contains(command.device), isOn != nil || actuator is MQTTActuator else {
                     send(command, ticket: ticket, before: deadline, &state)
                     continue
                 }

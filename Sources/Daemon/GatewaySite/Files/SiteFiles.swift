@@ -16,6 +16,9 @@ package import TOMLConfiguration
 
 /// The shell of ``VersionMachine``: stores site files, passes them on, and tells the gateway when there is a new one.
 package final class SiteFiles: Sendable {
+    /// Returns what would end with a configuration, each in a sentence.
+    package typealias LossFinder = @Sendable (GatewayConfiguration) async -> [String]
+
     private struct State {
         var machine: VersionMachine
         var trial: VersionTrial
@@ -24,6 +27,7 @@ package final class SiteFiles: Sendable {
         var fault: String?
         /// A newer version that could not be written.
         var unstored: (key: SiteVersion.Key, error: String)?
+        var findLosses: LossFinder = { _ in [] }
     }
 
     private enum Job: Sendable {
@@ -49,6 +53,8 @@ package final class SiteFiles: Sendable {
         handle(.held(stored.trial.held))
         adopt(stored.resolution, local: stored.local)
     }
+
+    package func setLossFinder(_ finder: @escaping LossFinder) { state.withLock { $0.findLosses = finder } }
 
     var trial: VersionTrial { state.withLock { $0.trial } }
 
@@ -125,7 +131,7 @@ package final class SiteFiles: Sendable {
     ) async throws(ControlError) -> Result<(key: SiteVersion.Key, notes: [String]), ConfigurationFaults> {
         await turn.enter()
         defer { turn.leave() }
-        let (machine, local) = state.withLock { ($0.machine, $0.local) }
+        let (machine, local, findLosses) = state.withLock { ($0.machine, $0.local, $0.findLosses) }
         guard !machine.isBehind else {
             throw ControlError(
                 .unavailable, "another gateway has a newer site file, which this one has not got yet",
@@ -157,13 +163,14 @@ package final class SiteFiles: Sendable {
         if !isForced, let interruption = change.interruption {
             throw ControlError(.conflict, interruption, hint: "--force applies it anyway")
         }
+        let losses = await findLosses(new)
         if let error = await write(version, isHeld: isHeld) {
             throw ControlError(
                 .unavailable,
                 "nothing was changed, as a new password or file of the site file cannot be stored: \(error)",
                 hint: "check the card, or apply it on another gateway")
         }
-        return .success((header.key, new.siteNotes.map { $0.text(path: path) } + change.notes))
+        return .success((header.key, new.siteNotes.map { $0.text(path: path) } + change.notes + losses))
     }
 
     /// The stored version with this number, or with this number and id.

@@ -75,6 +75,9 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
 
     var sensors: [Sensor] { initialValues.map(\.sensor) }
 
+    /// The water that its pumps or valves draw.
+    var source: Sensor? { relays.compactMap { Self.needs(of: $0).source }.first }
+
     var initialValues: [(sensor: Sensor, value: Double)] {
         switch self {
         case .greenhouse: Self.probes.map { ($0, 17) } + [(Self.cistern, 60), (Self.moisture, 35), (Self.humidity, 70)]

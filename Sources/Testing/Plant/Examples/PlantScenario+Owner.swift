@@ -15,6 +15,7 @@ extension PlantScenario {
         scenario.order(.override(.pump2, isOn: false, seconds: 600), thenWait: 5)
         scenario.add(.set(ExampleSite.tank, 0))
         scenario.wait(60)
+        scenario.order(.endOverride(.pump1), thenWait: 30)
         return scenario
     }
 

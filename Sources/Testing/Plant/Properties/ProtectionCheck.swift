@@ -46,6 +46,10 @@ struct ProtectionCheck: Sendable {
             verdicts.limit(
                 .runBesidePartner, of: name, to: Judge.reactionTime, while: isServed,
                 isWrong: isOn && plant.isOn(partner), "\(name) runs beside \(partner.rawValue)")
+            // A gateway that went by the schedule alone would fail too.
+            verdicts.countChance(
+                of: .runBesidePartner, "\(name) in its hours", after: Judge.reactionTime,
+                while: isServed && plant.isOn(partner), isDue: needs.hours?.contains(plant.timeOfDay) == true)
         }
         if let hours = needs.hours { check(hours, in: plant, &verdicts) }
     }

@@ -22,15 +22,19 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case timerNotRenewed
     case refusalsIgnored
     case minimumTimeTooLong
+    case tripsIgnored
+    case removalNotAnnounced
+    case addressUnknown
 
-    /// Changes the protections that a gateway gets at its start.
-    func damage(_ protections: inout Protections, at time: Duration) {
+    /// Changes a relay that a gateway gets at its start.
+    func damage(_ relay: inout Relay, at time: Duration) {
         switch self {
-        case .requirementsLostByRestart where time > .zero: protections.requirements = []
-        case .proofLostByRestart where time > .zero: protections.proof = []
-        case .minimumTimeLostByRestart where time > .zero: protections.minimumOff = .zero
-        case .minimumTimeTooLong: protections.minimumOff *= 10
-        case .interlockLost: protections.interlock = []
+        case .requirementsLostByRestart where time > .zero: relay.protections.requirements = []
+        case .proofLostByRestart where time > .zero: relay.protections.proof = []
+        case .minimumTimeLostByRestart where time > .zero: relay.protections.minimumOff = .zero
+        case .minimumTimeTooLong: relay.protections.minimumOff *= 10
+        case .interlockLost: relay.protections.interlock = []
+        case .addressUnknown: relay.address = nil
         default: break
         }
     }
@@ -48,15 +52,15 @@ package enum PlantBug: String, CaseIterable, Sendable {
     package var property: PlantProperty {
         switch self {
         case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand, .minimumTimeTooLong: .noHarm
-        case .currentValuesLost, .timerNotRenewed: .noNeedlessSwitching
+        case .currentValuesLost, .timerNotRenewed, .addressUnknown: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .ledgerNotSaved, .finishedWithoutDelivery, .deathsNotReported:
             .phoneIsRight
         case .faultsOfPeersIgnored: .noFalseOK
         case .requirementsLostByRestart, .proofLostByRestart: .neverDry
-        case .minimumTimeLostByRestart, .interlockLost: .neverEarly
+        case .minimumTimeLostByRestart, .interlockLost, .tripsIgnored: .neverEarly
         case .timerNotSet: .offWithoutGateways
-        case .refusalsIgnored: .ownerIsObeyed
+        case .refusalsIgnored, .removalNotAnnounced: .ownerIsObeyed
         }
     }
 
@@ -76,6 +80,9 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .requirementsLostByRestart, .proofLostByRestart, .timerNotSet, .timerNotRenewed: .pumpHouse
         case .minimumTimeLostByRestart, .minimumTimeTooLong: .coldStore
         case .refusalsIgnored: .heldPump
+        case .tripsIgnored: .overload
+        case .removalNotAnnounced: .removedRules
+        case .addressUnknown: .restartedGateway
         case .interlockLost: .greenhouse
         }
     }

@@ -37,6 +37,8 @@ final class PlantSite {
     var unsent: [(sensor: Sensor, value: Double)] = []
     /// When the dead man's timer of each relay runs out.
     var timerEnds: [PlantDevice: Int64] = [:]
+    /// The relays that have a trip to report.
+    var errors: Set<PlantDevice> = []
     var isFloatUp = false
     /// The output service of the first board.
     var outputs = OutputMachine()

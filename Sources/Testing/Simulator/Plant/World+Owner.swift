@@ -14,7 +14,7 @@ extension World {
             // Each board follows in its own time.
             for gateway in gateways {
                 site.boards[gateway.index].edition = site.plant.edition
-                schedule(streams.processes.draw(0, 2000) * SimulatedTime.millisecond, gateway, .rules(.reload))
+                schedule(streams.processes.draw(0, 2000) * SimulatedTime.millisecond, gateway, .rules(.edit))
             }
         case .command(let relay, _): schedule(0, executor(for: relay, askedAt: gateway), .rules(.order(order)))
         case .override, .endOverride, .reset, .acknowledge: schedule(0, gateway, .rules(.order(order)))
@@ -65,7 +65,7 @@ extension World {
         var rules = configuration.ruleSet
         rules.isOfSite = { Self.board(of: $0) == nil }
         rules.exists = { [hasSite = rules.isSite] in !hasSite || $0.board == Self.board(of: $0.series.device) }
-        for index in rules.relays.indices { site.bug?.damage(&rules.relays[index].protections, at: site.plant.now) }
+        for index in rules.relays.indices { site.bug?.damage(&rules.relays[index], at: site.plant.now) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
     }
 

@@ -127,7 +127,10 @@ extension World {
     }
 
     private func reportProtections(_ output: Plant.Output, _ site: PlantSite) {
-        for relay in output.tripped { site.note("\(relay.rawValue) trips") }
+        for relay in output.tripped {
+            site.note("\(relay.rawValue) trips")
+            site.errors.insert(relay)
+        }
         for relay in output.retried { site.note("\(relay.rawValue) starts by itself") }
         for relay in output.tripped + output.retried { reportState(of: relay, site) }
     }
@@ -150,7 +153,13 @@ extension World {
     }
 
     private func reportState(of relay: PlantDevice, _ site: PlantSite) {
+        if site.plant.isOn(relay) { site.errors.remove(relay) }
+        // A Shelly repeats its error until it is on again.
+        let hasError = relay.link == .shelly ? site.errors.contains(relay) : site.errors.remove(relay) != nil
         guard let broker = site.relays[relay]?.broker else { return }
+        if hasError, site.bug != .tripsIgnored {
+            report(.tripped("overpower"), of: relay, through: broker, after: site.delay(of: relay) - 1, site)
+        }
         report(.state(isOn: site.plant.isOn(relay)), of: relay, through: broker, after: site.delay(of: relay), site)
     }
 

@@ -17,7 +17,9 @@ final class RuleProcess {
         case observed([Reading])
         case report(PlantDevice, RelayReport)
         case order(Order)
-        case reload
+        case edit
+        /// The relays that the edit removes have until then.
+        case reload(deadline: Int64)
         /// An MQTT message of a sensor, and when it has reached the gateway.
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
         case saved([UInt8], revision: UInt64)
@@ -99,6 +101,13 @@ extension World {
         case .tick: tick(gateway, process, site)
         case .report(let relay, let report): step(gateway, rules: .relay(process.name(of: relay), report))
         case .order(let order): submit(order, to: gateway, process)
+        case .edit:
+            if site.bug != .removalNotAnnounced {
+                step(gateway, rules: .nextRelays(site.configuration(of: gateway.index).relays))
+            }
+            perform(.reload(deadline: time + RuleEngine.releaseTime.nanoseconds), of: gateway)
+        case .reload(let deadline) where time < deadline && !process.engine.unreleasedRelays.isEmpty:
+            schedule(50 * SimulatedTime.millisecond, gateway, .rules(event))
         case .reload: reload(gateway, process, site)
         case .message(let sensor, let value, let isQueued, let arrival):
             let stamp = stamp(gateway).earlier(by: Microseconds((time - (arrival ?? time)) / 1000))

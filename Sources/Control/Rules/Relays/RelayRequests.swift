@@ -1,0 +1,118 @@
+import Duties
+import Model
+
+/// What protections, people and rules ask of one relay in one step. It gathers the facts for a ``RelayDecision``, and
+/// afterwards records what that means for each request.
+struct RelayRequests {
+    /// For an alarm whose rule only another gateway has.
+    private static let defaultMaximumAge = AlarmRule(name: "", series: "").maximumAge
+
+    let facts: RelayDecision.Facts
+    /// Those of the controls whose turn the relay has.
+    let runs: [ControlRun]
+    private let relay: Relay
+    private let hasControl: Bool
+    private let override: RuleLedger.EntryID?
+    private let claims: [LedgerIndex.Item<Demand>]
+    private let releases: [RuleLedger.Entry]
+
+    /// - Parameter allRuns: Those of all controls.
+    init(
+        _ protector: RelayGuard, partners: [RelayGuard], runs allRuns: [ControlRun], _ values: CurrentValues,
+        _ step: Step
+    ) {
+        let relay = protector.relay
+        let controls = allRuns.filter { $0.rule.devices.contains(relay.device) }
+        let override = Demands.activeOverride(of: relay, step)
+        let releases = step.index.releases.filter { Demands.applies($0.content, to: relay, step) }
+        self.relay = relay
+        self.override = override?.id
+        self.releases = releases.map(\.entry)
+        runs = controls.filter { $0.relay.device == relay.device }
+        hasControl = !controls.isEmpty
+        claims = Demands.claims(on: relay, step)
+        facts = RelayDecision.Facts(
+            safeLevel: relay.safeLevel, stop: protector.stopCause(beside: partners, step),
+            waitingPartner: protector.partnerNeedingOff(now: step.now),
+            isLeaving: !step.records(.leaving, of: relay).isEmpty, override: override?.isOn,
+            wishes: controls.map { $0.relay.device == relay.device ? $0.wish : $0.standbyWish }
+                + claims.map { Self.wish(of: $0, on: relay, values, step) },
+            release: releases.last?.content)
+    }
+
+    private static func wish(of claim: LedgerIndex.Item<Demand>, on relay: Relay, _ values: CurrentValues, _ step: Step)
+        -> Wish
+    {
+        let demand = claim.content
+        var basis = Wish.Basis.rule
+        if case .alarm(let alarm) = claim.entry.content, !alarm.isSilence, let source = alarm.source {
+            if demand.isOn != relay.safeLevel, step.isBlind(relay, to: source) {
+                return Wish(isOn: relay.safeLevel, source: .blindAlarm(demand.source), basis: .noInput)
+            }
+            let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? defaultMaximumAge
+            if values.isCurrent(source, maximumAge: age, now: step.now) { basis = .alarmValue }
+        }
+        return Wish(isOn: demand.isOn, source: .alarm(demand.source), basis: basis, maintains: demand.maintains)
+    }
+
+    // MARK: After the decision
+
+    /// The wishes that the decision fulfils; none unless rules have decided.
+    func supporters(of decision: RelayDecision) -> [Wish] {
+        guard case .rule = decision.cause else { return [] }
+        return facts.decidingWishes.filter { $0.isOn == decision.isOn }
+    }
+
+    /// The names of the controls whose runs go on. A control that yields still limits the run.
+    func runningControls(under decision: RelayDecision?) -> [String] {
+        guard let decision, decision.isOn, case .rule = decision.cause else { return [] }
+        return runs.filter { $0.wish.isOn || hasYielded($0) }.map(\.rule.name)
+    }
+
+    private func hasYielded(_ run: ControlRun) -> Bool { facts.wishes.contains(where: run.wish.yields) }
+
+    func goal(for decision: RelayDecision, gate: RelayDrive.Gate, _ step: Step) -> RelayDrive.Goal {
+        var goal = RelayDrive.Goal(decision: decision, gate: gate, override: override)
+        switch decision.cause {
+        case .rule:
+            let confirmed = Set(step.index.confirmations.map(\.content))
+            goal.maintains = supporters(of: decision).contains(where: \.maintains)
+            goal.unconfirmed = claims.filter { $0.content.isOn == decision.isOn }.map(\.entry.id).filter {
+                !confirmed.contains($0)
+            }
+        case .release:
+            goal.maintains = false
+            goal.unconfirmed = releases.map(\.id)
+        case .protection, .interlock, .removal, .override: break
+        }
+        return goal
+    }
+
+    /// Writes the runs and the state of the demands to the ledger, and returns the conditions.
+    func record(_ decision: RelayDecision?, _ step: inout Step) -> [Condition] {
+        let running = runningControls(under: decision)
+        let conditions = runs.flatMap { run in
+            run.store(isRunning: running.contains(run.rule.name), hasYielded: hasYielded(run), &step)
+        }
+        guard let decision else { return conditions }
+        // They must be served when this has ended.
+        Demands.unconfirm(claims.filter { $0.content.isOn != decision.isOn }, &step)
+        // Otherwise they would wait for the end of the control.
+        if case .rule = decision.cause, hasControl { step.remove(releases) }
+        return conditions + [conditionOfLosers(to: decision)].compactMap(\.self)
+    }
+
+    private func conditionOfLosers(to decision: RelayDecision) -> Condition? {
+        let device = relay.device
+        switch decision.cause {
+        case .protection where RelayDecision.decide(facts.withoutProtections)?.isOn == true:
+            return Condition(
+                .relayBlocked, device, "relay \(device) is wanted, but stays off for \(decision.cause.text)")
+        case .rule:
+            guard let loser = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }
+            let text = "relay \(device) is \(decision.isOn ? "on" : "off") for \(decision.cause.text)"
+            return Condition(.relayConflict, device, "\(text), against \(loser.source.text)")
+        default: return nil
+        }
+    }
+}

@@ -1,0 +1,102 @@
+import Model
+import Rules
+import Testing
+
+/// The heater has run since second 1, and is wanted while `air/t` is 10.
+@Suite struct TripTests {
+    private var rules = LoneRules(controls: [LoneRules.thermostat])
+
+    init() { rules.run(10, ["air": 10]) }
+
+    private mutating func trip(thenWait seconds: Int) {
+        rules.step(.relay("heater", .tripped("overpower")))
+        rules.answer("heater", isOn: false)
+        rules.run(seconds, ["air": 10])
+    }
+
+    private var starts: [Int] {
+        rules.switchings.filter { $0.hasSuffix("on") }.compactMap { Int($0.prefix { $0 != " " }) }
+    }
+
+    @Test mutating func `a trip outranks an override, and is a fault until the relay has run well`() {
+        rules.order(.override(device: "heater", isOn: true, length: .seconds(5000)))
+        trip(thenWait: 100)
+        rules.order(.command(device: "heater", isOn: true))
+        rules.run(1200, ["air": 10])
+        #expect(rules.refusals == ["it stays off, as it has tripped (overpower) less than 20 min ago"])
+        let texts = rules.messages().compactMap { $0["text"] }
+        #expect(
+            texts.count == 1
+                && texts[0].contains("relay heater has tripped (overpower); it may start again after 20 min"))
+        rules.run(60, ["air": 10])
+        #expect(rules.states() == ["cleared"])
+        #expect(starts == [1, 1210])
+    }
+
+    @Test mutating func `a trip outranks the safe state on`() {
+        rules.reload { $0.relays = [Relay("heater", isShared: false, safeLevel: true, timeout: .seconds(2))] }
+        trip(thenWait: 1)
+        rules.run(600)
+        #expect(starts == [1])
+    }
+
+    @Test mutating func `the third trip waits for a reset, also through a power cut`() {
+        var faults: [String] = []
+        for _ in 1...3 {
+            trip(thenWait: 1210)
+            faults += rules.messages().compactMap { $0["series"] }
+        }
+        #expect(faults == ["relay-tripped heater", "relay-locked-out heater"])
+        rules.cutPower(for: 200_000)
+        rules.run(10, ["air": 10])
+        rules.order(.reset(device: "heater"))
+        #expect(starts == [1, 1210, 2420, 203_650] && rules.conditions.isEmpty)
+    }
+
+    @Test mutating func `an error that the device repeats is no new trip`() {
+        for _ in 1...3 { trip(thenWait: 1) }
+        rules.run(5, at: 30)
+        rules.order(.reset(device: "heater"))
+        rules.restart()
+        trip(thenWait: 1)
+        #expect(starts == [1, 19])
+    }
+
+    @Test mutating func `the cause may follow the report of off`() {
+        rules.answer("heater", isOn: false)
+        trip(thenWait: 100)
+        #expect(starts == [1])
+    }
+
+    @Test mutating func `a device that keeps trying by itself gets the time to measure its load`() {
+        trip(thenWait: 30)
+        for _ in 0..<40 {
+            rules.answer("heater", isOn: true)
+            rules.run(1, ["air": 10])
+        }
+        #expect(starts == [1, 40, 41, 46, 56, 76] && !rules.conditions.contains("relay-conflict"))
+    }
+
+    @Test(arguments: [(false, [1, 5, 10, 300, 300, 300]), (true, [1, 5, 10, 20, 40, 80])])
+    mutating func `stops without a cause get growing pauses`(isOverridden: Bool, expected: [Int]) {
+        if isOverridden { rules.order(.override(device: "heater", isOn: true, length: .seconds(5000))) }
+        let pauses = expected.compactMap { _ in
+            rules.run(12, at: 10)
+            rules.answer("heater", isOn: false)
+            return (1...1000).first { _ in
+                rules.run(1, at: 10)
+                return rules.levels["heater"] == true
+            }
+        }
+        #expect(pauses == expected)
+    }
+
+    @Test mutating func `a reboot is no trip`() {
+        for _ in 1...5 {
+            rules.levels["heater"] = false
+            rules.step(.relay("heater", .presenceChanged))
+            rules.run(10, ["air": 10])
+        }
+        #expect(starts == [1, 10, 20, 30, 40, 50] && rules.conditions.isEmpty)
+    }
+}
