@@ -203,6 +203,11 @@ package struct MQTTOutput: Hashable, Sendable {
         return ("\(base)/PulseTime\(relay)", "\(seconds <= 11 ? seconds * 10 : seconds + 100)")
     }
 
+    /// The message that takes ``timerSetting`` back; `nil` if the device keeps no timer, or must keep it.
+    package var timerRemoval: (topic: String, payload: String)? {
+        deadManTimer == nil ? tasmotaRelay.map { ("\(base)/PulseTime\($0)", "0") } : nil
+    }
+
     private func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
         #"{"id":\#(id),"src":\#(Escaped.json(shellySource)),"method":"\#(method)","params":\#(parameters)}"#
     }

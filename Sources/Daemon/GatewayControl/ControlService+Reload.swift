@@ -88,7 +88,7 @@ extension ControlService {
     {
         if let source = device.mqtt, let output = source.commands, let publisher = publishers[source.broker] {
             if let known = known as? MQTTActuator, known.output == output, known.link === publisher { return known }
-            return MQTTActuator(output, link: publisher)
+            return MQTTActuator(output, link: publisher, after: known as? MQTTActuator)
         }
         if let known = known as? DriverActuator, known.source.isEqual(to: device.source) { return known }
         return DriverActuator(device.source) { [weak commands] in commands?.receive($0, of: device.id) }

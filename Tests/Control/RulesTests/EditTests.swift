@@ -52,6 +52,27 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "51 heater off"])
     }
 
+    @Test(arguments: [(30, ["1 heater on"]), (70, ["1 heater on", "71 heater off"])])
+    func `a run waits for a renamed sensor until max_age`(seconds: Int, switchings: [String]) throws {
+        var rules = try heating(requires: "well/t > 20")
+        let requirement = try Comparison("spring/t > 20")
+        rules.reload { set in
+            set.controls[0].series = "room/t"
+            set.relays[0].protections.requirements = [requirement]
+        }
+        rules.run(seconds)
+        #expect(rules.switchings == switchings)
+    }
+
+    @Test(arguments: [nil, Duration.seconds(3600)])
+    func `the timer from before an edit does not run out`(timer: Duration?) throws {
+        var rules = try heating()
+        rules.reload { $0.relays[0].protections.deadManTimer = .seconds(40) }
+        rules.reload { $0.relays[0].protections.deadManTimer = timer }
+        rules.run(100, at: 10)
+        #expect(rules.renewals == [11, 21, 31, 41])
+    }
+
     // MARK: Removals
 
     @Test func `a removed relay gets its safe state first, and its override is named`() throws {

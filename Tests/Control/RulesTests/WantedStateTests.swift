@@ -17,9 +17,14 @@ import Testing
         #expect(site.sent.count == count && site.conditions.isEmpty)
     }
 
-    @Test func `a board whose network returns waits 5 s for its peers before it switches a shared relay`() {
+    @Test(arguments: [[], ["air/t < 50"]])
+    func `a board whose network returns waits 5 s for its peers before it switches a shared relay`(requires: [String])
+        throws
+    {
         var site = LoneRules(controls: [LoneRules.thermostat])
-        site.reload { $0.relays = [Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))] }
+        var relay = Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))
+        relay.protections.requirements = try requires.map { try Comparison($0) }
+        site.reload { $0.relays = [relay] }
         site.run(5, at: 0)
         #expect(site.isOn)
         site.losePeer()

@@ -52,6 +52,13 @@ broker.client.publish("stat/heater/STATE", '{"POWER":"ON"}')
 assert sent() == before, "a restart has switched the heater"
 wait_for_relay(wanted="on", reported="on", obstacle=None)
 
+gateway.send("air", t=10)
+reload(original.replace("exclusive = true", 'exclusive = true\ndead_man_timer = "20 s"'))
+until("the timer is set", lambda: sent("PulseTime1")[-1:] == ["120"])
+reload(original)
+until("the timer is cleared", lambda: sent("PulseTime1")[-1] == "0")
+wait_for_relay(reported="on", obstacle=None)
+
 broker.client.publish("stat/heater/WARNING", '{"Time":"2026-01-01T12:00:00","MaxPowerReached":2400}')
 wait_for_relay(reported="off", failed=True)
 assert "has tripped (overpower)" in post("command?device=heater&verb=on")["reason"]

@@ -71,6 +71,26 @@ package struct RuleSet: Sendable {
         relays.flatMap(\.protections.comparisons) + alarms.flatMap { $0.rule.when + $0.rule.unless }
     }
 
+    /// The series that have taken the place of others in controls, `requires` and derived series, as by a renaming.
+    func replacedInputs(after earlier: RuleSet) -> [(old: String, new: String)] {
+        var pairs: [(old: String?, new: String?)] = controls.map { rule in
+            let old =
+                earlier.controls.first { $0.name == rule.name } ?? earlier.controls.first { $0.devices == rule.devices }
+            return (old?.series, rule.series)
+        }
+        for relay in relays {
+            let old = relay.place(among: earlier.relays).map { earlier.relays[$0].protections.requirements }
+            pairs += zip(old ?? [], relay.protections.requirements).map { ($0.series, $1.series) }
+        }
+        for (duty, rule) in derived {
+            pairs += zip(earlier.derived.first { $0.duty == duty }?.rule.inputs ?? [], rule.inputs).map { ($0, $1) }
+        }
+        return pairs.compactMap { old, new in
+            guard let old, let new, old != new else { return nil }
+            return (old, new)
+        }
+    }
+
     mutating func readLimits(from setpoints: [String: String], after earlier: RuleSet) {
         for (place, alarm) in alarms.enumerated() where !alarm.rule.limitKeys.isEmpty {
             alarms[place].rule.readLimits(from: setpoints, after: earlier.alarms.first { $0.duty == alarm.duty }?.rule)

@@ -99,7 +99,7 @@ extension RuleEngine {
         }
     }
 
-    /// A result bridges a restart or an outage for as long as its inputs would.
+    /// A result bridges a restart, an outage or an edit for as long as its inputs would.
     mutating func endResult(of rule: DerivedSeries, _ step: inout Step) {
         let oldest = step.now - rule.maximumAge
         let usable = rule.inputs.count { input in
@@ -107,7 +107,9 @@ extension RuleEngine {
                 || values[input].compactMap(\.current).contains { $0.number != nil && $0.time >= oldest }
         }
         let mayResume = usable >= (rule.function.toleratesGaps ? 1 : rule.inputs.count)
-        if mayResume, values["\(DeviceID.derived)/\(rule.name)"].allSatisfy({ $0.current == nil }) { return }
+        let isFromRing = values["\(DeviceID.derived)/\(rule.name)"].allSatisfy { $0.current == nil }
+        let hasNewInput = rule.inputs.contains { values.inheritedValue(of: $0, since: oldest) != nil }
+        if mayResume, isFromRing || hasNewInput { return }
         endValues(by: ValueEnd(of: .derived, metric: rule.name, at: step.stamp), mayBeOutage: mayResume, &step)
     }
 

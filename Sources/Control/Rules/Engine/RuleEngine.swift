@@ -162,6 +162,7 @@ package struct RuleEngine: Sendable {
         step.devicesWithOwnSwitched = RelaySeries.devicesWithOwnMetric(in: ring, step)
         relays.setRules(after: old, &step)
         derivation.setRules(values, step)
+        values.inherit(new.replacedInputs(after: old))
         values.keepBoards(where: new.exists)
         let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
         alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, &step)

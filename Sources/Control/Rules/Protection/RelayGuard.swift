@@ -29,7 +29,7 @@ struct RelayGuard: Sendable {
     /// A longer gap between two steps means that the process was suspended.
     private static let suspensionTime = Duration.seconds(4)
 
-    var relay: Relay
+    private(set) var relay: Relay
     private(set) var times: RelayTimes
     /// `nil` unless a condition or a trip keeps the relay off.
     private(set) var stopCause: StopCause?
@@ -50,6 +50,8 @@ struct RelayGuard: Sendable {
     /// The first and the last question since the relay's state has become uncertain.
     private var questions: ClosedRange<Duration>?
     private var renewal = TimerRenewal()
+    /// The timer from before an edit, which may run in the device until then.
+    private var formerTimer: (length: Duration, until: Duration)?
     private var hasExpired = false
 
     /// - Parameter last: What the ledger has of the relay.
@@ -67,6 +69,11 @@ struct RelayGuard: Sendable {
     private var protections: Protections { relay.protections }
 
     // MARK: Events
+
+    mutating func setRelay(_ new: Relay, now: Duration) {
+        if let old = protections.deadManTimer, old != new.protections.deadManTimer { formerTimer = (old, now + old) }
+        relay = new
+    }
 
     mutating func receive(_ report: RelayReport, _ step: inout Step) {
         let now = step.now
@@ -270,7 +277,9 @@ struct RelayGuard: Sendable {
 
     /// Call it only while the relay may stay on.
     mutating func renewTimer(now: Duration) -> TimerRenewal.Action? {
-        guard let timer = protections.deadManTimer, isReady, times.level == true, now >= catchesUpUntil,
+        let former = formerTimer.flatMap { now < $0.until ? $0.length : nil }
+        guard let timer = [protections.deadManTimer, former].compactMap(\.self).min(), isReady, times.level == true,
+            now >= catchesUpUntil,
             times.unanswered.map({ $0.isOn || now - $0.sentAt >= relay.timeout }) != false
         else { return nil }
         return renewal.step(timer: timer, now: now)

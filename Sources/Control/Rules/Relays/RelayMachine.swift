@@ -49,7 +49,7 @@ struct RelayMachine: Sendable {
             var drive = place.map { earlier.drives[$0] } ?? RelayDrive(relay, lastReport: last?.reported, now: step.now)
             var protector = place.map { earlier.guards[$0] } ?? RelayGuard(relay, last: last, step)
             drive.relay = relay
-            protector.relay = relay
+            protector.setRelay(relay, now: step.now)
             drives.append(drive)
             guards.append(protector)
         }
@@ -213,10 +213,12 @@ struct RelayMachine: Sendable {
         return drives[place].obstacle == nil ? nil : goal?.gate.hold
     }
 
-    /// Returns `nil` if the state must not be pursued yet, as a peer may have had a reason to end it.
+    /// Returns `nil` if the state must not be pursued yet, as a peer may know better.
     private func gate(for decision: RelayDecision, _ requests: RelayRequests, at place: Int, _ step: Step) -> RelayDrive
         .Gate?
     {
+        // Only this board may have missed the sensor, while a peer runs the relay rightly.
+        if case .protection(.unknownRequirement) = decision.cause, holdForPeers(place, step) != nil { return nil }
         if decision.isForced { return .open }
         let protector = guards[place]
         let relay = protector.relay

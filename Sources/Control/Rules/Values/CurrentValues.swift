@@ -73,6 +73,9 @@ struct CurrentValues: Sendable {
     /// The keys of ``entries`` by device, so that a will or a sign of life needs no search.
     private var names: [DeviceID: [String]] = [:]
 
+    /// For each series that an edit has given to a rule, the last value of the one that it replaces.
+    private var inherited: [String: Observation] = [:]
+
     /// When each device went offline for what is only guessed to be a sleep. It is kept by device, as the will may
     /// overtake the first readings.
     private var guessedSleeps: [SiteSeries: Duration] = [:]
@@ -108,17 +111,31 @@ struct CurrentValues: Sendable {
         return observation.kind != .ended && now - observation.time <= maximumAge
     }
 
-    /// The value with which a running relay may bridge a restart or an outage; `nil` if the series has a current one.
+    /// The value with which a running relay may bridge a restart, an outage or an edit; `nil` if the series has a
+    /// current one.
     ///
     /// - Parameters:
     ///   - foundOnAt: When the relay came back into reach. A sensor that went offline later has failed by itself.
     ///   - oldest: An earlier value does not count.
     func keptValue(of name: String, foundOnAt: Duration?, since oldest: Duration) -> Value? {
+        if foundOnAt != nil, let value = inheritedValue(of: name, since: oldest) { return value }
         guard let foundOnAt, self[name].count == 1, let entry = self[name].first, let kept = entry.kept,
             kept.time >= oldest, entry.current.map({ $0.kind == .ended && $0.time <= foundOnAt }) ?? true
         else { return nil }
         // A reading from the broker's queue is later, whatever its age.
         return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.value
+    }
+
+    /// `nil` once the series has had a value of its own.
+    func inheritedValue(of name: String, since oldest: Duration) -> Value? {
+        guard self[name].isEmpty, let last = inherited[name], last.time >= oldest else { return nil }
+        return last.unendedValue
+    }
+
+    mutating func inherit(_ replacements: [(old: String, new: String)]) {
+        guard !replacements.isEmpty else { return }
+        inherited = [:]
+        for (old, new) in replacements where self[old].count == 1 { inherited[new] = self[old][0].current }
     }
 
     mutating func keep(_ value: Observation?, of source: SiteSeries) { change(source) { $0.kept = value } }

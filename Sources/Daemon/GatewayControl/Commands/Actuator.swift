@@ -46,9 +46,14 @@ final class MQTTActuator: Actuator {
 
     let output: MQTTOutput
     let link: PublishLink
+    /// A timer that Covey has never set is the owner's, and stays.
+    private let hasHadTimer: Bool
     private let state = Mutex(State())
 
-    init(_ output: MQTTOutput, link: PublishLink) {
+    /// - Parameter earlier: That of the device before a reload.
+    init(_ output: MQTTOutput, link: PublishLink, after earlier: MQTTActuator?) {
+        let isSameRelay = earlier?.output.relayIdentity == output.relayIdentity
+        hasHadTimer = output.deadManTimer != nil || isSameRelay && earlier?.hasHadTimer == true
         self.output = output
         self.link = link
     }
@@ -86,7 +91,7 @@ final class MQTTActuator: Actuator {
     }
 
     private func publish(_ message: MQTTOutput.Verb, isOn: Bool, before: MonotonicInstant) -> Bool {
-        if isOn, let (topic, payload) = output.timerSetting {
+        if hasHadTimer, let (topic, payload) = output.timerRemoval ?? (isOn ? output.timerSetting : nil) {
             guard link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before) else { return false }
         }
         return link.sendOnce(topic: output.topic, payload: Array(message.payload.utf8), before: before)

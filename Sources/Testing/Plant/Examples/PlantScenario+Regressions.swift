@@ -2,7 +2,23 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport]
+    static let regressions = [staleReport, returningBoard]
+
+    /// A board that has not heard the well for minutes returns just after its peer has started a pump.
+    private static var returningBoard: PlantScenario {
+        var scenario = PlantScenario("returning-board", .pumpHouse, boards: 2)
+        for board in 0..<scenario.boards {
+            scenario.add(.set(ExampleSite.tank, 90))
+            scenario.wait(40)
+            scenario.during(.board(board, .deaf)) { scenario in
+                scenario.wait(140)
+                scenario.add(.set(ExampleSite.tank, 10))
+                scenario.wait(12)
+            }
+            scenario.wait(30)
+        }
+        return scenario
+    }
 
     /// A gateway freezes with an unread report of on, and its peer stops the pump meanwhile.
     private static var staleReport: PlantScenario {

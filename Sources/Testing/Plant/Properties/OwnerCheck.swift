@@ -5,6 +5,8 @@ struct OwnerCheck: Sendable {
     private struct Override: Sendable {
         let isOn: Bool
         let length: Duration
+        /// `true` if the relay had the other level at the order.
+        let isChange: Bool
         var end: Duration
         /// `nil` until a gateway has accepted it.
         var knowledge: Knowledge?
@@ -32,7 +34,10 @@ struct OwnerCheck: Sendable {
             // Either of two orders may win if their boards have not heard each other.
             let hasRival = plant.isOverridden(relay) && !(plant.isWhole && plant.isCalm)
             let length = Duration.seconds(seconds)
-            override = hasRival ? nil : Override(isOn: isOn, length: length, end: plant.now + length)
+            override =
+                hasRival
+                ? nil
+                : Override(isOn: isOn, length: length, isChange: isOn != plant.isOn(relay), end: plant.now + length)
             order = event
         case .order(.endOverride(relay), _), .stateLost: override = nil
         case .order(.command(relay, let isOn), _):
@@ -61,9 +66,14 @@ struct OwnerCheck: Sendable {
         let held = heldLevel(in: plant)
         let canFollow = plant.serves(relay) && plant.hasPower(relay) && plant.calmTime > .zero
         let canStart = !needs.hasConditions && !plant.mayBePaused(relay)
+        let applies = canFollow && (held == false || held == true && canStart)
+        let allowance = (held == true ? needs.minimumOff : needs.minimumOn) + Judge.reactionTime
+        // Most relays have followed before all boards must know of the order.
+        verdicts.countChance(
+            of: .overrideIgnored, "\(name) at the order", after: allowance, while: applies,
+            isDue: override?.isChange == true)
         verdicts.limit(
-            .overrideIgnored, of: name, to: (held == true ? needs.minimumOff : needs.minimumOn) + Judge.reactionTime,
-            while: canFollow && (held == false || held == true && canStart), isWrong: isOn != held,
+            .overrideIgnored, of: name, to: allowance, while: applies, isWrong: isOn != held,
             "\(name) is \(isOn ? "on" : "off") against its override")
         verdicts.limit(
             .onAfterRemoval, of: name, to: needs.minimumOn + Judge.reactionTime,
