@@ -73,6 +73,29 @@ import Testing
         #expect(rules.renewals == [11, 21, 31, 41])
     }
 
+    @Test func `a run does not pass to another control when two relays exchange their hardware`() throws {
+        var rules = try heating()
+        var other = LoneRules.thermostat(for: ["fan"], named: "other")
+        other.series = "soil/t"
+        rules.wire(["heater": "one", "fan": "two"], controls: [LoneRules.thermostat, other])
+        rules.run(5, ["air": 10, "soil": 19])
+        rules.levels = ["fan": true]
+        rules.wire(["heater": "two", "fan": "one"])
+        #expect(rules.levels == ["heater": true, "fan": false])
+    }
+
+    @Test func `a run goes on when its max_on is raised during the rest`() throws {
+        var rules = try heating()
+        for seconds in [20, 50] {
+            rules.reload { set in
+                set.controls[0].longestRun = .seconds(seconds)
+                set.controls[0].rest = .seconds(1000)
+            }
+            rules.run(60, at: 10)
+        }
+        #expect(rules.switchings == ["1 heater on", "21 heater off", "70 heater on", "100 heater off"])
+    }
+
     // MARK: Removals
 
     @Test func `a removed relay gets its safe state first, and its override is named`() throws {
@@ -130,6 +153,15 @@ import Testing
         rules.run(20, at: 10)
         rules.run(1, ["well": 30])
         #expect(rules.switchings == ["1 heater on", "56 heater on"])
+    }
+
+    @Test func `a restart does not start an idle relay whose safe state is on`() throws {
+        var rules = try heating()
+        rules.run(1, at: 30)
+        rules.reload { $0.controls[0].safeLevel = true }
+        rules.restart()
+        rules.run(100)
+        #expect(rules.switchings == ["1 heater on", "11 heater off", "71 heater on"])
     }
 
     @Test func `a stored value of unknown age keeps no relay on`() throws {

@@ -10,7 +10,7 @@ struct Controller: Sendable {
         case betweenLimits(Duration)
         /// The value is beyond the limit that ends a run.
         case stop(Duration)
-        /// The last value from before a restart or an outage lets the run go on.
+        /// The last value from before a restart or an outage lets the relay keep its state.
         case keptValue
         /// The safe state applies, and that is a fault.
         case noInput(String)
@@ -18,6 +18,13 @@ struct Controller: Sendable {
         case awaitingInput(String)
         /// The safe state applies, as a schedule needs the time.
         case noTime
+    }
+
+    /// The state that values from before a restart or an outage may preserve.
+    enum Past {
+        case running(foundOnAt: Duration)
+        /// The relay is off, and its safe state would start it.
+        case idle
     }
 
     let rule: ControlRule
@@ -28,13 +35,12 @@ struct Controller: Sendable {
         since = old?.since ?? now
     }
 
-    /// - Parameter foundOnAt: ``RelayGuard/foundOnAt(now:)``, if the control has a run.
-    func verdict(for relay: Relay, foundOnAt: Duration?, _ values: CurrentValues, _ step: Step) -> Verdict {
-        guard let schedule = rule.schedule else { return compare(for: relay, foundOnAt, values, step) }
+    func verdict(for relay: Relay, past: Past?, _ values: CurrentValues, _ step: Step) -> Verdict {
+        guard let schedule = rule.schedule else { return compare(for: relay, past, values, step) }
         if step.siteTime.isTrusted {
-            return schedule.contains(step.wall) ? compare(for: relay, foundOnAt, values, step) : .outsideSchedule
+            return schedule.contains(step.wall) ? compare(for: relay, past, values, step) : .outsideSchedule
         }
-        switch compare(for: relay, foundOnAt, values, step) {
+        switch compare(for: relay, past, values, step) {
         case .noInput(let cause): return .noInput(cause)
         case .awaitingInput: return .noInput(Self.noTime)
         default: return .noTime
@@ -43,15 +49,23 @@ struct Controller: Sendable {
 
     static let noTime = "the clock is not set"
 
-    private func compare(for relay: Relay, _ foundOnAt: Duration?, _ values: CurrentValues, _ step: Step) -> Verdict {
+    private func compare(for relay: Relay, _ past: Past?, _ values: CurrentValues, _ step: Step) -> Verdict {
         guard let limits = rule.limits, let series = rule.series else { return .withinSchedule }
         guard let on = limits.on.value(in: step.setpoints), let off = limits.off.value(in: step.setpoints) else {
             return .noInput(limits.on.fault(in: step.setpoints) ?? limits.off.fault(in: step.setpoints) ?? "")
         }
         let sign: Double = limits.raisesValue ? 1 : -1
         guard sign * on <= sign * off else { return .noInput("its limits are the wrong way round") }
-        let kept = values.keptValue(of: series, foundOnAt: foundOnAt, since: step.now - rule.maximumAge)
-        if let value = kept?.number(comparedWith: [on, off]), sign * value <= sign * off { return .keptValue }
+        func kept(foundOnAt: Duration) -> Double? {
+            values.keptValue(of: series, foundOnAt: foundOnAt, since: step.now - rule.maximumAge)?.number(
+                comparedWith: [on, off])
+        }
+        switch past {
+        case .running(let time): if let value = kept(foundOnAt: time), sign * value <= sign * off { return .keptValue }
+        // A sensor that goes offline gives the safe state at once.
+        case .idle: if let value = kept(foundOnAt: .zero), sign * value >= sign * on { return .keptValue }
+        case nil: break
+        }
         switch Input(series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, values, step) {
         case .unseen
         where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):

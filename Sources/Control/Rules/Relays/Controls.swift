@@ -11,6 +11,7 @@ struct Controls: Sendable {
             entry.author == step.name && !new.relays.contains { $0.device == phase.device }
         }
         step.remove(orphans.map(\.entry))
+        for relay in new.relays where step.switches(relay) { Self.extendRuns(on: relay, after: old, &step) }
         // A relay must not stay on because its control is gone.
         for relay in new.relays where step.switches(relay) {
             let name = relay.place(among: old.relays).map { old.relays[$0].device } ?? relay.device
@@ -39,9 +40,30 @@ struct Controls: Sendable {
             let chosen = Rotation.choose(for: rule, among: own, step)
             Rotation.record(chosen, for: rule, among: own, &step)
             let entries = ControlRun.entries(of: rule, on: own.map(\.relay), step)
-            let foundOnAt = entries.isEmpty ? nil : chosen.foundOnAt
-            let verdict = controller.verdict(for: chosen.relay, foundOnAt: foundOnAt, values, step)
+            let past = Self.past(of: chosen, under: rule, hasRun: !entries.isEmpty)
+            let verdict = controller.verdict(for: chosen.relay, past: past, values, step)
             return ControlRun(rule, of: chosen.relay, at: chosen.position, verdict: verdict, entries: entries, step)
+        }
+    }
+
+    private static func past(of chosen: Rotation.Candidate, under rule: ControlRule, hasRun: Bool) -> Controller.Past? {
+        if let time = chosen.foundOnAt { return hasRun ? .running(foundOnAt: time) : nil }
+        let isSafeOn = rule.safeLevel ?? chosen.relay.safeLevel
+        return isSafeOn && !hasRun && chosen.relay.address?.isOnNetwork == true ? .idle : nil
+    }
+
+    /// A run that `max_on` has cut short goes on when an edit raises that limit.
+    private static func extendRuns(on relay: Relay, after old: RuleSet, _ step: inout Step) {
+        for (entry, phase) in phases(of: relay, step) where phase.state == .resting && phase.hasOverrun {
+            guard let used = old.controls.first(where: { $0.name == phase.control })?.longestRun,
+                let rule = step.rules.controls.first(where: { $0.name == phase.control }),
+                rule.longestRun.map({ $0 > used }) ?? true
+            else { continue }
+            step.remove([entry])
+            step.add(
+                .phase(
+                    ControlPhase(
+                        control: rule.name, device: phase.device, board: phase.board, state: .interrupted, used: used)))
         }
     }
 
@@ -76,7 +98,7 @@ struct Controls: Sendable {
                 rule.schedule?.contains(step.wall) != false
                     && ControlRun.entries(of: rule, on: step.rules.relays, step).isEmpty
             }
-            guard let successor else { continue }
+            guard let successor, !step.rules.controls.contains(where: { $0.name == phase.control }) else { continue }
             var run = phase.renewed(after: step.age(of: entry))
             run.control = successor.name
             step.add(.phase(run))

@@ -6,9 +6,9 @@ extension PlantScenario {
         heldPump, restartedGateway, removedRules, overload, warmDefrost, coldStoreWithoutTime,
     ]
 
-    /// A pump is held off, gets a command, and is renamed.
+    /// A pump is held off, gets a command, and is renamed. Commands need three boards.
     package static var heldPump: PlantScenario {
-        var scenario = PlantScenario("held-pump", .pumpHouse, boards: 2)
+        var scenario = PlantScenario("held-pump", .pumpHouse, boards: 3)
         scenario.order(.override(.pump1, isOn: false, seconds: 600), thenWait: 70)
         scenario.order(.command(.pump1, isOn: true), thenWait: 20)
         scenario.order(.edit(.renamedRelays), thenWait: 70)
