@@ -31,10 +31,10 @@ extension ControlService {
         let retired = old.buckets.filter { bucket in !new.buckets.contains { $0 === bucket } }
         new.devices = devices(
             of: configuration, publishers, claims: new.buckets.first(where: \.isReserved)?.bucket, old.devices)
-        commands.setRelays(Set(configuration.relayElements.map(\.id)))
         commands.replace(
             old.devices.keys.filter { !Self.isSame(old.devices[$0], new.devices[$0]) },
             with: new.devices.filter { !Self.isSame($0.value, old.devices[$0.key]) })
+        commands.relays = configuration.relays
         for (device, target) in new.devices where target.actuator is DriverActuator {
             commands.handle(.notReadyReason(device: device, nil))
         }

@@ -212,6 +212,9 @@ package final class ControlService: Sendable {
         Dictionary(uniqueKeysWithValues: commands.notReadyReasons.map { ($0, $1) })
     }
 
+    /// Those that it can switch now.
+    package var relays: [Relay] { commands.relays }
+
     package func askRelay(_ device: String) { commands.askRelay(device) }
 
     package func switchRelay(_ device: String, isOn: Bool, isForced: Bool) {

@@ -42,6 +42,7 @@ actor RuleRunner {
     private var defined: (edition: Int, names: Int)?
     private var isSite = false
     private var stateKeys: [String] = []
+    private var relays: [Relay] = []
     /// Those that are shared, and those of them that a peer switches.
     private var protectedRelays: [String] = []
     private var delegated: Set<String> = []
@@ -243,6 +244,7 @@ actor RuleRunner {
         }
         isSite = rules.isSite
         stateKeys = rules.stateKeys
+        relays = rules.relays
         protectedRelays = rules.relays.filter { $0.isShared && !$0.protections.isEmpty }.map(\.device)
         readSetpoints()
         step(.rules(rules, snapshot))
@@ -275,8 +277,8 @@ actor RuleRunner {
                 if isDone, let id { Task { await self.handle(.commanded(id)) } }
             }
         case .switchRelay(let device, let isOn, let isForced):
-            control.switchRelay(device, isOn: isOn, isForced: isForced)
-        case .renewTimer(let device): control.renewTimer(of: device)
+            if isWired(device) { control.switchRelay(device, isOn: isOn, isForced: isForced) }
+        case .renewTimer(let device): if isWired(device) { control.renewTimer(of: device) }
         case .askRelay(let device): control.askRelay(device)
         case .audit(let line):
             control.record(line)
@@ -285,6 +287,13 @@ actor RuleRunner {
         case .duties(let event): site.duties.handle(event)
         case .answer(let ticket, let refusal): tickets[ticket]?.offer(refusal)
         }
+    }
+
+    /// `false` for the moment of a reload in which the name means other hardware to the rules than to the drivers. The
+    /// rules repeat the state.
+    private func isWired(_ device: String) -> Bool {
+        let address = relays.first { $0.device == device }?.address
+        return control.relays.contains { $0.device == device && $0.address == address }
     }
 
     private func store() async throws {

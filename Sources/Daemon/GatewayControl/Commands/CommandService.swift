@@ -34,7 +34,7 @@ final class CommandService: Sendable {
         /// The ticket of each device's last command, if that switches it.
         var plainSwitches: [String: UInt64] = [:]
         /// A command may switch these only if the rules permit it.
-        var relays: Set<String> = []
+        var relays: [Relay] = []
         var orderHandler = ControlService.noRules
     }
 
@@ -68,7 +68,10 @@ final class CommandService: Sendable {
         }
     }
 
-    func setRelays(_ devices: Set<String>) { state.withLock { $0.relays = devices } }
+    var relays: [Relay] {
+        get { state.withLock { $0.relays } }
+        set { state.withLock { $0.relays = newValue } }
+    }
 
     var orderHandler: ControlService.OrderHandler {
         get { state.withLock { $0.orderHandler } }
@@ -182,7 +185,9 @@ final class CommandService: Sendable {
                 let actuator = state.targets[command.device]?.actuator
                 let isOn = actuator?.level(after: command)
                 // Any verb of an MQTT device may switch it, as `toggle` does.
-                guard state.relays.contains(command.device), isOn != nil || actuator is MQTTActuator else {
+                guard state.relays.contains(where: { $0.device == command.device }),
+                    isOn != nil || actuator is MQTTActuator
+                else {
                     send(command, ticket: ticket, before: deadline, &state)
                     continue
                 }
