@@ -1,3 +1,4 @@
+import Duties
 import Model
 
 /// The controls of a gateway: it finds the relay and the ``ControlRun`` of each, and ends the runs of those that are
@@ -92,6 +93,8 @@ struct Controls: Sendable {
     private static func endFormerRuns(on relay: Relay, _ step: inout Step) {
         let controls = step.rules.controls.filter { $0.devices.contains(relay.device) }
         for (entry, phase) in phases(of: relay, step) where !controls.contains(where: { $0.name == phase.control }) {
+            // While site files differ, a peer that has the control may hold the duty too, and would begin it again.
+            if entry.author != step.name, step.duties.holders(of: relay.duty).contains(entry.author) { continue }
             step.remove([entry])
             if controls.isEmpty { release(relay, to: relay.safeLevel, after: phase.control, &step) }
             let successor = controls.first { rule in

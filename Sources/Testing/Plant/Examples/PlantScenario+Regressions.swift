@@ -2,7 +2,7 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport, returningBoard]
+    static let regressions = [staleReport, returningBoard, addedControl]
 
     /// A board that has not heard the well for minutes returns just after its peer has started a pump.
     private static var returningBoard: PlantScenario {
@@ -16,6 +16,17 @@ extension PlantScenario {
                 scenario.wait(12)
             }
             scenario.wait(30)
+        }
+        return scenario
+    }
+
+    /// One board gets the control of two needed pumps, while another still switches them without it.
+    private static var addedControl: PlantScenario {
+        var scenario = PlantScenario("added-control", .pumpHouse, boards: 3)
+        for _ in 0..<3 {
+            scenario.add(.set(ExampleSite.tank, 0))
+            scenario.order(.edit(.withoutRules), thenWait: 70)
+            scenario.order(.edit(.original), thenWait: 40)
         }
         return scenario
     }
