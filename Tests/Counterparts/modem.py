@@ -1,8 +1,10 @@
 """A modem for the real ModemManager, on an abstract Unix socket. Usage: modem.py NAME
 
 Prints `NUMBER TEXT` for each SMS, which must be in the GSM alphabet and of one part. The commands are those of 3GPP TS 27.005 and 27.007.
+SIGUSR1 makes the network deny its registration.
 """
 
+import signal
 import socket
 import sys
 
@@ -44,6 +46,12 @@ def decode(pdu):
 
 
 def serve(port):
+    def deny(*_):
+        ANSWERS["AT+CREG?"] = "+CREG: 2,3"
+        port.sendall(b"\r\n+CREG: 3\r\n")
+
+    signal.signal(signal.SIGUSR1, deny)
+
     def read(end):
         text = b""
         while (byte := port.recv(1)) != end:

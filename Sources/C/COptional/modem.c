@@ -18,7 +18,7 @@ static const struct systemd *load(void) { COVEY_LOAD(struct systemd, "libsystemd
 #define MODEM SERVICE ".Modem"
 #define MESSAGING MODEM ".Messaging"
 
-enum { STATE_DISABLED = 3, SHORT_SECONDS = 10, LONG_SECONDS = 190 };
+enum { STATE_DISABLED = 3, STATE_REGISTERED = 8, REGISTRATION_DENIED = 3, SHORT_SECONDS = 10, LONG_SECONDS = 190 };
 
 typedef struct {
     const struct systemd *library;
@@ -73,11 +73,26 @@ static bool find_modem(session *self) {
     return fail(self, path ? "the modem of this board offers no SMS: mmcli -m any shows if its SIM is missing or locked" : "this board has no modem");
 }
 
-static bool send_text(session *self, const char *number, const char *text) {
+static int32_t state_of(session *self) {
     int32_t state = 0;
     self->library->sd_bus_get_property_trivial(self->bus, SERVICE, self->modem, MODEM, "State", NULL, 'i', &state);
+    return state;
+}
+
+/* A modem that carries no data stays disabled, and only an enabled one looks for its network. */
+static bool enable(session *self) { return state_of(self) != STATE_DISABLED || CALL(self->modem, MODEM, "Enable", "b", 1); }
+
+static bool check_registration(session *self) {
+    if (state_of(self) >= STATE_REGISTERED) return true;
+    uint32_t registration = 0;
+    self->library->sd_bus_get_property_trivial(self->bus, SERVICE, self->modem, MODEM ".Modem3gpp", "RegistrationState", NULL, 'u', &registration);
+    return fail(self, registration == REGISTRATION_DENIED ? "the mobile network refuses the modem: its SIM card may have expired"
+                                                          : "the modem is not registered in a mobile network: check its antenna and its SIM card");
+}
+
+static bool send_text(session *self, const char *number, const char *text) {
     self->library->sd_bus_set_method_call_timeout(self->bus, LONG_SECONDS * 1000000ULL);
-    if (state == STATE_DISABLED && !CALL(self->modem, MODEM, "Enable", "b", 1)) return false;
+    if (!enable(self)) return false;
     const char *path = NULL;
     if (!CALL(self->modem, MESSAGING, "Create", "a{sv}", 2, "number", "s", number, "text", "s", text)) return false;
     if (!check(self, REPLY(read, "o", &path))) return false;
@@ -99,7 +114,7 @@ static bool finish(session *self, bool result) {
 
 bool covey_modem_check(char *error, size_t size) {
     session self = {.error = error, .size = size};
-    return finish(&self, find_modem(&self));
+    return finish(&self, find_modem(&self) && enable(&self) && check_registration(&self));
 }
 
 bool covey_modem_send(const char *number, const char *text, char *error, size_t size) {

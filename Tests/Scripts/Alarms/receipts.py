@@ -10,12 +10,14 @@ import threading
 from aiosmtpd.controller import Controller
 from gateways import Broker, Gateway, folder, free_port, program, until
 
-received, is_open = [], threading.Event()
+received, is_open, is_redirecting = [], threading.Event(), threading.Event()
 
 
 class Server(http.server.BaseHTTPRequestHandler):
     def answer(self, body):
         login = self.headers["Authorization"]
+        if is_redirecting.is_set():
+            return 307, {}
         if self.path.startswith("/rest") and login != "Basic " + base64.b64encode(b"covey:secret").decode():
             return 401, dict(error=401, message="Unauthorized")
         if self.path == "/api/login":
@@ -138,4 +140,7 @@ for bed in ["bed-3", "bed-4", "bed-5"]:
     gateway.send(bed, t=1)
     until("the first number has it", lambda bed=bed: count(bed))
 assert count("bed-3") == 1, "a restart does not repeat a message for the sake of another recipient"
+is_redirecting.set()
+test = subprocess.run([program, "notify", "test", "teltonika", "--socket", gateway.socket], capture_output=True, text=True)
+assert "Redirect to HTTPS" in " ".join(test.stdout.split()), test
 print("passed")

@@ -1,6 +1,7 @@
 """The uplink is dead, and a board without the modem dies: the frost arrives as one SMS, through the real ModemManager."""
 
 import os
+import signal
 import subprocess
 import sys
 import threading
@@ -70,4 +71,9 @@ assert subprocess.run([program, "notify", "test", "sms", "--socket", east.socket
 until("the test has arrived", lambda: "this is a test" in messages[-1])
 assert messages[:-1] == ["+4915112345678 farm: ALARM frost: air/t is -1, below 2"], messages
 until("no message stays in the modem", lambda: call("/Modem/0", "Modem.Messaging", "List").stdout == "ao 0\n")
+south.kill()
+east.stop()
+modem.send_signal(signal.SIGUSR1)
+east.start()
+until("an expired SIM card is reported", lambda: "the mobile network refuses the modem" in str(east.get("/v1/status")["reasons"]))
 print("passed")

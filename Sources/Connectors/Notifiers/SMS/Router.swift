@@ -74,6 +74,12 @@ struct Router: Hashable, Sendable {
         if answer.status == 401 {
             throw Failure(reason: "the router refuses the login: check `username` and `password_file`")
         }
+        if maker == .teltonika, (300..<400).contains(answer.status), base.hasPrefix("http://") {
+            throw Failure(
+                reason:
+                    "the router redirects the request: turn off \"Redirect to HTTPS\" in its System, Administration, Access Control"
+            )
+        }
         if let reason = answer.outcome.failure { throw Failure(reason: reason) }
         guard let json = JSONValue(answer.body), maker == .mikrotik || json["success"] == .flag(true) else {
             throw Failure(
