@@ -3,6 +3,40 @@ package import GatewayStatus
 import Logging
 package import MQTTLink
 import Model
+import Synchronization
+
+/// Makes one line of a connection and its subscriptions.
+private final class ConnectionLine: Sendable {
+    private static let listedFilters = 12
+
+    private let state = Mutex((subscribes: false, connection: String?.none))
+
+    /// Returns the line once it is complete.
+    func add(_ event: LinkEvent) -> (text: String, isConnection: Bool)? {
+        state.withLock { state in
+            switch event {
+            // Only a link that subscribes reports this.
+            case .resolved: state.subscribes = true
+            case .connected(let sessionPresent, let version):
+                let text = "connected (\(version)\(sessionPresent ? ", session resumed" : ""))"
+                guard state.subscribes else { return (text, true) }
+                state.connection = text
+            case .settled(let filters):
+                let connection = state.connection.take()
+                let parts = [connection, Self.text(of: filters)].compactMap(\.self)
+                return parts.isEmpty ? nil : (parts.joined(separator: ", "), connection != nil)
+            default: break
+            }
+            return nil
+        }
+    }
+
+    private static func text(of filters: [String]) -> String? {
+        guard !filters.isEmpty else { return nil }
+        let more = filters.count > listedFilters ? " and \(filters.count - listedFilters) more" : ""
+        return "subscribed to " + filters.prefix(listedFilters).joined(separator: ", ") + more
+    }
+}
 
 extension LimitedLog {
     func lostSession(at broker: String) {
@@ -16,15 +50,17 @@ extension LimitedLog {
         _ name: String, _ contact: FirstSubscription? = nil, _ instruments: Instruments? = nil,
         sessionLost: @escaping @Sendable () -> Void = {}
     ) -> @Sendable (LinkEvent) -> Void {
-        { event in
-            switch event {
-            case .connecting, .queueLost, .resolved: break
-            case .batch(let count, _, let window, _): instruments?.acknowledged(count, of: name, window: window)
-            case .connected(let sessionPresent, let version):
+        { [connection = ConnectionLine()] event in
+            if let (text, isConnection) = connection.add(event) {
                 self.line(
-                    .notice, source: "broker \(name) connected", burst: 2,
-                    "broker \(name): connected (\(version)\(sessionPresent ? ", session resumed" : ""))")
-                if !sessionPresent { sessionLost() }
+                    isConnection ? .notice : .info,
+                    source: "broker \(name) \(isConnection ? "connected" : "subscribed")",
+                    burst: isConnection ? 2 : 8, "broker \(name): \(text)")
+            }
+            switch event {
+            case .connecting, .queueLost, .resolved, .settled: break
+            case .batch(let count, _, let window, _): instruments?.acknowledged(count, of: name, window: window)
+            case .connected(let sessionPresent, _): if !sessionPresent { sessionLost() }
             case .renewed:
                 self.line(
                     .info, source: "broker \(name) renewed",
@@ -44,7 +80,7 @@ extension LimitedLog {
                 self.line(.info, source: "broker \(name) stamps", "broker \(name): its messages have stamps")
             case .subscribed(let filter, let qos):
                 self.line(
-                    .info, source: "broker \(name) subscribed \(filter)",
+                    .debug, source: "broker \(name) subscribed \(filter)",
                     "broker \(name): subscribed to \(filter) at QoS \(qos)")
                 contact?.answered("\(name) \(filter)")
             case .refused(let filter, let reason):

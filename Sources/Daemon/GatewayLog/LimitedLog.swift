@@ -53,7 +53,9 @@ package final class LimitedLog: Sendable {
 
     private func write(_ line: LineLimiter.Line) {
         let more = line.more > 0 ? " (and \(line.more) more since the last line)" : ""
-        logger.log(level: line.level, "\(line.text())\(more)")
+        let seconds = line.age.components.seconds
+        let age = seconds > 0 ? "\(seconds) s ago: " : ""
+        logger.log(level: line.level, "\(age)\(line.text())\(more)")
     }
 
     // MARK: Sources

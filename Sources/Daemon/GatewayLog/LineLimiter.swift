@@ -13,6 +13,8 @@ package struct LineLimiter: Sendable {
         let level: Logger.Level
         let text: Text
         let more: Int
+        /// For how long the line was held back.
+        var age = Duration.zero
     }
 
     private struct Source {
@@ -20,7 +22,7 @@ package struct LineLimiter: Sendable {
         /// Lines written since then.
         var written = 0
         var held = 0
-        var newest: (level: Logger.Level, text: Text)?
+        var newest: (level: Logger.Level, text: Text, at: MonotonicInstant)?
     }
 
     /// The limits apply to one minute.
@@ -49,7 +51,7 @@ package struct LineLimiter: Sendable {
         }
         guard source.written < burst else {
             source.held += count
-            source.newest = (level, text)
+            source.newest = (level, text, now)
             suppressed += 1
             return nil
         }
@@ -70,7 +72,8 @@ package struct LineLimiter: Sendable {
                 sources[key] = nil
                 continue
             }
-            lines.append(Line(level: newest.level, text: newest.text, more: source.held - 1))
+            lines.append(
+                Line(level: newest.level, text: newest.text, more: source.held - 1, age: newest.at.duration(to: now)))
             sources[key] = Source(since: now, written: 1)
         }
         return lines

@@ -69,6 +69,8 @@ package enum LinkEvent: Hashable, Sendable {
     case queueLost(since: UnixTime)
     case subscribed(filter: String, qos: Int)
     case refused(filter: String, reason: String)
+    /// The broker has answered all requests of a connection, or of a later change, and has granted these filters.
+    case settled(granted: [String])
     /// Connected, but without a message for this long. Reported once per silence.
     case silent(Duration)
     /// The first message after ``silent(_:)``.

@@ -31,6 +31,8 @@ package struct SubscriptionState: Sendable {
     /// The suspects of ``FatalFilters`` that this connection has yet to request, the next one last.
     private var dueSuspects: [String] = []
     private var hasAnswered = false
+    /// The filters that were granted since ``takeSettled()`` has last returned; `nil` if there is no news.
+    private var granted: [String]?
 
     /// - Parameter held: Filters that earlier links of the same client requested.
     package init(wanted: [String], held: [String] = []) {
@@ -47,6 +49,7 @@ package struct SubscriptionState: Sendable {
         pending = [:]
         dueSuspects = []
         hasAnswered = false
+        granted = []
     }
 
     /// The connection has failed, or the broker has ended it.
@@ -90,6 +93,9 @@ package struct SubscriptionState: Sendable {
         return requested.contains(filter) ? .subscribe([filter]) : .unsubscribe([filter])
     }
 
+    /// Returns the newly granted filters once no answer is missing. A new connection may have none.
+    package mutating func takeSettled() -> [String]? { pending.isEmpty && dueSuspects.isEmpty ? granted.take() : nil }
+
     package mutating func sent(_ filters: [String], messageID: Int32) {
         pending[messageID] = filters
     }
@@ -110,6 +116,7 @@ package struct SubscriptionState: Sendable {
                 return .refused(filter: filter, reason: "the broker did not answer for this filter")
             }
             let code = codes[index]
+            if code < 128 { granted = (granted.take() ?? []) + [filter] }
             return code < 128
                 ? .subscribed(filter: filter, qos: Int(code)) : .refused(filter: filter, reason: reason(code))
         }

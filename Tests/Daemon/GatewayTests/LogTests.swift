@@ -39,7 +39,7 @@ struct LogTests {
         #expect(lines.all == ["sink: failed 0"])
         clock.advance(by: .seconds(1))
         log.flush()
-        #expect(lines.all == ["sink: failed 0", "sink: failed 2 (and 1 more since the last line)"])
+        #expect(lines.all == ["sink: failed 0", "60 s ago: sink: failed 2 (and 1 more since the last line)"])
         clock.advance(by: .seconds(600))
         log.flush()
         #expect(lines.all.count == 2)
@@ -52,7 +52,9 @@ struct LogTests {
         clock.advance(by: .seconds(60))
         log.flush()
         let more = "(and 9 more since the last line)"
-        #expect(lines.all == (0..<3).map { "batch \($0) \(more)" } + ["batch 8 (and 59 more since the last line)"])
+        #expect(
+            lines.all == (0..<3).map { "batch \($0) \(more)" } + ["60 s ago: batch 8 (and 59 more since the last line)"]
+        )
     }
 
     @Test(

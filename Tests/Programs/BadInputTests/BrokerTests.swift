@@ -15,7 +15,7 @@ struct BadBrokersTrait: SuiteTrait, TestScoping {
         let log = brokers.bench.site.gateway
         try await until("the subscriptions") {
             ["field", "shed"].allSatisfy { name in
-                log?.log.contains { $0.contains("broker \(name): subscribed") } ?? false
+                log?.log.contains { $0.contains("broker \(name): ") && $0.contains("subscribed to") } ?? false
             }
         }
         brokers.relay.hold()

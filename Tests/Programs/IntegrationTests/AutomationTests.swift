@@ -59,7 +59,7 @@ import Testing
 @Suite struct SparkplugTests {
     @Test func `aliases are resolved, also after a restart, and history keeps its time`() async throws {
         try await Site.run(device("{device}", "mqtt", "decoder = 'sparkplug'")) { site in
-            try await site.gateway?.expect("subscribed to spBv1.0/#")
+            try await site.gateway?.expect(" spBv1.0/#")
             let node = try counterpart("sparkplug", "node", "\(site.broker.port)")
             try await node.expect("ready")
             try await site.publish("step", "-5")
@@ -129,7 +129,7 @@ import Testing
             named.map { device("{device}", "mqtt", "decoder = '\($0)'") }
             + ["senml", "line"].map { device($0, "mqtt", "topic = '\($0)'", "decoder = '\($0)'") }
         try await Site.run(devices.joined()) { site in
-            try await site.gateway?.expect("subscribed to zigbee2mqtt/")
+            try await site.gateway?.expect(" zigbee2mqtt/")
             for number in 1...2 {
                 if number == 2 { await site.kill() }
                 for (topic, payload) in [
@@ -179,7 +179,7 @@ import Testing
             site.gateway?.send(SIGHUP)
             try await site.gateway?.expect("device Rain tank appeared")
             for topic in ["shed/state", "zigbee2mqtt/hall/door at"] {
-                try await site.gateway?.expect("subscribed to " + topic)
+                try await site.gateway?.expect(" " + topic)
             }
             await site.kill()
             try await site.publish("shed/state", #"{"l":5}"#)
@@ -193,7 +193,7 @@ import Testing
 
     @Test func `a spreadsheet opens the export of the recipe`() async throws {
         try await Site.run(recipe("tasmota")) { site in
-            try await site.gateway?.expect("subscribed to tele/")
+            try await site.gateway?.expect(" tele/")
             try await site.publish(
                 "tele/soil-3/SENSOR", #"{"DS18B20":{"Temperature":20.5},"Note":"=1+1","TempUnit":"C"}"#)
             try await site.expectUploaded(2)

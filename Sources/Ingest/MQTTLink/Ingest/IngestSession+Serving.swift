@@ -33,6 +33,7 @@ extension IngestSession {
             if mayWrite {
                 try subscribeChanges(connection)
                 if let request = subscriptions.nextSuspect() { send(request, connection) }
+                if let filters = subscriptions.takeSettled() { link.events(.settled(granted: filters)) }
                 if renewal.action(now: now) == .sendBarrier { try sendBarrier(connection) }
                 if connection.wantsWrite { try connection.write() }
             } else if batch.acknowledgeable > 0, hasNewFilters || isBrokerWaiting {

@@ -125,7 +125,7 @@ package final class Member: Sendable {
         let started = try ChildProcess(words[0], Array(words.dropFirst()))
         running.withLock { $0 = started }
         guard await started.waitForLog(containing: "is ready"),
-            await started.waitForLog(containing: "subscribed to load/")
+            await started.waitForLog(containing: " load/")
         else { throw ChildFailure(description: "\(name) ended:\n" + started.log.joined(separator: "\n")) }
     }
 

@@ -85,7 +85,7 @@ package final class Site: Sendable {
         process.withLock { $0 = started }
         // On a busy machine the gateway may be ready before the broker has confirmed the subscription.
         guard await started.waitForLog(containing: "is ready"),
-            await started.waitForLog(containing: "subscribed to load/")
+            await started.waitForLog(containing: " load/")
         else {
             throw ChildFailure(description: "the gateway ended:\n" + started.log.joined(separator: "\n"))
         }
