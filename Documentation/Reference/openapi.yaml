@@ -812,7 +812,7 @@ components:
         readings: { type: integer }
     Condition:
       type: object
-      required: [code, severity, subject, text, remedy, since_t, peer]
+      required: [code, severity, subject, text, remedy, since_t, peer, cause]
       properties:
         code: { type: string, description: 'Conditions.md lists the codes' }
         severity: { type: string, description: 'warning, degraded or failed' }
@@ -821,6 +821,7 @@ components:
         remedy: { type: string }
         since_t: { type: [integer, 'null'] }
         peer: { type: [string, 'null'], description: 'The other gateway that has reported it' }
+        cause: { type: [string, 'null'], description: 'What has failed. Conditions with one cause have the same text here' }
     Device:
       type: object
       required: [id, driver, state, restarts, last_t, series, received, waiting, stored, duplicate, rejected, dropped, taken_by, last_error]

@@ -17,10 +17,12 @@ extension Gateway {
     private static let configurationFile = "covey.toml"
 
     /// Reports that the gateway runs with the last valid copy of its configuration.
-    package func report(damagedConfiguration fault: String) {
-        report(faults: [fault])
+    package func report(damagedConfiguration path: String, copy: String) {
+        let fault = "\(path) is damaged, as by a power cut"
+        let remedy = "run sudo cp \(copy) \(path) && sudo systemctl reload covey"
+        parts.live.refuse(["\(fault); its last valid copy is \(copy)"], remedy: remedy)
         parts.files.report(
-            .lost(fault + ", which the gateway uses; copy it back, and reload"), of: Self.configurationFile)
+            .lost("\(fault), and the gateway uses its last valid copy; \(remedy)"), of: Self.configurationFile)
     }
 
     /// Keeps the text of the configuration that this gateway uses, in the data directory and at its peers.

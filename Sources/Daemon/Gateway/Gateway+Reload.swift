@@ -68,9 +68,6 @@ extension Gateway {
     /// The notes about `covey.toml` that the site file has not made obsolete.
     package var notes: [Fault] { parts.live.current.notes }
 
-    /// Shows in `covey status` why the configuration file is not used, until a reload succeeds.
-    package func report(faults: [String]) { parts.live.refuse(faults) }
-
     /// Reconnects to shared brokers whose id has changed with this gateway's address.
     func reconnectRenamedBrokers() async {
         guard let sharing = parts.sharing else { return }

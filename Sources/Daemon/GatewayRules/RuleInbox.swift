@@ -33,6 +33,7 @@ extension RuleInput {
             case .missedChange(let device, let metric, let stamp): .missedChange(device, metric: metric, stamp)
             case .retained(let reading): .retained(reading)
             case .ended(let end): .ended(end)
+            case .rejected(let device, let metric, let stamp): .rejected(device, metric: metric, stamp)
             case .mayBeAsleep(let device, let stamp): .mayBeAsleep(device, stamp)
             case .unreachable(let device, let stamp): .unreachable(device, stamp)
             }

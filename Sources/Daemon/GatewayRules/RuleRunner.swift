@@ -99,7 +99,7 @@ actor RuleRunner {
         return MonitoringSnapshot(
             conditions: engine.conditions, skippedReadings: inbox.inputs.counts.dropped,
             lostNotifications: engine.lostNotifications, siteAlarms: isSite ? alarms : nil,
-            heardSeries: engine.heardSeries)
+            heardSeries: engine.heardSeries, diagnosis: engine.diagnosis(at: context.clock.stamp))
     }
 
     func hasTrouble(for notifier: DutyID) -> Bool { engine.hasTrouble(for: notifier) }
@@ -241,6 +241,9 @@ actor RuleRunner {
         rules.exists = { [isSite = rules.isSite] source in
             let device = source.series.device
             return isSite ? names.exists(device, on: source.board) : device == .derived || directory[device] != nil
+        }
+        rules.route = { name in
+            configuration.route(of: DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name)
         }
         isSite = rules.isSite
         stateKeys = rules.stateKeys

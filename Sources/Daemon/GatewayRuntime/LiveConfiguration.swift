@@ -26,7 +26,9 @@ package final class LiveConfiguration: Sendable {
     package func postpone(_ change: String) { state.withLock { $0.postpone(change) } }
 
     /// The new configuration cannot be used. The present one stays in force.
-    package func refuse(_ faults: [String]) { state.withLock { $0.refuse(faults) } }
+    package func refuse(_ faults: [String], remedy: String? = nil) {
+        state.withLock { $0.refuse(faults, remedy: remedy) }
+    }
 
     // MARK: Adjustments from the page
 

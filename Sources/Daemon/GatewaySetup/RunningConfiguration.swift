@@ -15,6 +15,8 @@ package struct RunningConfiguration: Sendable {
     package private(set) var since: UnixTime
     /// Faults of the file at the last reload, one line each; empty if it was applied.
     package private(set) var faults: [String] = []
+    /// What to do about the faults; `nil` if `covey check` says that.
+    package private(set) var remedy: String?
     /// Changed settings in the file that need a restart.
     package private(set) var waiting: [String] = []
     /// Increases with each reload.
@@ -41,7 +43,10 @@ package struct RunningConfiguration: Sendable {
     package mutating func postpone(_ change: String) { waiting.append(change) }
 
     /// Records the faults of an invalid file. The configuration in effect does not change.
-    package mutating func refuse(_ faults: [String]) { self.faults = faults }
+    package mutating func refuse(_ faults: [String], remedy: String? = nil) {
+        self.faults = faults
+        self.remedy = remedy
+    }
 }
 
 /// The actions of a reload, in this order: new devices, so that messages find them; then brokers and uploads; and last

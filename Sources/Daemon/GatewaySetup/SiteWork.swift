@@ -110,6 +110,12 @@ extension GatewayConfiguration {
         }
     }
 
+    /// - Parameter element: The id of a `[[device]]`.
+    package func route(of element: String) -> RuleSet.Route {
+        guard let device = device(configuredAs: element) else { return .unknown }
+        return device.mqtt.map { .broker($0.broker) } ?? .direct
+    }
+
     package var ruleSet: RuleSet {
         var rules = RuleSet()
         rules.isSite = site != nil

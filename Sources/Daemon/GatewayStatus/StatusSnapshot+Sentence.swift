@@ -7,7 +7,8 @@ import Uploads
 extension StatusSnapshot {
     /// `ok: 12 devices, 34 readings/s, cloud 0 pending`, or with the first reason why it is not.
     package func sentence(readingsPerSecond rate: Double) -> String {
-        let (health, reasons) = verdict
+        let health = verdict.health
+        let reasons = conditions.groups.map(\.cause).filter { $0.severity > .warning }.map(\.text)
         var parts: [String] = []
         if let first = reasons.first {
             parts.append(reasons.count > 1 ? "\(first), and \(reasons.count - 1) more" : first)

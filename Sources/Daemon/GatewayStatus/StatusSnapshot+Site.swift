@@ -4,7 +4,7 @@ import Membership
 package import Model
 import Replication
 import RingLog
-import Rules
+package import Rules
 
 extension AlarmDocument {
     package init(name: String, gateway: String, since: UnixTime) {
@@ -24,16 +24,18 @@ package struct MonitoringSnapshot: Sendable {
     let siteAlarms: [AlarmDocument]?
     /// The series of which rules have got readings, from any gateway.
     package let heardSeries: Set<Series>
+    let diagnosis: Diagnosis?
 
     package init(
         conditions: [Condition] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0,
-        siteAlarms: [AlarmDocument]? = nil, heardSeries: Set<Series> = []
+        siteAlarms: [AlarmDocument]? = nil, heardSeries: Set<Series> = [], diagnosis: Diagnosis? = nil
     ) {
         self.conditions = conditions
         self.skippedReadings = skippedReadings
         self.lostNotifications = lostNotifications
         self.siteAlarms = siteAlarms
         self.heardSeries = heardSeries
+        self.diagnosis = diagnosis
     }
 }
 

@@ -9,6 +9,7 @@ package import Model
 import RingLog
 package import Supervision
 package import SupervisionCore
+import Rules
 import Synchronization
 import TOMLConfiguration
 import Uploads
@@ -83,7 +84,13 @@ package final class StatusSnapshot: Sendable {
             let all = history.date(present + losses, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
         }
-        conditions = PeerConditions.merge(core.conditionsOfPeers, into: own)
+        // Its parts have stopped on purpose.
+        if case .left = cluster?.departure {
+            conditions = own.filter { $0.code == ConditionKind.leavingCluster.code || $0.severity == .failed }
+            return
+        }
+        let all = PeerConditions.merge(core.conditionsOfPeers, into: own)
+        conditions = monitoring.diagnosis?.explained(all, wall: wall) ?? all
     }
 
     /// Differs after a change that a page must show at once. Counters are not among them.

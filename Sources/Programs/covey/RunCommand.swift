@@ -44,8 +44,7 @@ struct RunCommand: AsyncParsableCommand {
             let gateway = try await Gateway.open(configuration, logger: logger, threshold: threshold)
             for note in gateway.notes { logger.warning("\(note.text(path: config))") }
             if let recovered {
-                let fault = "\(config) is damaged, as by a power cut; its last valid copy is \(recovered.copy)"
-                gateway.report(damagedConfiguration: fault)
+                gateway.report(damagedConfiguration: config, copy: recovered.copy)
             } else {
                 await keepCopies(gateway, logger)
             }

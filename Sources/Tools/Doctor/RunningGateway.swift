@@ -57,6 +57,18 @@ enum RunningGateway: Sendable {
     /// `true` if its lines and ports are not in use by itself.
     var isStopped: Bool { if case .stopped = self { true } else { false } }
 
+    private static func finding(of condition: Condition, isConsequence: Bool = false) -> Finding {
+        // Scripts rely on the exit code 0 for a degraded gateway, so the text must show the difference.
+        let isProblem = condition.severity == .failed || condition.code == ConditionKind.clientsRefused.code
+        if isConsequence {
+            return Finding("gateway", isProblem ? .problem : .warning, "as a result: " + condition.text)
+        }
+        return Finding(
+            "gateway", isProblem ? .problem : .warning,
+            (condition.severity == .degraded ? "degraded: " : "") + condition.text,
+            remedy: condition.remedy.isEmpty ? nil : condition.remedy)
+    }
+
     func findings(configuration path: String) -> [Finding] {
         switch self {
         case .stopped:
@@ -71,13 +83,10 @@ enum RunningGateway: Sendable {
                         "version", .warning, "covey \(programVersion) is installed, and \(report.version) runs",
                         remedy: "sudo systemctl restart covey"))
             }
-            findings += report.conditions.map { condition in
-                // Scripts rely on the exit code 0 for a degraded gateway, so the text must show the difference.
-                let isProblem = condition.severity == .failed || condition.code == ConditionKind.clientsRefused.code
-                return Finding(
-                    "gateway", isProblem ? .problem : .warning,
-                    (condition.severity == .degraded ? "degraded: " : "") + condition.text,
-                    remedy: condition.remedy.isEmpty ? nil : condition.remedy)
+            for group in report.conditions.groups {
+                findings +=
+                    [Self.finding(of: group.cause)]
+                    + group.consequences.map { Self.finding(of: $0, isConsequence: true) }
             }
             if findings.isEmpty { findings = [Finding("gateway", .ok, "covey \(report.version) runs without faults")] }
             return findings + Survival(site: report.site, conditions: report.conditions).findings

@@ -3,7 +3,10 @@ import Model
 
 /// `Documentation/Reference/Conditions.md`.
 package func conditionsPage() -> String {
-    let rows = ConditionKind.all.map { "| `\($0.code)` | \($0.severity.rawValue) | \($0.meaning) | \($0.remedy) |" }
+    let rows = ConditionKind.all.map { kind in
+        let notified = ConditionKind.faultScopes[kind.code] == nil ? "" : "yes"
+        return "| `\(kind.code)` | \(kind.severity.rawValue) | \(notified) | \(kind.meaning) | \(kind.remedy) |"
+    }
     return """
         # Conditions
 
@@ -20,6 +23,7 @@ package func conditionsPage() -> String {
         | `text`, `remedy` | what has happened, and what to do. The wording may change |
         | `since_t` | when this process first saw it, in Unix milliseconds, to within 10 s |
         | `peer` | the other gateway that has reported it, or `null` |
+        | `cause` | what has failed, or `null`. Conditions with one cause have the same text here, and are shown below it |
 
         The worst severity is the gateway's `health`, and the texts of all but the warnings are its `reasons`. Warnings leave it `ok`, and
         change no exit code. The first line of `covey status` counts them.
@@ -31,8 +35,10 @@ package func conditionsPage() -> String {
         Refused, evicted, damaged and dropped readings are `degraded` until \(ConditionHistory.currentLoss.text) after the last loss, and then a warning until \(ConditionHistory.pastLoss.text)
         after it. "Lately" means \(ConditionHistory.currentLoss.text), and \(ConditionHistory.pastLoss.text) for notifications. A restart ends these conditions; the counters keep the losses.
 
-        | code | severity | meaning | what to do |
-        |---|---|---|---|
+        The conditions that are marked as notified are [faults](Alarms.md#faults).
+
+        | code | severity | notified | meaning | what to do |
+        |---|---|---|---|---|
         \(rows.joined(separator: "\n"))
 
         """

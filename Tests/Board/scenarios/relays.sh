@@ -91,12 +91,12 @@ say "the phone knows of the frost and of both deaths"
 eventually 30 leads_to tank 40 2 1
 # The control may have waited too long for its first reading.
 is_settled() {
-    leads_to tank 40 2 1 && [ "$(grep -c 'FAULT.*control water' "$folder/phone")" = "$(grep -c 'ended.*control water' "$folder/phone")" ]
+    leads_to tank 40 2 1 && [ "$(grep -c 'control-unable water.*FAULT' "$folder/phone")" = "$(grep -c 'control-unable water.*ended' "$folder/phone")" ]
 }
 eventually 30 is_settled
 earlier=$(wc -l <"$folder/phone")
 is_reported() {
-    tail -n "+$((earlier + 1))" "$folder/phone" | grep -q 'FAULT.*control water keeps boiler in its safe state'
+    tail -n "+$((earlier + 1))" "$folder/phone" | grep -q 'FAULT.*stops control water'
 }
 eventually 30 line_is 2 0
 eventually 30 is_reported

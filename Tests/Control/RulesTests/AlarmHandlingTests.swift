@@ -99,11 +99,11 @@ import Testing
         var site = LoneRules(controls: [LoneRules.thermostat])
         site.reload { $0.relays = [Relay("heater", isShared: true, safeLevel: false, timeout: .seconds(2))] }
         site.losePeer()
-        let fault = Condition(.controlUnable, "heating", "it has no sensor")
-        site.run(70, conditions: [fault])
+        let fault = Condition(.controlUnable, "heating", "it has no limits")
+        site.run(70, at: 19, conditions: [fault])
         site.offer(["phone"])
-        site.run(30)
-        site.run(70, conditions: [fault])
+        site.run(30, at: 19)
+        site.run(70, at: 19, conditions: [fault])
         #expect(site.states() == ["active"])
         site.run(20)
         #expect(site.states() == ["cleared"])
@@ -119,7 +119,7 @@ import Testing
         site.run(100, conditions: faults)
         #expect(
             site.messages().map { $0["text"] } == [
-                "north: FAULT: gateway south does not answer; gateway west does not answer"
+                "north: FAULT: gateway south does not answer; gateway west does not answer (for 1 min)"
             ])
         site.run(30)
         #expect(site.states() == ["cleared"] && site.states("boss").isEmpty)

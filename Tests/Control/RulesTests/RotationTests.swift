@@ -31,14 +31,15 @@ import Testing
         #expect(rules.switchings == ["1 a on", "31 a off", "31 b on", "101 b off"])
     }
 
-    @Test func `a pump that does not start is replaced, and stays a fault until it has run`() throws {
+    @Test func `a pump that does not start is replaced, and stays a fault until it answers`() throws {
         var rules = try pumps()
         rules.run(1, ["air": 30])
         rules.deadRelays = ["a"]
         rules.run(40, ["air": 10, "flow": 30])
+        #expect(rules.conditions == ["relay-not-following"])
         rules.deadRelays = []
         rules.run(40, ["air": 30])
-        #expect(rules.conditions == ["relay-not-following"])
+        #expect(rules.conditions.isEmpty)
         rules.run(1, ["air": 10, "flow": 30])
         #expect(rules.switchings == ["33 b on", "42 b off", "82 a on"] && rules.conditions.isEmpty)
     }

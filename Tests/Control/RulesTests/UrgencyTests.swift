@@ -63,8 +63,8 @@ import Testing
         #expect(
             texts(&site) == [
                 "north: ALARM air: air/t is 0 °C, below 2 (at 02:00)",
-                "north: 2 earlier events: cleared tank: tank/t is 5 °C (active from 02:00 to 02:02); "
-                    + "cleared door: door/t is 5 °C (active from 02:00 to 02:02)",
+                "north: 2 earlier events: cleared tank: tank/t is 5 °C (active from 02:00 to 02:02, at first 0 °C); "
+                    + "cleared door: door/t is 5 °C (active from 02:00 to 02:02, at first 0 °C)",
             ])
         site.run(5, ["air": 0])
         #expect(texts(&site).isEmpty)

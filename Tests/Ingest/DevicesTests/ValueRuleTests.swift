@@ -75,7 +75,8 @@ import Testing
         let failure = RoutedMessage(
             message: Message(topic: topic, payload: []),
             decoder: Decoded(rejections: [Rejection(.readFailed, "no answer")]), stamp: stamp(0))
-        let counts = (1...4).map { _ in state.process([failure], now: Self.start).sourceReports.count }
+        let counts = (1...4).map { _ in state.process([failure], now: Self.start).sourceReports.count { $0.end != nil }
+        }
         #expect(counts == (topic.isEmpty ? [0, 0, 1, 0] : [0, 0, 0, 0]))
     }
 

@@ -237,7 +237,8 @@ import Testing
             (FakeDaemon(readings: Samples.readings), "query"), (FakeDaemon(readings: Samples.readings), "latest"),
         ] {
             let piped = try await ask(daemon, [command], environment: ["COLUMNS": "\(columns)"])
-            let shown = try await ask(daemon, [command], environment: ["NO_COLOR": "1"], onTerminal: columns)
+            let words = command == "status" ? [command, "--all"] : [command]
+            let shown = try await ask(daemon, words, environment: ["NO_COLOR": "1"], onTerminal: columns)
             #expect(
                 shown.output.split(separator: "\r\n").joined(separator: "\n")
                     == piped.output.split(separator: "\n").joined(separator: "\n"))

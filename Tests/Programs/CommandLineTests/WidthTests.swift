@@ -23,7 +23,9 @@ import Testing
             let terminal = Terminal(width: Int.random(in: 40...200, using: &document.random), hasColour: false)
             var table = ReadingTable(terminal, now: Self.now)
             var lines = StatusText.lines(try document.make(), terminal, now: Self.now)
-            lines += StatusText.lines(try document.make(), terminal, now: Self.now, isBrief: true)
+            let brief = StatusText.lines(try document.make(), terminal, now: Self.now, isBrief: true)
+            #expect(brief.count < 24)
+            lines += brief
             lines += RingText.lines(try document.make(), terminal, now: Self.now)
             lines += ListText.devices(try document.make(), now: Self.now).lines(terminal)
             lines += ListText.uploads(try document.make(), isDetailed: true).lines(terminal)

@@ -9,6 +9,7 @@ package struct ConditionDocument: Document {
     package var remedy = ""
     package var since: UnixTime?
     package var peer: String?
+    package var cause: String?
 
     package init() {}
 
@@ -20,6 +21,7 @@ package struct ConditionDocument: Document {
         member("remedy", &remedy)
         member("since_t", &since)
         member("peer", &peer, "The other gateway that has reported it")
+        member("cause", &cause, "What has failed. Conditions with one cause have the same text here")
     }
 }
 
@@ -33,6 +35,7 @@ extension Condition: DocumentValue {
             code: document.code, severity: Severity(rawValue: document.severity) ?? .warning, subject: document.subject,
             text: document.text, remedy: document.remedy, since: document.since)
         peer = document.peer
+        cause = document.cause
     }
 
     package func write(to json: inout JSONWriter) {
@@ -44,6 +47,7 @@ extension Condition: DocumentValue {
             $0.remedy = remedy
             $0.since = since
             $0.peer = peer
+            $0.cause = cause
         }
         document.write(to: &json)
     }

@@ -4,8 +4,6 @@
 
 /** Conditions that people have caused on purpose. They are shown with their relay or alarm, and are no problems. */
 const INTENDED = ["alarm-active", "alarm-silenced", "relay-overridden"];
-/** One cause is one item, so these stand in the details of the missing gateway. */
-const EFFECTS_OF_MISSING_GATEWAY = ["copies-missing", "bucket-impaired", "key-rotation-stalled"];
 const SEVERITIES = ["info", "warning", "critical"];
 /** @type {Resource<AlarmEvent[]>} */
 const alarmHistory = new Resource("the history of alarms", RARELY, async () => (await getJSON("v1/alarms/history")).events.reverse());
@@ -50,13 +48,13 @@ const HAZARDS = new Map([["water_leak", "water"], ["smoke", "smoke"], ["carbon_m
  */
 function problems() {
   const conditions = (model.status?.conditions ?? []).filter(({ code }) => !INTENDED.includes(code));
-  const missing = conditions.filter(({ code }) => code === "peer-missing"), causes = new Set(missing.map(({ subject }) => subject));
-  const effects = conditions.filter(({ code }) => missing.length && EFFECTS_OF_MISSING_GATEWAY.includes(code));
-  const found = conditions.filter(condition => !effects.includes(condition) && !missing.includes(condition)).map(problemOf);
-  if (missing.length) {
-    const first = problemOf(missing[0]), details = [...missing.slice(1), ...effects].map(({ text }) => sentence(text));
-    found.unshift({ ...first, text: causes.size > 1 ? `${causes.size} gateways do not answer` : first.text, detail: [first.detail, ...new Set(details)].join(" ") });
-  }
+  const found = conditions.filter((first, place) => !first.cause || conditions.findIndex(({ cause }) => cause === first.cause) === place).map(first => {
+    if (!first.cause) return problemOf(first);
+    // One cause is one item, with its consequences in the details.
+    const all = conditions.filter(({ cause }) => cause === first.cause), lead = all.find(({ text }) => text === first.cause);
+    const problem = problemOf({ ...lead ?? first, severity: first.severity, text: first.cause });
+    return { ...problem, detail: [problem.detail, ...new Set(all.filter(other => other !== lead).map(({ text }) => sentence(text)))].join(" ") };
+  });
   const shown = allDevices().filter(device => !isHidden(device)), drained = shown.filter(device => hasLowBattery(device) && !isSilent(device));
   for (const device of shown) {
     // Such a sensor may have no alarm, and the page must not say that all is well.

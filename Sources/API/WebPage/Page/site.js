@@ -49,7 +49,8 @@ function gatewayBox({ name, node, state, since_s }, status) {
     element("div.title", {}, heading(name), mark),
     element("small", {}, [isSelf ? "Serves this page" : gateway?.host, `${isUp ? "up" : "silent"} for ${duration(since_s * SECOND)}`].filter(Boolean).join(" · ")),
     element("ul", {}, (jobs.length || !isUp ? jobs : ["Stands by"]).map(job => element("li", {}, job))),
-    conditions.slice(0, 2).map(condition => element("small.warn", {}, problemOf(condition).text)),
+    [...new Set(conditions.map(condition => condition.cause ? capitalized(condition.cause) : problemOf(condition).text))].slice(0, 2)
+      .map(text => element("small.warn", {}, text)),
     isUp && [gateway && gatewayLink(gateway), cardFigures(gateway, status.uploads.length > 0)]);
 }
 

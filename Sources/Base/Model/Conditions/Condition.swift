@@ -19,11 +19,14 @@ package struct Condition: Hashable, Sendable {
     /// What has happened, as one line.
     package let text: String
     /// What to do, as one line.
-    package let remedy: String
+    package var remedy: String
     /// When it began; `nil` until that is known.
     package var since: UnixTime?
     /// The name of the other gateway that has reported it; `nil` for a condition of this one.
     package var peer: String?
+    /// What has failed, as one line. All conditions with one cause have the same line, which may be the text of one of
+    /// them. `nil` for a condition that stands alone.
+    package var cause: String?
 
     package init(
         _ kind: ConditionKind, _ subject: String = "", _ text: String, remedy: String? = nil, since: UnixTime? = nil
@@ -59,7 +62,29 @@ extension Collection {
     }
 }
 
+/// A cause and what follows from it, as people read them.
+package struct ConditionGroup: Sendable {
+    /// Its severity is the worst of the group.
+    package let cause: Condition
+    package let consequences: [Condition]
+}
+
 extension [Condition] {
+    /// Each group has the place of its first condition.
+    package var groups: [ConditionGroup] {
+        var seen: Set<String> = []
+        return compactMap { first in
+            guard let text = first.cause else { return ConditionGroup(cause: first, consequences: []) }
+            guard seen.insert(text).inserted else { return nil }
+            let members = filter { $0.cause == text }
+            let lead = members.first { $0.text == text } ?? first
+            let cause = Condition(
+                code: lead.code, severity: members.map(\.severity).max() ?? lead.severity, subject: lead.subject,
+                text: text, remedy: lead.remedy, since: members.compactMap(\.since).min())
+            return ConditionGroup(cause: cause, consequences: members.filter { $0.text != text })
+        }
+    }
+
     /// What follows the health in the first line of a status: ` (2 warnings)`. Empty without warnings.
     package var warningCount: String {
         let count = count { $0.severity == .warning }

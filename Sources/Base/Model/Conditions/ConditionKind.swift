@@ -258,8 +258,13 @@ package struct ConditionKind: Hashable, Sendable {
         "protection-missing", .degraded, "Another gateway can switch a relay, and does not know its protections.",
         remedy: "upgrade that gateway, and give it the same [[device]] and [[control]]")
     package static let alarmUnable = ConditionKind(
-        "alarm-unable", .degraded, "An alarm lacks the value of its `when`, or a limit in a bucket.",
+        "alarm-unable", .degraded,
+        "An alarm lacks the value of its `when` or a limit in a bucket, or its sensor is offline or sends no usable value.",
         remedy: "check the sensor, or the key in the bucket")
+    package static let alarmWithoutNotifier = ConditionKind(
+        "alarm-without-notifier", .warning, "There are notifiers, but an alarm reaches none of them.",
+        remedy:
+            "put the [[alarm]] into the file that has the [[notify]], and name that in `notify`; or write notify = []")
     package static let inputMissing = ConditionKind(
         "input-missing", .degraded,
         "A mean, minimum or maximum lacks some of its inputs, or they differ in their units.",
@@ -364,11 +369,44 @@ package struct ConditionKind: Hashable, Sendable {
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven, relayTripped,
         relayLockedOut,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
-        clocksDisagree, alarmSilenced,
+        clocksDisagree, alarmSilenced, alarmWithoutNotifier,
         alarmActive, peerNotDurable, ringDamaged, fileRepaired, sharingDoubtful, deviceStale, deviceRejected,
         deviceEmpty, sendersMixed, pathAmbiguous, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
         adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified, notifierUnconfirmed,
     ]
+}
+
+// A condition that people are notified of is a *fault*.
+extension ConditionKind {
+    package enum FaultScope: Sendable {
+        /// All gateways that have it mean the same.
+        case site
+        case gateway
+        /// It passes to the next gateway that switches the relay.
+        case relay
+    }
+
+    /// The kinds of faults, by their codes.
+    package static let faultScopes: [String: FaultScope] = {
+        let lists: KeyValuePairs<FaultScope, [ConditionKind]> = [
+            .site: [
+                peerMissing, sinkUnavailable, brokerUnavailable, siteAddressUnheld, notifierFailing, deviceUnreadable,
+                alarmUnable, inputMissing, messageSetAside, backlogGrowing, certificateExpiring, notifierBudgetUsed,
+                loopFailed, messagesLost,
+            ],
+            .gateway: [
+                readingsRefused, readingsEvicted, readingsDamaged, readingsDropped, diskNotWritable, diskHung,
+                dataInOverlay, segmentRetired, saveFailing, dataLost, ringDamaged, partQuarantined, siteFileRefused,
+                siteAddressUnguarded, clocksDisagree, protectionMissing, gatewayCrashing, siteSetupNeeded,
+                uploadBudgetLow,
+            ],
+            .relay: [
+                relayNotFollowing, relayConflict, controlUnable, controlOverrun, relayUnproven, requirementUnknown,
+                relayTripped, relayLockedOut,
+            ],
+        ]
+        return Dictionary(uniqueKeysWithValues: lists.flatMap { scope, kinds in kinds.map { ($0.code, scope) } })
+    }()
 }

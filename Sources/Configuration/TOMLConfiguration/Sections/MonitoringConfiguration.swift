@@ -1,5 +1,6 @@
 package import ConnectorKit
 package import HTTPClient
+package import Model
 import Notifiers
 package import Rules
 import Settings
@@ -18,6 +19,18 @@ package struct MonitoringConfiguration: Hashable, Sendable {
     }
 
     package var hasRules: Bool { !alarms.isEmpty || !derived.isEmpty || !controls.isEmpty }
+
+    /// An alarm knows only the notifiers of its own file.
+    package var alarmsWithoutNotifier: [Condition] {
+        guard !notifiers.isEmpty else { return [] }
+        return alarms.filter { $0.lacksNotifier && $0.notify.isEmpty && $0.escalation.isEmpty }.conditions(
+            .alarmWithoutNotifier, others: { "\($0) more alarms notify nobody" }
+        ) {
+            Condition(
+                .alarmWithoutNotifier, $0.name, "alarm \($0.name) notifies nobody, as its file has no [[notify]] for it"
+            )
+        }
+    }
 }
 
 /// One `[[notify]]`.

@@ -94,7 +94,8 @@ extension AlarmRule {
         if maintains, command.count != 2 || SwitchState(rawValue: command[1]) == nil {
             table.fault("maintain", "needs a `command` with the verb on or off")
         }
-        if notify.isEmpty, !notifiers.isEmpty, !table.has("notify") {
+        lacksNotifier = notify.isEmpty && !table.has("notify")
+        if lacksNotifier, !notifiers.isEmpty {
             table.findings.note(
                 at: table.position,
                 "\(table.title) tells nobody of its beginning, as each [[notify]] has a heartbeat or is in `escalate`",

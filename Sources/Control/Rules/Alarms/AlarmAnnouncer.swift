@@ -11,6 +11,8 @@ struct AlarmAnnouncer: Sendable {
     /// The notifiers to which the rules from before the last reload escalate. They must hear of the end of a removed
     /// rule.
     var formerEscalations: [DutyID: [String]] = [:]
+    /// Those of renamed rules, by their former duties.
+    var newNames: [DutyID: String] = [:]
 
     /// Only the first call counts, as later states may still be on their way to the ring.
     mutating func restore(stored: Set<String>) { self.stored = self.stored ?? stored }
@@ -41,7 +43,7 @@ struct AlarmAnnouncer: Sendable {
         if !step.index.isSilenced(alarm) {
             let escalation = wasEscalated ? step.rules.duties(ofNotifiers: change.rule.escalation) : []
             let notifiers = alarm.notifiers + escalation.filter { !alarm.notifiers.contains($0) }
-            Outbox.notify(notifiers, alarm.members, about: key, &step)
+            Outbox.notify(notifiers, alarm.members, about: key, notes: change.notes, &step)
         } else if !wasNotified {
             step.add(.mark(AlarmMark(key: key, kind: .withheld)))
         }
@@ -94,7 +96,7 @@ struct AlarmAnnouncer: Sendable {
         }
         let members = change.members(now: step.now, wall: step.wall)
         step.record(members)
-        if wasNotified { Outbox.notify(notifiers, members, about: key, &step) }
+        if wasNotified { Outbox.notify(notifiers, members, about: key, notes: change.notes, &step) }
     }
 
     mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {
@@ -102,7 +104,8 @@ struct AlarmAnnouncer: Sendable {
         rule.clearCommand = alarm.clearCommand
         rule.escalation = formerEscalations[alarm.key.duty] ?? []
         let change = AlarmChange(
-            rule: rule, series: alarm.key.subject, isActive: false, detail: "is not watched any more")
+            rule: rule, series: alarm.key.subject, isActive: false,
+            detail: newNames[alarm.key.duty].map { "is now watched by the alarm \($0)" } ?? "is not watched any more")
         clear(change, alarm.key, &step)
     }
 

@@ -18,6 +18,8 @@ package struct AlarmChange: Hashable, Sendable {
     var measurement: Measurement?
     /// What people call the series.
     var title: String?
+    /// For a silence or its end: the time within which other sensors of the rule are expected to follow.
+    var gatherTime: Duration?
 
     var metric: String { AlarmRule.metric(name: rule.name, subject: series) }
     /// The command to send; empty for none.
@@ -27,6 +29,13 @@ package struct AlarmChange: Hashable, Sendable {
         let name = title.map { "\($0) (\(series))" } ?? series
         let subject = series == rule.absence ? "" : name + " "
         return "\(isActive ? "ALARM" : "cleared") \(rule.name): \(subject)\(detail)"
+    }
+
+    /// What the digest needs besides.
+    var notes: [String: String] {
+        guard let gatherTime else { return [:] }
+        let seconds = gatherTime.roundedUpToSeconds.components.seconds
+        return [SiteNotification.gatherKey: String(seconds), SiteNotification.sensorKey: title ?? series]
     }
 
     /// The members of its notification, except those that name the sender.

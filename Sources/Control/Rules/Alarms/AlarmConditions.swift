@@ -5,7 +5,7 @@ import Model
 /// | situation | a new alarm | an active alarm |
 /// |---|---|---|
 /// | `when` is false, or it is outside the schedule | none; `hold` and `silent` count from the end of that | ends |
-/// | `when` is unknown | none, and that is a fault | stays |
+/// | `when` is unknown | none, and that is a fault; the time does not count towards `hold` | stays |
 /// | `unless` is true, or was within `unless_after` | waits, at most for `unless_for` | stays |
 /// | `unless` is unknown, or the time is | begins; after a start, `unless` has 15 s for its first value | stays |
 struct AlarmConditions: Sendable {
@@ -17,10 +17,13 @@ struct AlarmConditions: Sendable {
 
     /// After a start, a defrost relay has reported within this time.
     private static let reportTime = Duration.seconds(15)
+    private static let gapLimit = 32
 
     private var state = State.armed
     /// The end of the last time in which it was disarmed. An unknown condition must not restart `hold` again and again.
     private var armedAt: Duration?
+    /// The last times in which `when` was unknown.
+    private var gaps: [ClosedRange<Duration>] = []
     /// The last time in which `unless` was true, until the update that has found it false.
     private var suppression: ClosedRange<Duration>?
     private var isUnlessTrue = false
@@ -33,6 +36,8 @@ struct AlarmConditions: Sendable {
         let when = Evaluation(rule.when, maximumAge: rule.maximumAge, for: nil, values, step)
         isHiding = false
         if disarmingCause != nil { armedAt = step.now }
+        let wasUnknown = isUnknown
+        if wasUnknown, let gap = gaps.popLast() { gaps.append(gap.lowerBound...step.now) }
         if step.siteTime.isTrusted, rule.schedule?.contains(step.wall) == false {
             state = .disarmed(cause: "is outside the alarm's schedule")
         } else if let failed = when.failed {
@@ -40,6 +45,7 @@ struct AlarmConditions: Sendable {
         } else {
             state = when.unknown.map(State.unknown) ?? .armed
         }
+        if isUnknown, !wasUnknown { gaps = gaps.suffix(Self.gapLimit - 1) + [step.now...step.now] }
         let wasTrue = isUnlessTrue
         let unless = Evaluation(rule.unless, maximumAge: rule.maximumAge, for: nil, values, step)
         isUnlessTrue = !rule.unless.isEmpty && unless.isTrue
@@ -56,6 +62,25 @@ struct AlarmConditions: Sendable {
     /// The detail of an alarm that ends by its conditions; `nil` if they end none.
     var disarmingCause: String? { if case .disarmed(let cause) = state { cause } else { nil } }
 
+    private var isUnknown: Bool { if case .unknown = state { true } else { false } }
+
+    /// `true` for a reading from the time in which the alarm was disarmed, if a gap has followed: the flow of a pump
+    /// that has stopped unseen. A sensor that sends only changes is believed after the length of that gap.
+    func isOutdated(readingOf heardAt: Duration, by rule: AlarmRule, at time: Duration) -> Bool {
+        guard !isUnknown, let gap = gaps.last, gap.lowerBound == armedAt else { return false }
+        return heardAt < gap.lowerBound && time - gap.upperBound < min(rule.maximumAge, gap.upperBound - gap.lowerBound)
+    }
+
+    /// The part of this time that counts towards `hold`.
+    func armedTime(since onset: Duration, at time: Duration) -> Duration {
+        let start = max(onset, armedAt ?? onset)
+        return disarmingCause == nil ? time - start - unknownTime(since: start) : .zero
+    }
+
+    private func unknownTime(since start: Duration) -> Duration {
+        gaps.reduce(.zero) { $0 + max(.zero, $1.upperBound - max($1.lowerBound, start)) }
+    }
+
     /// Returns `true` if an alarm may begin.
     ///
     /// - Parameter onset: The time from its first sign until it was due without conditions.
@@ -68,6 +93,11 @@ struct AlarmConditions: Sendable {
             return false
         case .armed where awaitsUnless: return false
         case .armed:
+            if !gaps.isEmpty, armedTime(since: onset.lowerBound, at: time) < onset.upperBound - onset.lowerBound,
+                onset.upperBound > onset.lowerBound
+            {
+                return false
+            }
             guard let suppression, isUnlessTrue || time - suppression.upperBound < rule.suppressionAfter else {
                 return true
             }
@@ -78,7 +108,8 @@ struct AlarmConditions: Sendable {
 
     /// The same for a violation that is over. One that has ended with the message that arms the alarm does not count.
     mutating func admits(_ missed: AlarmEvidence.Missed, by rule: AlarmRule) -> Bool {
-        admits(missed.since...missed.since + rule.hold, by: rule, at: missed.endedAt - .milliseconds(1))
+        !isOutdated(readingOf: missed.heardAt, by: rule, at: missed.endedAt)
+            && admits(missed.since...missed.since + rule.hold, by: rule, at: missed.endedAt - .milliseconds(1))
     }
 
     /// Why the rule may miss an alarm; `nil` if it will not.

@@ -14,7 +14,7 @@ enum AlarmState: Sendable {
 /// |---|---|---|
 /// | any | no reading for `silent`, while the gateway could hear | silent |
 /// | any | no reading since the start | unchanged |
-/// | normal | beyond a limit for `hold` | beyond the limit |
+/// | normal | beyond a limit for `hold`, without the times in which the value was not known | beyond the limit |
 /// | beyond the limit | back by the hysteresis | normal |
 /// | silent | beyond a limit for `hold`, or within the hysteresis of the alarm from before the silence | beyond the limit |
 /// | silent | beyond a limit for less than `hold` | unchanged |
@@ -34,7 +34,14 @@ struct AlarmEvidence: Sendable {
         let detail: String
         let measurement: AlarmChange.Measurement?
         let since: Duration
+        /// Its last reading.
+        let heardAt: Duration
         let endedAt: Duration
+    }
+
+    /// Why the value is not known at present.
+    enum Gap: Sendable {
+        case noValue, outOfReach
     }
 
     /// Longer than a takeover.
@@ -56,12 +63,17 @@ struct AlarmEvidence: Sendable {
     private var value: Double?
     /// Without hysteresis.
     private var violatedSince: Duration?
+    private var gap: (cause: Gap, since: Duration)?
+    /// The time between the last two readings.
+    private var interval: Duration?
     /// `true` if the alarm was beyond its limit when the sensor fell silent.
     private var wasBeyondLimit = false
     private var window = Window()
     private var timed: TimedWindow?
     var reader = Reader.thisGateway
     var missed: Missed?
+    /// It counts if the first reading after a restart is still beyond the limit.
+    var savedHold: SavedHold?
 
     init(_ source: SiteSeries, now: Duration) {
         self.source = source
@@ -80,6 +92,7 @@ struct AlarmEvidence: Sendable {
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
         if reading.series.unit != source.series.unit { clearWindow() }
+        let earlier = max(heardAt, repeatedAt ?? heardAt)
         let beforeWatch = !hasReading && reading.origin == .peer ? heardAt - reading.time : .zero
         hear(reading)
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
@@ -90,17 +103,20 @@ struct AlarmEvidence: Sendable {
             timed?.add(reading.unendedValue.flatMap(rule.number), at: heardAt)
             return advance(to: heardAt, by: rule)
         }
-        guard var number = reading.unendedValue.flatMap(rule.number) else { return }
+        guard var number = reading.unendedValue.flatMap(rule.number) else { return beginGap(.noValue, at: heardAt) }
+        endGap(at: heardAt)
         if let length = rule.window {
             guard let aggregate = window.add(number, at: heardAt, length: length, rule.aggregate), aggregate.isFinite
             else { return }
             number = aggregate
         }
+        let credit = savedHold.take()?.credit(at: step.stamp.wall, maximumAge: rule.maximumAge) ?? .zero
         if rule.isViolated(by: number, isActive: false) {
-            violatedSince = violatedSince ?? heardAt
+            violatedSince = violatedSince ?? heardAt - credit
         } else if let since = violatedSince.take(), mayBeMissed, heardAt - since >= rule.hold {
             missed = Missed(
-                detail: detail(rule, isBeyond: true), measurement: measurement(rule), since: since, endedAt: step.now)
+                detail: detail(rule, isBeyond: true), measurement: measurement(rule), since: since, heardAt: earlier,
+                endedAt: step.now)
         }
         value = number
     }
@@ -121,7 +137,27 @@ struct AlarmEvidence: Sendable {
 
     mutating func repeated(at time: Duration) {
         repeatedAt = max(repeatedAt ?? time, time)
+        endGap(at: time)
         deafTime = .zero
+    }
+
+    /// A window that follows the values through time has its own gaps.
+    mutating func beginGap(_ cause: Gap, at time: Duration) {
+        guard timed == nil, time >= heardAt, gap?.cause != .noValue else { return }
+        gap = (cause, gap?.since ?? time)
+    }
+
+    /// - Parameter cause: `nil` for any.
+    mutating func endGap(of cause: Gap? = nil, at time: Duration) {
+        guard let gap, cause ?? gap.cause == gap.cause, time >= gap.since else { return }
+        self.gap = nil
+        violatedSince = violatedSince.map { min($0, gap.since) + (time - gap.since) }
+    }
+
+    /// The time until the alarm is silent, unless its sensor is known to be on time.
+    func timeUntilSilent(after silence: Duration, now: Duration) -> Duration? {
+        let quiet = now - max(heardAt, repeatedAt ?? heardAt)
+        return quiet > (interval ?? .zero) * 1.5 ? silence + deafTime - quiet : nil
     }
 
     mutating func discountSilence(by time: Duration) { deafTime += time }
@@ -134,6 +170,7 @@ struct AlarmEvidence: Sendable {
     }
 
     private mutating func hear(_ reading: Observation) {
+        if hasReading { interval = reading.time - heardAt }
         heardAt = hasReading ? max(heardAt, reading.time) : reading.time
         hasReading = true
         deafTime = .zero
@@ -151,6 +188,7 @@ struct AlarmEvidence: Sendable {
     mutating func clearWindow() {
         window = Window()
         timed = nil
+        gap = nil
         value = nil
         violatedSince = nil
     }
@@ -172,8 +210,13 @@ struct AlarmEvidence: Sendable {
         guard hasReading, announced != .beyondLimit || !rule.lacksLimit else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
         if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
-        guard let violatedSince else { return .normal }
-        return time - violatedSince >= rule.hold ? .beyondLimit : announced
+        guard let violationTime = violationTime(at: time) else { return .normal }
+        return violationTime >= rule.hold ? .beyondLimit : announced
+    }
+
+    /// For how long the value is known to have been beyond its limit; `nil` if it is not.
+    func violationTime(at time: Duration) -> Duration? {
+        violatedSince.map { min(time, max(gap?.since ?? time, $0)) - $0 }
     }
 
     /// The time from the first sign of an alarm in this state until it was due.
@@ -219,6 +262,8 @@ struct AlarmEvidence: Sendable {
             hasReading = true
             heardAt = other.heardAt
             value = other.value
+            savedHold = nil
+            endGap(at: heardAt)
             // The other gateway may have other limits for a moment.
             violatedSince = isViolated(rule) ? other.violatedSince ?? heardAt : nil
         } else if let ours = violatedSince, let theirs = other.violatedSince,

@@ -31,7 +31,9 @@ enum AlarmHandling {
             return nil
         }
         let name = Glob(String(pattern.prefix { $0 != ":" }))
-        let names = step.rules.alarms.map(\.rule.name) + step.index.alarms.map(\.content.name) + FaultMachine.codes
+        let names =
+            step.rules.alarms.map(\.rule.name) + step.index.alarms.map(\.content.name)
+            + ConditionKind.faultScopes.keys.sorted()
         guard names.contains(where: name.matches) else { return "no alarm or fault matches \"\(pattern)\"" }
         guard step.index.silences.count - earlier.count < silenceLimit else {
             return "there are \(silenceLimit) silences already"
@@ -86,12 +88,40 @@ enum AlarmHandling {
                 text: "escalated \(alarm.metric) to \(rule.escalation.joined(separator: ", "))")
             recipients += step.rules.duties(ofNotifiers: rule.escalation).filter { !recipients.contains($0) }
         }
+        recipients += addedNotifiers(of: alarm, entry, by: rule, &step).filter { !recipients.contains($0) }
         guard !recipients.isEmpty else { return }
         var members = alarm.members
         members["since"] = entry.time.iso8601
         let time = step.age(of: entry).wholeUnits.text
         members["text"] = "\(alarm.members["text"] ?? "") (\(time) ago; still active and not acknowledged)"
         Outbox.notify(recipients, members, about: key, &step)
+    }
+
+    /// Those that an edit has given to an active alarm. The history records that they have got it.
+    private static func addedNotifiers(
+        of alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, _ step: inout Step
+    ) -> [DutyID] {
+        var added: [DutyID] = []
+        for notifier in step.rules.notifiers where rule.notify.contains(notifier.name) {
+            guard !alarm.notifierNames.contains(notifier.name), !alarm.notifiers.contains(notifier.duty) else {
+                continue
+            }
+            let text = "passed \(alarm.metric) on to \(notifier.name)"
+            // A full history may have lost that line.
+            let events = step.index.events
+            guard events.count < historyLimit || events[0].entry.id < entry.id,
+                !events.contains(where: { $0.entry.id > entry.id && $0.content.text == text })
+            else { continue }
+            step.record("escalated", alarm: alarm.name, series: alarm.key.subject, text: text)
+            // It inherits what waits for a removed notifier.
+            let isInherited = step.index.pending.contains { _, waiting in
+                waiting.alarm == alarm.key
+                    && (waiting.notifier == notifier.duty
+                        || !rule.notify.contains(waiting.notifierName) && waiting.primary == nil)
+            }
+            if !isInherited { added.append(notifier.duty) }
+        }
+        return added
     }
 
     // MARK: History

@@ -31,7 +31,13 @@ struct AlarmMachine: Sendable {
 
     /// A gateway that returns gets the newest readings of its peers within this time.
     private static let copyTime = Duration.seconds(15)
+    /// People get the silences of one rule in one message, if they begin or end within this time.
+    private static let gatherTime = Duration.seconds(300)
+    /// So many alarms of a rule are searched for them.
+    private static let gatherLimit = 256
 
+    /// `true` if the disk may still have those of the last process.
+    let hasRestoredHolds: Bool
     private(set) var isOverLimit = false
     /// Those of the rules that may miss an alarm.
     private(set) var conditions: [Condition] = []
@@ -45,9 +51,15 @@ struct AlarmMachine: Sendable {
     private var guesses: [AlarmKey] = []
     /// `true` until the alarms from before the site are taken over.
     private var mayInherit: Bool
+    /// Those of the last process, until their alarms exist.
+    private var savedHolds: [SavedHold]
 
     /// - Parameter hasLedger: `false` if no earlier process has left one.
-    init(hasLedger: Bool) { mayInherit = !hasLedger }
+    init(hasLedger: Bool, holds: [SavedHold]) {
+        mayInherit = !hasLedger
+        savedHolds = holds
+        hasRestoredHolds = !holds.isEmpty
+    }
 
     private var count: Int { watches.reduce(0) { $0 + $1.alarms.count } }
 
@@ -57,6 +69,26 @@ struct AlarmMachine: Sendable {
 
     /// The series of which alarms have got readings.
     var heardSeries: [Series] { watches.flatMap(\.alarms).filter(\.evidence.hasReading).map(\.evidence.source.series) }
+
+    /// The rules that this gateway decides, unless their conditions disarm them.
+    func armedRules(_ step: Step) -> [AlarmRule] {
+        watches.indices.filter { owns($0, step) && watches[$0].conditions.disarmingCause == nil }.map {
+            watches[$0].rule
+        }
+    }
+
+    /// Those that are running. The time in which `when` or a schedule has disarmed an alarm must not come back as hold.
+    func holds(at stamp: Stamp) -> [SavedHold] {
+        let now = stamp.sinceBoot
+        return watches.filter { $0.rule.hold > .zero }.flatMap { watch in
+            watch.alarms.compactMap { alarm -> SavedHold? in
+                guard let time = alarm.evidence.violationTime(at: now) else { return alarm.evidence.savedHold }
+                let elapsed = watch.conditions.armedTime(since: now - time, at: now)
+                guard elapsed > .zero else { return nil }
+                return SavedHold(duty: watch.duty, subject: alarm.key.subject, elapsed: elapsed, savedAt: stamp.wall)
+            }
+        }
+    }
 
     /// For peers.
     func evidence(_ step: Step) -> [(duty: DutyID, evidence: [AlarmEvidence])] {
@@ -68,7 +100,7 @@ struct AlarmMachine: Sendable {
 
     // MARK: Rules
 
-    /// Alarms of a rule that keeps its name and series go on with their timers.
+    /// Alarms of a rule that keeps its series go on with their timers, also under a new name.
     ///
     /// - Parameters:
     ///   - recalled: The series in the ring. They are watched from now on.
@@ -82,17 +114,29 @@ struct AlarmMachine: Sendable {
         mayInherit = mayInherit || !isSite || !own.isEmpty
         isOverLimit = false
         let earlier = exchange(&watches, with: [])
+        announcer.newNames = announcer.newNames.filter { old in
+            step.index.alarms.contains { $0.content.key.duty == old.key }
+        }
         announcer.formerEscalations = Dictionary(earlier.map { ($0.duty, $0.rule.escalation) }) { $1 }
         for (index, alarm) in step.rules.alarms.enumerated() {
-            let old = earlier.first {
-                wasSite == isSite && $0.duty == alarm.duty && $0.rule.watchesSame(as: alarm.rule)
+            let same = earlier.first { $0.duty == alarm.duty && $0.rule.watchesSame(as: alarm.rule) }
+            let renamed = earlier.first { old in
+                same == nil && old.rule.isRenamed(to: alarm.rule) && !step.rules.alarms.contains { $0.duty == old.duty }
             }
+            if let renamed { announcer.newNames[renamed.duty] = alarm.rule.name }
+            let old = wasSite == isSite ? same ?? renamed : nil
             var watch = Watch(duty: alarm.duty, rule: alarm.rule, since: old?.since ?? step.now)
             if let old, alarm.rule.hasConditions { watch.conditions = old.conditions }
             for var kept in old?.alarms ?? [] where alarm.rule.matches(kept.evidence.source.series) {
                 guard kept.evidence.reader == .peer || step.rules.exists(kept.evidence.source) else { continue }
                 if let old, old.rule != alarm.rule {
                     kept.evidence.adapt(to: alarm.rule, from: old.rule, now: step.now)
+                }
+                if renamed != nil {
+                    let key = AlarmKey(duty: alarm.duty, subject: kept.key.subject, owner: kept.key.owner)
+                    kept = Alarm(
+                        key: key, metric: AlarmRule.metric(name: alarm.rule.name, subject: key.subject),
+                        evidence: kept.evidence)
                 }
                 watch.places[kept.key.subject] = watch.alarms.count
                 watch.alarms.append(kept)
@@ -139,8 +183,11 @@ struct AlarmMachine: Sendable {
         }
         let metric = AlarmRule.metric(name: watches[watch].rule.name, subject: subject)
         watches[watch].places[subject] = watches[watch].alarms.count
-        watches[watch].alarms.append(
-            Alarm(key: key(subject, watch, step), metric: metric, evidence: AlarmEvidence(source, now: step.now)))
+        var evidence = AlarmEvidence(source, now: step.now)
+        if let saved = savedHolds.firstIndex(where: { $0.duty == watches[watch].duty && $0.subject == subject }) {
+            evidence.savedHold = savedHolds.remove(at: saved)
+        }
+        watches[watch].alarms.append(Alarm(key: key(subject, watch, step), metric: metric, evidence: evidence))
         return watches[watch].alarms.count - 1
     }
 
@@ -167,6 +214,7 @@ struct AlarmMachine: Sendable {
     mutating func observe(_ reading: Observation, for duties: [DutyID], _ step: inout Step) {
         let isHandedOver = !step.rules.isSite && reading.origin == .peer
         if reading.kind.isConfirmation || reading.kind == .ended { follow(reading, for: duties) }
+        if reading.kind == .ended { loseValue(of: reading.source, at: reading.time) }
         guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
         for index in watches.indices where duties.contains(watches[index].duty) {
             let rule = watches[index].rule
@@ -203,6 +251,26 @@ struct AlarmMachine: Sendable {
         where watches[index].rule.aggregate.followsTime && duties.contains(watches[index].duty) {
             guard let place = watches[index].places[news.source.description] else { continue }
             watches[index].alarms[place].evidence.follow(news)
+        }
+    }
+
+    mutating func loseValue(of source: SiteSeries, at time: Duration) {
+        let subject = source.description
+        for index in watches.indices {
+            guard let place = watches[index].places[subject] else { continue }
+            watches[index].alarms[place].evidence.beginGap(.noValue, at: time)
+        }
+    }
+
+    mutating func setUnheard(_ isUnheard: (SiteSeries) -> Bool, now: Duration) {
+        for index in watches.indices where watches[index].rule.hold > .zero {
+            for place in watches[index].alarms.indices {
+                if isUnheard(watches[index].alarms[place].evidence.source) {
+                    watches[index].alarms[place].evidence.beginGap(.outOfReach, at: now)
+                } else {
+                    watches[index].alarms[place].evidence.endGap(of: .outOfReach, at: now)
+                }
+            }
         }
     }
 
@@ -320,10 +388,15 @@ struct AlarmMachine: Sendable {
         if source.series.device == .derived, incompleteResults.contains(source.series.metric) {
             detail += ", and lacks an input"
         }
-        let change = AlarmChange(
+        var change = AlarmChange(
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
             measurement: verdict == .silent ? nil : evidence.measurement(rule),
             title: step.rules.catalogue.title(of: source.series, on: source.board))
+        if verdict == .silent
+            || verdict == .normal && announced == .silent && watches[watch].conditions.disarmingCause == nil
+        {
+            change.gatherTime = gatherTime(for: key, in: watches[watch], isActive: change.isActive, step)
+        }
         if verdict == .normal {
             announcer.clear(change, key, &step)
         } else {
@@ -332,6 +405,26 @@ struct AlarmMachine: Sendable {
             if isGuess, !guesses.contains(key) { guesses.append(key) }
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
+    }
+
+    /// How long other sensors of the rule may take to fall silent too, or to return.
+    private func gatherTime(for key: AlarmKey, in watch: Watch, isActive: Bool, _ step: Step) -> Duration {
+        guard let silence = watch.rule.silence else { return .zero }
+        let longest = min(silence / 2, Self.gatherTime)
+        if isActive {
+            let times = watch.alarms.prefix(Self.gatherLimit).compactMap {
+                $0.evidence.timeUntilSilent(after: silence, now: step.now)
+            }
+            return times.filter { $0 > .zero && $0 <= longest }.max().map { $0 + .seconds(1) } ?? .zero
+        }
+        let silent = step.index.alarms.prefix(Self.gatherLimit).filter {
+            $0.content.isSilence && $0.content.key.duty == key.duty
+        }
+        guard let age = silent.first(where: { $0.content.key == key }).map({ step.age(of: $0.entry) }) else {
+            return .zero
+        }
+        let together = silent.filter { (age - longest...age + longest).contains(step.age(of: $0.entry)) }
+        return together.contains { $0.content.key != key } ? longest : .zero
     }
 
     /// That of the evidence, as far as the conditions of the rule admit it.
@@ -344,6 +437,10 @@ struct AlarmMachine: Sendable {
             rule, announced: announced, at: time, heardUntil: heardUntil)
         guard rule.hasConditions, verdict != .normal else { return verdict }
         guard watches[watch].conditions.disarmingCause == nil else { return .normal }
+        let heardAt = watches[watch].alarms[place].evidence.onset(of: .silent, by: rule).lowerBound
+        if verdict == .beyondLimit, watches[watch].conditions.isOutdated(readingOf: heardAt, by: rule, at: time) {
+            return announced
+        }
         let onset = watches[watch].alarms[place].evidence.onset(of: verdict, by: rule)
         return verdict == announced || watches[watch].conditions.admits(onset, by: rule, at: time) ? verdict : announced
     }

@@ -70,6 +70,11 @@ extension AlarmRule {
     /// `true` if both watch the same values, so that timers and windows may go on after a change from one to the other.
     func watchesSame(as other: AlarmRule) -> Bool { name == other.name && series == other.series }
 
+    /// `true` if both look for the same trouble.
+    func isRenamed(to other: AlarmRule) -> Bool {
+        series == other.series && above == other.above && below == other.below && when == other.when
+    }
+
     /// The limit that is nearest to a value.
     func limit(near value: Double) -> Double? {
         [above, below].compactMap(\.self).min { abs($0 - value) < abs($1 - value) }

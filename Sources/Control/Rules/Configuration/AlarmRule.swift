@@ -57,6 +57,8 @@ package struct AlarmRule: Hashable, Sendable {
     var retirements = Retirements()
     /// Names of `[[notify]]` elements.
     package var notify: [String] = []
+    /// `true` if ``notify`` is empty, although the owner has not asked for that.
+    package var lacksNotifier = false
     /// The time between two notifications of an alarm that nobody has acknowledged; `nil` for one only.
     package var repeatInterval: Duration?
     /// The notifiers that are told too once that has lasted ``escalationDelay``.

@@ -31,6 +31,13 @@ package struct RuleSet: Sendable {
         }
     }
 
+    /// How a gateway reaches a device.
+    package enum Route: Hashable, Sendable {
+        case broker(String)
+        case direct
+        case unknown
+    }
+
     /// In a site, the holder of a rule's duty decides for all series. Otherwise each gateway decides for the series
     /// that it stores.
     package var isSite = true
@@ -46,6 +53,7 @@ package struct RuleSet: Sendable {
     package var exists: @Sendable (SiteSeries) -> Bool = { _ in true }
     /// Returns `true` for a device of this gateway whose series belong to the site, and not to this board.
     package var isOfSite: @Sendable (DeviceID) -> Bool = { _ in true }
+    package var route: @Sendable (_ device: String) -> Route = { _ in .unknown }
     private(set) var catalogue = Catalogue(gateway: "")
 
     package init() {}

@@ -5,6 +5,8 @@ import Model
 extension RuleEngine {
     /// Between two readings for peers of a series that is only watched for silence.
     private static let thinnedInterval = Duration.milliseconds(250)
+    /// Between two rejections of one series for peers.
+    private static let rejectionInterval = Duration.seconds(10)
 
     mutating func receive(_ inputs: [RuleInput], _ step: inout Step) {
         var observations: [Observation] = []
@@ -16,6 +18,9 @@ extension RuleEngine {
                 if let observation = intake.admit(reading, of: source, now: step.now) {
                     observations.append(observation)
                 }
+                guard reading.quality == .bad else { break }
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                reject(ValueEnd(of: reading.series.device, metric: reading.series.metric, at: reading.stamp), &step)
             case .unchanged(let reading):
                 let source = source(of: reading.series, step)
                 noteAnswer(reading, of: source, &step)
@@ -45,6 +50,10 @@ extension RuleEngine {
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 endValues(by: end, mayBeOutage: end.metric == nil, &step)
+                if end.metric != nil { reject(end, mayBeUnsupported: true, &step) }
+            case .rejected(let device, let metric, let stamp):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                reject(ValueEnd(of: device, metric: metric, at: stamp), &step)
             case .mayBeAsleep(let device, let stamp):
                 let source = source(of: Series(device: device, metric: "online"), step)
                 let sleeps = [Observation.sleep(of: source, at: stamp.sinceBoot)]
@@ -71,6 +80,40 @@ extension RuleEngine {
         .map { Observation(source: $0.source, value: $0.value, time: time) }
         for value in doubted { values.doubt(value.source, until: time) }
         sendToSite(.doubts, doubted, &step)
+    }
+
+    /// The device has sent something unusable in place of these values. That alone ends none of them.
+    ///
+    /// - Parameter mayBeUnsupported: `true` for `null`, which some devices always send for what they cannot measure.
+    private mutating func reject(_ end: ValueEnd, mayBeUnsupported: Bool = false, _ step: inout Step) {
+        let time = end.stamp.sinceBoot
+        let named = step.rules.alarms.compactMap { SiteSeries(description: $0.rule.series.pattern, board: nil)?.series }
+        let metrics =
+            end.metric.map { [$0] }
+            ?? named.filter { $0.device == end.device && !$0.metric.contains("*") }.map(\.metric)
+        // A probe may be broken from its first day.
+        for source in metrics.map({ source(of: Series(device: end.device, metric: $0), step) })
+        where values[source] == nil {
+            let watchers = step.rules.alarms.map(\.rule).filter { $0.hasThreshold && $0.matches(source.series) }
+            guard watchers.contains(where: { !mayBeUnsupported || !values.hasValues(where: $0.matches) }) else {
+                continue
+            }
+            observeAndForward([Observation(source: source, value: .flag(false), time: time, kind: .ended)], &step)
+        }
+        let rejected = entries(of: end.device, step).filter { entry in
+            entry.health.loss?.rejectedAt.map { time - $0 >= Self.rejectionInterval } ?? true
+        }.compactMap(\.newest).filter { end.concerns($0.series.metric) }.map {
+            Observation(source: $0.source, value: $0.value, time: time)
+        }
+        noteRejected(rejected)
+        sendToSite(.rejections, rejected, &step)
+    }
+
+    private mutating func noteRejected(_ rejections: [Observation]) {
+        for rejection in rejections {
+            values.reject(rejection.source, at: rejection.time)
+            alarms.loseValue(of: rejection.source, at: rejection.time)
+        }
     }
 
     private mutating func noteGuessed(_ sleeps: [Observation]) {
@@ -121,7 +164,7 @@ extension RuleEngine {
         guard reading.value.asNumber != nil, reading.value != .flag(false), !step.isOfRelay(reading.series) else {
             return
         }
-        step.contact.answered(at: reading.stamp.sinceBoot, now: step.now)
+        step.contact.deviceAnswered(at: reading.stamp.sinceBoot, now: step.now)
     }
 
     private func source(of series: Series, _ step: Step) -> SiteSeries {
@@ -235,6 +278,7 @@ extension RuleEngine {
         case .currentValues(let readings): learn(readings, &step)
         case .guessedSleeps(let sleeps): noteGuessed(sleeps)
         case .doubts(let readings): for reading in readings { values.doubt(reading.source, until: reading.time) }
+        case .rejections(let rejections): noteRejected(rejections)
         }
     }
 

@@ -22,8 +22,12 @@ extension RuleEngine {
 
     /// The state to write at a stop; `nil` if the disk has it.
     package func unsavedState(at stamp: Stamp) -> [UInt8]? {
-        guard ledger.revision != saving.durableRevision || shortestLimit != nil else { return nil }
-        return stateForDisk(now: stamp.sinceBoot, margin: .zero)
+        let holds = alarms.holds(at: stamp)
+        guard
+            ledger.revision != saving.durableRevision || !holds.isEmpty || alarms.hasRestoredHolds
+                || shortestLimit != nil
+        else { return nil }
+        return stateForDisk(now: stamp.sinceBoot, margin: .zero, holds: holds)
     }
 
     /// `true` while the rules read the copies of other gateways' logs.
@@ -54,6 +58,10 @@ extension RuleEngine {
     package var conditions: [Condition] {
         var conditions = relays.conditions + alarms.conditions + derivation.conditions + clockConditions
         conditions += outbox.conditions
+        for open in FaultRecorder.unrepaired(in: ledger.index, of: name, rules)
+        where !conditions.contains(where: { $0.code == open.code && $0.subject == open.subject }) {
+            conditions.append(open)
+        }
         conditions += silences.map {
             Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
         }
@@ -67,6 +75,8 @@ extension RuleEngine {
         }
         return conditions
     }
+
+    package func diagnosis(at stamp: Stamp) -> Diagnosis { diagnosis(rules, contact, now: stamp.sinceBoot) }
 
     // MARK: Alarms
 
@@ -101,7 +111,9 @@ extension RuleEngine {
     package func nextDelivery(for notifier: DutyID, at stamp: Stamp) -> Delivery? {
         guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
         let time = siteTime(stamp)
-        let queue = NotificationQueue(notifier, rules: rules, index: ledger.index, siteTime: time) {
+        let queue = NotificationQueue(
+            notifier, rules: rules, index: ledger.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:]
+        ) {
             ledger.age(of: $0, run: run, siteTime: time, now: stamp.sinceBoot)
         }
         return queue.next

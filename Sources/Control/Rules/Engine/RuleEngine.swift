@@ -41,6 +41,7 @@ package struct RuleEngine: Sendable {
     var hasNewValues = false
     private var setpoints: [String: String] = [:]
     private var lastWords = LastWords()
+    private var startedAt: Duration?
     private(set) var contact = Contact()
     /// As last reported to the duties.
     private var isCutOff = false
@@ -62,7 +63,8 @@ package struct RuleEngine: Sendable {
             ledger.merge(state.ledger)
             ledger.merge((try? EntryAge.list(from: &reader)) ?? [], now: .zero)
         }
-        alarms = AlarmMachine(hasLedger: state != nil)
+        alarms = AlarmMachine(
+            hasLedger: state != nil, holds: state == nil ? [] : (try? SavedHold.list(from: &reader)) ?? [])
         derivation = DerivationMachine(totals: state?.totals ?? [])
         saving = SaveMachine(saved: saved, revision: ledger.revision)
     }
@@ -71,7 +73,10 @@ package struct RuleEngine: Sendable {
         let now = stamp.sinceBoot
         exchange.setPeers(duties.presentPeers, now: now)
         let hasPeers = exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite
-        if let suspendedAt = contact.update(hasPeers: hasPeers, now: now), duties.presentPeers.isEmpty {
+        let suspendedAt = contact.update(hasPeers: hasPeers, now: now)
+        let hasPaused = suspendedAt != nil || startedAt == nil
+        startedAt = startedAt ?? now
+        if let suspendedAt, duties.presentPeers.isEmpty {
             // No peer can tell what has happened meanwhile.
             derivation.skip(suspendedAt..<now, values)
             alarms.discountSilence(by: now - suspendedAt)
@@ -84,6 +89,7 @@ package struct RuleEngine: Sendable {
             contact: contact, awaitsPeer: exchange.isWaiting,
             ledger: Swift.exchange(&ledger, with: LedgerReplica(of: name)))
         alarms.reviewGuesses(&step)
+        faults.followContact(hasPaused: hasPaused, &step)
         handle(event, &step)
         step.ledger.commit()
         step.ledger.stampEntries(now: now)
@@ -117,7 +123,7 @@ package struct RuleEngine: Sendable {
         case .nextRelays(let next): RelayRemoval.begin(keeping: next, &step)
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
-        case .conditions(let conditions): faults.record(conditions, &step)
+        case .conditions(let conditions): look(at: conditions, &step)
         case .setpoints(let texts): setSetpoints(texts, &step)
         case .relay(let device, let report): relays.receive(report, of: device, &step)
         case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
@@ -178,6 +184,21 @@ package struct RuleEngine: Sendable {
         alarms.setLimits(step)
     }
 
+    func diagnosis(_ rules: RuleSet, _ contact: Contact, now: Duration) -> Diagnosis {
+        Diagnosis(
+            gateway: name, rules: rules, values: values, drives: relays.drives, contact: contact,
+            startedAt: startedAt ?? now, now: now)
+    }
+
+    private mutating func look(at conditions: [Condition], _ step: inout Step) {
+        // What the shell has got from the ledger is no new evidence.
+        let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
+        let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
+        let diagnosis = diagnosis(step.rules, step.contact, now: step.now)
+        faults.recorder.record(observed + diagnosis.blindAlarms(among: alarms.armedRules(step)), diagnosis, &step)
+        alarms.setUnheard(faults.recorder.unheard(step), now: step.now)
+    }
+
     private mutating func tick(_ step: inout Step) {
         let (current, history) = intake.tick(now: step.now)
         for change in history { AlarmHandling.notifyHistory(change, &step) }
@@ -193,7 +214,8 @@ package struct RuleEngine: Sendable {
         alarms.tick(values, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
-        faults.tick(&step)
+        let diagnosis = diagnosis(step.rules, step.contact, now: step.now)
+        faults.tick(diagnosis, &step)
         outbox.review(&step)
         lastWords.correct(&step)
     }
@@ -219,10 +241,11 @@ package struct RuleEngine: Sendable {
 
     /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a
     ///   run.
-    func stateForDisk(now: Duration, margin: Duration) -> [UInt8] {
+    func stateForDisk(now: Duration, margin: Duration, holds: [SavedHold] = []) -> [UInt8] {
         var bytes = savedRules.encoded
         let ages = ledger.ages(now: now, margin: margin)
-        if !ages.isEmpty { bytes.append(ages: ages) }
+        if !ages.isEmpty || !holds.isEmpty { bytes.append(ages: ages) }
+        if !holds.isEmpty { bytes.append(list: holds) { $1.write(to: &$0) } }
         return bytes
     }
 

@@ -165,6 +165,33 @@ extension RelayRecord {
     }
 }
 
+// Earlier versions compare the gateway of a fault, and never show it. So a failure has further lines there: its kind,
+// name and board, its two times in milliseconds, and 1 for an outage.
+extension Fault {
+    fileprivate var place: String? {
+        guard let failure else { return gateway }
+        let times = [failure.lead, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
+        let names = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
+        return (names + times + [failure.isInOutage ? "1" : "0"]).joined(separator: "\n")
+    }
+
+    fileprivate init(code: String, subject: String, place: String?, text: String) {
+        let lines = (place ?? "").split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+        let times = lines.dropFirst(4).prefix(2).compactMap { UInt64($0) }.map {
+            Duration.milliseconds(min($0, 1 << 40))
+        }
+        guard lines.count == 7, times.count == 2, let kind = EquipmentFailure.Kind(rawValue: lines[1]) else {
+            self.init(code: code, subject: subject, gateway: place, text: text)
+            return
+        }
+        let failure = EquipmentFailure(
+            kind: kind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], lead: times[0], reportTime: times[1],
+            isInOutage: lines[6] == "1")
+        self.init(
+            code: code, subject: subject, gateway: lines[0].isEmpty ? nil : lines[0], text: text, failure: failure)
+    }
+}
+
 extension [UInt8] {
     mutating func append(id: RuleLedger.EntryID) {
         append(varint: id.clock)
@@ -200,7 +227,7 @@ extension [UInt8] {
     fileprivate mutating func append(fault: Fault) {
         append(text: fault.code)
         append(text: fault.subject)
-        append(optionalText: fault.gateway)
+        append(optionalText: fault.place)
         append(text: fault.text)
     }
 
@@ -248,7 +275,7 @@ extension ByteReader {
     }
 
     fileprivate mutating func fault() throws -> Fault {
-        try Fault(code: words(), subject: words(), gateway: optionalWords(), text: words())
+        try Fault(code: words(), subject: words(), place: optionalWords(), text: words())
     }
 
     fileprivate mutating func demand() throws -> Demand {

@@ -72,28 +72,32 @@ package struct SiteNotification: Hashable, Sendable {
     static let flappingKey = "flapping"
     /// Marks the copy for a fallback, and has the name of its primary.
     static let primaryKey = "fallback_for"
+    /// For how many seconds its faults had lasted when it was made.
+    static let lastedKey = "lasted"
+    /// Marks faults of a gateway that heard nothing.
+    static let guessKey = "guess"
+    /// Marks the beginning or end of a silence, and has the seconds for which others are expected to follow.
+    static let gatherKey = "gather"
+    /// What people call the sensor of such a notification.
+    static let sensorKey = "sensor"
+    /// No receiver gets these members.
+    static let internalKeys = [flappingKey, lastedKey, guessKey, gatherKey, sensorKey]
 
     var saysActive: Bool { members["state"] == "active" }
     var isFlapping: Bool { members[Self.flappingKey] != nil }
     var isReminder: Bool { members["since"] != nil }
     var primary: String? { members[Self.primaryKey] }
+    var isGuess: Bool { members[Self.guessKey] != nil }
+    var lasted: Duration? { seconds(in: Self.lastedKey) }
+    var gatherTime: Duration? { seconds(in: Self.gatherKey) }
+
+    private func seconds(in key: String) -> Duration? { members[key].flatMap { UInt32($0) }.map { .seconds($0) } }
 
     /// `true` if both go to one notifier, and have an alarm or a fault in common.
     func concernsSame(as other: SiteNotification) -> Bool {
         notifier == other.notifier
             && (alarm != nil && alarm == other.alarm || faults.contains { other.faults.contains(where: $0.isSame) })
     }
-}
-
-/// A condition that people are told of.
-struct Fault: Hashable, Sendable {
-    let code: String
-    let subject: String
-    /// The gateway that has it; `nil` if all mean the same, as with a dead peer.
-    let gateway: String?
-    let text: String
-
-    func isSame(as other: Fault) -> Bool { code == other.code && subject == other.subject && gateway == other.gateway }
 }
 
 /// A state that somebody wants a relay to have.

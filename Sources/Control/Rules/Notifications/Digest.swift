@@ -4,7 +4,8 @@ import Model
 ///
 ///     farm: ALARM frost: air/t is 1 °C, below 2 (at 03:10)
 ///     farm: cleared door: shed/contact is 0 (it began 20 times from 03:10 to 04:12)
-///     farm: 2 earlier events: cleared frost: air/t is 5 °C (active from 03:10 to 03:40); fault ended: … (at 03:55)
+///     farm: 2 earlier events: cleared frost: air/t is 5 °C (active from 03:10 to 03:40); cleared door: …
+///     farm: fault ended: several devices were out of reach (from 03:50 to 03:55)
 struct Digest {
     typealias Topic = NotificationQueue.Topic
     typealias Item = NotificationQueue.Item
@@ -13,6 +14,7 @@ struct Digest {
     private static let lateness = Duration.seconds(120)
     private static let listedEvents = 8
 
+    let rules: RuleSet
     let zone: TimeZoneRules
     let siteTime: Stamp
 
@@ -44,11 +46,46 @@ struct Digest {
         switch topic.subject {
         case .alarm: return [line(topic.last, remark: remark(about: topic, isDated: isDated))]
         case .history: return topic.items.reversed().map { line($0, remark: nil) }
-        case .faults:
-            let current = topic.current
-            let past = topic.items.reversed().filter { item in !current.contains { $0.id == item.id } }
-            return (current + past).map { line($0, remark: date(of: $0, isNeeded: isDated || topic.items.count > 1)) }
+        case .faults: return lines(aboutFaults: topic.items, isDated: isDated)
         }
+    }
+
+    /// One message for the sensors of one rule that have fallen silent together, or have returned.
+    func message(aboutSilences topics: [Topic]) -> (items: [Item], members: [String: String]) {
+        let items = topics.flatMap(\.items)
+        let last = topics[0].last
+        var members = last.content.members
+        let sensors = FaultText.list(topics.compactMap { $0.last.content.members[SiteNotification.sensorKey] })
+        let (word, state) = last.content.saysActive ? ("ALARM", "are silent") : ("cleared", "send again")
+        let remark = remark(about: topics[0], isDated: false).map { " (\($0))" } ?? ""
+        members["text"] = "\(Self.prefix(of: last))\(word) \(members["alarm"] ?? ""): \(sensors) \(state)" + remark
+        members["id"] = "\(members["id"] ?? "")-\(items.count)"
+        return (items, members)
+    }
+
+    /// Only the last word about each fault counts. What is still wrong comes first.
+    private func lines(aboutFaults items: [Item], isDated: Bool) -> [String] {
+        let words = items.reversed().flatMap { item in item.content.faults.map { (fault: $0, item: item) } }
+            .distinct(by: \.fault.id)
+        let lasting = words.filter(\.item.content.saysActive)
+        let ended = words.filter { !$0.item.content.saysActive }
+        let beginning = { (item: Item) in item.age + (item.content.lasted ?? .zero) }
+        var lines: [String] = []
+        if let age = lasting.map(\.item).map(beginning).max() {
+            let since = siteTime.isTrusted ? "since \(time(ago: age))" : "for \(age.wholeUnits.text)"
+            lines.append("\(FaultText(rules).beginning(of: lasting.map(\.fault))) (\(since))")
+        }
+        if let last = ended.first?.item {
+            let first = items.filter { !$0.content.saysActive }.map(beginning).max() ?? last.age
+            let span =
+                first > last.age ? "from \(time(ago: first)) to \(time(of: last))" : date(of: last, isNeeded: isDated)
+            lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? ""))
+        }
+        // Those of a replaced notifier have only their texts.
+        return lines
+            + items.reversed().filter(\.content.faults.isEmpty).map {
+                line($0, remark: date(of: $0, isNeeded: isDated))
+            }
     }
 
     private func remark(about topic: Topic, isDated: Bool) -> String? {
@@ -57,7 +94,9 @@ struct Digest {
         let span = "from \(time(of: topic.first)) to \(time(of: topic.last))"
         if beginnings > 1 { return "it began \(beginnings) times \(span)" }
         if beginnings == 1, !last.saysActive {
-            return topic.first.content.saysActive ? "active \(span)" : "it began once more \(span)"
+            let first = topic.first.content.members
+            let value = first["value"].map { ", at first \($0)" + (first["unit"].map { " " + $0 } ?? "") } ?? ""
+            return topic.first.content.saysActive ? "active \(span)" + value : "it began once more \(span)"
         }
         if last.isFlapping, last.saysActive, topic.last.age <= Self.lateness {
             return "it keeps changing; its end is told after \(NotificationQueue.calmTime.text) of calm"
@@ -70,13 +109,15 @@ struct Digest {
         return (siteTime.isTrusted ? "at " : "") + time(of: item)
     }
 
+    private func time(of item: Item) -> String { time(ago: item.age) }
+
     /// `03:10`, with the date if that was on another day. `12 min ago` without a trusted clock.
-    private func time(of item: Item) -> String {
-        guard siteTime.isTrusted else { return "\(item.age.wholeUnits.text) ago" }
+    private func time(ago age: Duration) -> String {
+        guard siteTime.isTrusted else { return "\(age.wholeUnits.text) ago" }
         func local(_ time: UnixTime) -> String {
             UnixTime(time.rawValue + Int64(zone.offset(at: time.rawValue / 1000)) * 1000).iso8601
         }
-        let text = local(siteTime.wall.earlier(by: item.age))
+        let text = local(siteTime.wall.earlier(by: age))
         let clock = String(text.dropFirst(11).prefix(5))
         return text.prefix(10) == local(siteTime.wall).prefix(10) ? clock : "\(text.prefix(10)) \(clock)"
     }

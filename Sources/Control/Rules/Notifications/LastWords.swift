@@ -90,7 +90,13 @@ struct LastWords: Sendable {
         for notifier in step.rules.notifiers where !faults.isEmpty {
             for isActive in [false, true] {
                 let wrong = faults.filter { $0.notifier == notifier.duty && $0.saysActive != isActive }
-                FaultMachine.send(wrong.flatMap(\.faults), isActive: isActive, to: notifier, &step)
+                let told = step.index.toldFaults.map(\.content.fault)
+                let worded = wrong.flatMap(\.faults).map { fault in
+                    var ended = fault
+                    ended.text = FaultText(step.rules).pastSentence(about: fault)
+                    return isActive ? told.first(where: fault.isSame) ?? fault : ended
+                }
+                FaultMachine.send(worded, isActive: isActive, to: notifier, &step)
             }
         }
     }

@@ -32,6 +32,8 @@ package struct Delivery: Sendable {
 /// | they wait | until |
 /// |---|---|
 /// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile |
+/// | for people, a silence or its end | other sensors that have vanished with it have followed |
+/// | for people, faults whose cause has just ended | their end can be told in the same sentence |
 /// | the copies of a fallback | its primary has had its time |
 /// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve, but not their reminders |
 struct NotificationQueue {
@@ -63,6 +65,12 @@ struct NotificationQueue {
             }.map { items[$0] }
         }
 
+        /// `nil` unless it only has beginnings and ends of a silence.
+        var silentRule: DutyID? {
+            items.allSatisfy { $0.content.gatherTime != nil && !$0.content.isFlapping }
+                ? first.content.alarm?.duty : nil
+        }
+
         fileprivate var urgency: Urgency {
             guard let item = current.first else { return .past }
             switch AlarmRule(members: item.content.members).severity {
@@ -83,14 +91,19 @@ struct NotificationQueue {
     private static let mostHeld = 200
 
     private let policy: NotifierPolicy
+    private let rules: RuleSet
     private let siteTime: Stamp
     /// Those that are due, the most urgent first.
     private let topics: [(topic: Topic, urgency: Urgency)]
+    /// Also those that are not due.
+    private let silences: [Topic]
     /// The messages within the period of the budget.
     private let used: Int
 
+    /// - Parameter recovering: Has the headlines of the incidents whose causes are over.
     init(
-        _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, age: (RuleLedger.Entry) -> Duration
+        _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, recovering: [String: Duration] = [:],
+        age: (RuleLedger.Entry) -> Duration
     ) {
         let policy = rules.notifiers.first { $0.duty == notifier }?.policy ?? NotifierPolicy()
         var all: [Topic] = []
@@ -105,6 +118,9 @@ struct NotificationQueue {
             all[places[subject] ?? 0].items.append((item.entry.id, item.content, age(item.entry)))
         }
         self.policy = policy
+        self.rules = rules
+        silences = all.filter { $0.silentRule != nil }
+        if policy.summarizes { all.removeAll { Self.expectsNews(of: $0, index, recovering) } }
         self.siteTime = siteTime
         // A program gets each event of a long series, and that must not delay a single one.
         func place(_ entry: (topic: Topic, urgency: Urgency)) -> (Urgency, Int) {
@@ -121,8 +137,20 @@ struct NotificationQueue {
             } ?? 0
     }
 
+    private static func expectsNews(of topic: Topic, _ index: LedgerIndex, _ recovering: [String: Duration]) -> Bool {
+        if let rule = topic.silentRule {
+            return topic.last.age < topic.last.content.gatherTime ?? .zero
+                && index.alarms.contains { $0.content.isSilence && $0.content.key.duty == rule }
+        }
+        let faults = topic.current.flatMap(\.content.faults)
+        return !faults.isEmpty && faults.allSatisfy { recovering[$0.text] != nil }
+    }
+
     private static func isDue(_ topic: Topic, _ policy: NotifierPolicy) -> Bool {
-        let delay = topic.items.allSatisfy { $0.content.primary != nil } ? policy.fallback?.delay ?? .zero : .zero
+        var delay = Duration.zero
+        if let fallback = policy.fallback, topic.items.allSatisfy({ $0.content.primary != nil }) {
+            delay = fallback.delay + (topic.last.content.gatherTime ?? .zero)
+        }
         guard topic.first.content.isFlapping, !topic.first.content.saysActive, topic.items.count < mostHeld else {
             return topic.first.age >= delay
         }
@@ -147,9 +175,14 @@ struct NotificationQueue {
         if let zone = policy.readerZone {
             // All that follow are past too.
             let covered = urgency == .past ? allowed.map(\.topic) : [topic]
-            (items, members) = Digest(zone: zone, siteTime: siteTime).message(about: covered)
+            let digest = Digest(rules: rules, zone: zone, siteTime: siteTime)
+            let together = silences.filter {
+                $0.silentRule == topic.silentRule && $0.last.content.saysActive == topic.last.content.saysActive
+            }
+            (items, members) =
+                together.count > 1 ? digest.message(aboutSilences: together) : digest.message(about: covered)
         }
-        members[SiteNotification.flappingKey] = nil
+        for key in SiteNotification.internalKeys { members[key] = nil }
         return Delivery(
             ids: items.map(\.id), members: members, isCritical: urgency == .critical,
             alarms: Set(items.compactMap(\.content.alarm)), faults: items.flatMap(\.content.faults))

@@ -11,8 +11,8 @@ struct Outbox: Sendable {
     /// Of those that wait for any notifier, and of those that were sent, so that the ledger fits a message.
     static let totalLimit = 1024
     /// An alarm flaps if it has begun so often within that time.
-    private static let flappingCount = 3
-    private static let flappingTime = Duration.seconds(1800)
+    static let flappingCount = 3
+    static let flappingTime = Duration.seconds(1800)
 
     /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
     private(set) var lost: UInt64 = 0
@@ -28,8 +28,11 @@ struct Outbox: Sendable {
     }
 
     /// Adds the members that name the sender, and an id that stays the same in all attempts.
+    ///
+    /// - Parameter notes: Further members for the ``Digest``.
     static func notify(
         _ notifiers: [DutyID], _ content: [String: String], about alarm: AlarmKey?, faults: [Fault] = [],
+        notes: [String: String] = [:],
         _ step: inout Step
     ) {
         var members = content
@@ -41,6 +44,7 @@ struct Outbox: Sendable {
         let isFlapping = alarm != nil && isFlapping(members, step)
         func add(for duty: DutyID, _ notifier: RuleSet.Notifier?, primary: String? = nil) {
             var own = members
+            if notifier?.policy.summarizes == true { own.merge(notes) { $1 } }
             own[SiteNotification.primaryKey] = primary
             if isFlapping, notifier?.policy.summarizes == true { own[SiteNotification.flappingKey] = "true" }
             step.add(

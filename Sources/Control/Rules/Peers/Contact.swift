@@ -30,6 +30,8 @@ struct Contact: Sendable {
     /// reported.
     private static let longestDoubt = Duration.seconds(3600)
 
+    /// When a sensor or relay on the network has last answered.
+    private(set) var deviceAnsweredAt = Duration.zero
     private var state = State.withPeers
     private var lastUpdate: Duration?
     /// Until then the gateway reads the messages that have waited during a suspension.
@@ -76,6 +78,11 @@ struct Contact: Sendable {
             state = .learning(until: now + Self.learningTime)
             confirmedAt = nil
         }
+    }
+
+    mutating func deviceAnswered(at time: Duration, now: Duration) {
+        deviceAnsweredAt = max(deviceAnsweredAt, time)
+        answered(at: time, now: now)
     }
 
     var isConsistent: Bool { max(heard, lastAnswer) <= lastUpdate ?? .zero }

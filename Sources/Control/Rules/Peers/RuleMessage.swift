@@ -4,7 +4,7 @@ import Model
 /// What a gateway needs after all gateways of the site were off.
 ///
 /// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``.
-/// On the disk a list of ``EntryAge``s follows, which earlier versions ignore.
+/// On the disk lists of ``EntryAge``s and ``SavedHold``s follow, which earlier versions ignore.
 struct SavedRules: Sendable {
     var ledger = RuleLedger()
     var totals: [(duty: DutyID, total: EnergyTotal)] = []
@@ -44,6 +44,7 @@ extension SavedRules {
 /// | 2, current values | as 0, without duties | as 0 |
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 /// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
+/// | 5, series whose devices send no usable value | as 2; the time is that of such a message | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -79,7 +80,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues, doubts, guessedSleeps
+        case readings, state, currentValues, doubts, guessedSleeps, rejections
     }
 
     case readings([Observation])
@@ -90,6 +91,7 @@ enum RuleMessage {
     case currentValues([Observation])
     case doubts([Observation])
     case guessedSleeps([Observation])
+    case rejections([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -150,6 +152,7 @@ enum RuleMessage {
             case .currentValues: .currentValues(readings)
             case .doubts: .doubts(readings)
             case .guessedSleeps: .guessedSleeps(readings)
+            case .rejections: .rejections(readings)
             case .readings, .state: .readings(readings)
             }
     }

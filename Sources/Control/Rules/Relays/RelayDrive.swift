@@ -9,7 +9,7 @@ import Model
 /// | pursuing | no report of that state | it sends again after the timeout, which doubles up to 30 s |
 /// | pursuing | a minimum time of a GPIO output | it sends again twice a second |
 /// | pursuing | a report of that state, or the end of the goal | idle |
-/// | pursuing | the duty moves | handed over, until a successor achieves the state |
+/// | pursuing | the duty moves | handed over, until the relay answers |
 struct RelayDrive: Sendable {
     struct Goal: Sendable {
         let decision: RelayDecision
@@ -103,6 +103,7 @@ struct RelayDrive: Sendable {
 
     var relay: Relay
     var position: RelayPosition
+    private(set) var answers: RelayAnswers
     /// When the relay last came into reach; `nil` if it never was.
     private(set) var returnedAt: Duration?
     /// The state that was last confirmed for the present goal.
@@ -122,6 +123,7 @@ struct RelayDrive: Sendable {
     init(_ relay: Relay, lastReport: Bool?, now: Duration) {
         self.relay = relay
         position = RelayPosition(lastReport: lastReport, now: now)
+        answers = RelayAnswers(now: now)
     }
 
     var reported: Bool? {
@@ -154,6 +156,7 @@ struct RelayDrive: Sendable {
             if case .refused = pursuit?.answer { returnedAt = now }
             position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
             report = .fresh(isOn: isOn)
+            answers.add(isOn: isOn, now: now)
             if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
                 pursuit?.answer = .otherState
                 pursuit?.stage = .ineffective
@@ -161,6 +164,7 @@ struct RelayDrive: Sendable {
         case .notReadyReason(let reason):
             if reason != nil {
                 position.loseLink(lastReport: reported)
+                answers.expect(now: now)
                 outdateReport()
                 askedAt = nil
             } else if notReadyReason != nil {
@@ -170,6 +174,7 @@ struct RelayDrive: Sendable {
             notReadyReason = reason
         case .refused(let reason): pursuit?.answer = .refused(reason)
         case .postponed(let reason):
+            if let pursuit { answers.add(isOn: !pursuit.isOn, now: now) }
             if pursuit?.isOn == true { position.report(isOn: false, isFirstAnswer: false, now: now) }
             pursuit?.answer = .refused(reason)
             pursuit?.stage = .ineffective
@@ -178,6 +183,7 @@ struct RelayDrive: Sendable {
         case .presenceChanged:
             position.beginGap(lastReport: reported, now: now)
             report = .unknown
+            answers.expect(now: now)
             askedAt = nil
             sendings = 0
             pursuit?.retry(at: now)
@@ -199,13 +205,20 @@ struct RelayDrive: Sendable {
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func follow(_ states: [RelayState], now: Duration) -> [Action] {
         if states.contains(where: { $0.reported != nil }) { position.leaveToPeer(now: now) }
+        if states.count == 1 {
+            answers.follow(states[0], isPolled: relay.isPolled, now: now)
+        } else {
+            answers.forgetPeer()
+        }
         var trouble = handedOver
         if let pursuit, let obstacle, pursuit.attempts > 0, pursuit.postponedAt == nil {
             trouble = Trouble(isOn: pursuit.isOn, since: pursuit.since, obstacle: obstacle)
         }
         reached = nil
         let actions = abandon()
-        if let trouble, states.allSatisfy({ $0.obstacle != nil && $0.wanted == trouble.isOn }) {
+        if let trouble, answers.awaitedSince != nil,
+            states.allSatisfy({ $0.obstacle != nil && $0.wanted == trouble.isOn })
+        {
             state = .handedOver(trouble)
         }
         return actions
@@ -224,9 +237,7 @@ struct RelayDrive: Sendable {
             reached = nil
             return abandon()
         }
-        // A relay that is offline does not become sound because another state is wanted of it.
-        let failedSince =
-            (report == .unknown ? pursuit?.since : nil) ?? handedOver.flatMap { $0.isOn == goal.isOn ? $0.since : nil }
+        let failedSince = beginningOfFailure(towards: goal)
         let abandoned = pursuit?.isOn == goal.isOn ? [] : abandon()
         let earlier = exchange(&lastGoal, with: goal)
         let isNew = reached != goal.isOn || goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
@@ -247,6 +258,12 @@ struct RelayDrive: Sendable {
             return abandoned
         }
         return abandoned + (complete(pursuit, goal, now: now) ?? attempt(pursuit, goal, now: now))
+    }
+
+    /// A relay does not become sound because another state is wanted of it, or because its duty has returned.
+    private func beginningOfFailure(towards goal: Goal) -> Duration? {
+        if let pursuit, report == .unknown { return pursuit.since }
+        return handedOver?.isOn == goal.isOn ? handedOver?.since : nil
     }
 
     /// Returns `nil` unless the relay has confirmed the state.
@@ -278,6 +295,7 @@ struct RelayDrive: Sendable {
         if goal.isOn, current.stage != .ineffective { position.mayBeOn(now: now) }
         if reached != goal.isOn { reached = nil }
         sendings += 1
+        answers.expect(now: now)
         var next = current
         next.stage = .sent
         next.attempts += 1
@@ -304,6 +322,12 @@ struct RelayDrive: Sendable {
         case nil where pursuit.attempts == 0 && reported != nil: return "something else has switched it"
         case nil: return "it has not answered"
         }
+    }
+
+    /// The wanted state, if the relay answers it with the other one.
+    var refusedLevel: (isOn: Bool, since: Duration)? {
+        guard let pursuit, case .otherState = pursuit.answer, pursuit.hold == nil else { return nil }
+        return (pursuit.isOn, pursuit.since)
     }
 
     /// `true` while the relay must go off, and nothing but itself is in the way.

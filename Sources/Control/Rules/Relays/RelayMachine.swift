@@ -19,7 +19,7 @@ struct RelayMachine: Sendable {
     /// Those of the last steering.
     private(set) var presentPeers: [String] = []
     /// These three have one element for each relay.
-    private var drives: [RelayDrive] = []
+    private(set) var drives: [RelayDrive] = []
     private var guards: [RelayGuard] = []
     private var series: [RelaySeries] = []
     private var controls = Controls()
@@ -64,7 +64,7 @@ struct RelayMachine: Sendable {
         guards[place].receive(report, &step)
         let relay = drives[place].relay
         switch report {
-        case .state where relay.isShared: step.contact.answered(at: step.now, now: step.now)
+        case .state where relay.isShared: step.contact.deviceAnswered(at: step.now, now: step.now)
         case .commanded:
             // A person's command supersedes what is only repeated.
             step.remove(switchings.all(of: relay, step).map(\.entry))

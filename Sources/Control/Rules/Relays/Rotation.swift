@@ -80,7 +80,12 @@ enum Rotation {
     static func condition(of relay: Relay, level: Bool?, _ step: inout Step) -> Condition? {
         let records = step.records(.replaced, of: relay).map(\.entry)
         guard !records.isEmpty else { return nil }
-        guard level != true,
+        let hasReturned =
+            level != nil
+            && step.index.faults.contains {
+                $0.content.failure?.kind == .unanswered && $0.content.failure?.name == relay.device
+            }
+        guard level != true, !hasReturned,
             step.rules.controls.contains(where: { $0.devices.count > 1 && $0.devices.contains(relay.device) })
         else {
             step.remove(records)

@@ -17,6 +17,7 @@ struct CurrentValues: Sendable {
         fileprivate var doubtedAt: Duration?
         /// When a broker has had this value as its retained one.
         fileprivate var retained: (value: Value, at: Duration)?
+        fileprivate(set) var health = SeriesHealth()
 
         /// The newest value, unless it has ended or a change may have been lost since. That includes the time before
         /// the start.
@@ -44,6 +45,7 @@ struct CurrentValues: Sendable {
         var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
 
         fileprivate mutating func observe(_ observation: Observation) {
+            health.observe(observation)
             if observation.kind == .undated {
                 if observation.time >= undated?.time ?? observation.time { undated = observation }
             } else if observation.kind.isConfirmation {
@@ -105,6 +107,16 @@ struct CurrentValues: Sendable {
     /// Ascending by name.
     var all: [Entry] { entries.sorted { $0.key < $1.key }.flatMap(\.value) }
 
+    func all(where isIncluded: (Entry) -> Bool) -> [Entry] {
+        entries.filter { $0.value.contains(where: isIncluded) }.sorted { $0.key < $1.key }.flatMap(\.value).filter(
+            isIncluded)
+    }
+
+    /// `true` if one of these series has had more than texts.
+    func hasValues(where isMeant: (Series) -> Bool) -> Bool {
+        entries.values.joined().contains { !$0.health.hasOnlyTexts && $0.newest.map { isMeant($0.series) } == true }
+    }
+
     /// `true` if the series has a dated value that is not older than `maximumAge`.
     func isCurrent(_ source: SiteSeries, maximumAge: Duration, now: Duration) -> Bool {
         guard let observation = self[source]?.current else { return false }
@@ -154,6 +166,8 @@ struct CurrentValues: Sendable {
         }
         Self.update(&entries[name, default: []], with: observation)
     }
+
+    mutating func reject(_ source: SiteSeries, at time: Duration) { change(source) { $0.health.reject(at: time) } }
 
     mutating func doubt(_ source: SiteSeries, until time: Duration) {
         change(source) { $0.doubtedAt = max($0.doubtedAt ?? time, time) }

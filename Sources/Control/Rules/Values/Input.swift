@@ -45,7 +45,7 @@ enum Input {
 
 extension SiteSeries {
     /// `nil` unless the text is `DEVICE/METRIC`.
-    fileprivate init?(description text: String, board: String) {
+    init?(description text: String, board: String?) {
         guard let slash = text.lastIndex(of: "/"), let device = DeviceID(validating: String(text[..<slash])) else {
             return nil
         }

@@ -15,6 +15,8 @@ package enum RuleInput: Sendable {
     /// A broker retains the value of this reading.
     case retained(Reading)
     case ended(ValueEnd)
+    /// A value of this metric was rejected, or all values of the device if it is `nil`.
+    case rejected(DeviceID, metric: String?, Stamp)
     /// The device has gone offline, and that is guessed to be its first sleep.
     case mayBeAsleep(DeviceID, Stamp)
     /// Several polls of the device in a row have failed.

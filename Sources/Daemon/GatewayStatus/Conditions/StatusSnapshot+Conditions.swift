@@ -44,6 +44,7 @@ extension StatusSnapshot {
         }
         conditions += (cluster?.conditions(now: now) ?? []) + control.conditions + monitoring.conditions
         conditions += Self.quarantined(tree) + configurationConditions
+        conditions += configuration.current.monitoring.alarmsWithoutNotifier
         if !core.isBalanced { conditions.append(Condition(.ledgerUnbalanced, "", "the ledger does not balance")) }
         return conditions
     }
@@ -91,7 +92,11 @@ extension StatusSnapshot {
     private var configurationConditions: [Condition] {
         if let first = configuration.faults.first {
             let more = configuration.faults.count > 1 ? " (and \(configuration.faults.count - 1) more faults)" : ""
-            return [Condition(.configurationRefused, "", "the new configuration is not used: \(first)\(more)")]
+            return [
+                Condition(
+                    .configurationRefused, "", "the new configuration is not used: \(first)\(more)",
+                    remedy: configuration.remedy)
+            ]
         }
         guard !configuration.waiting.isEmpty else { return [] }
         let sections = configuration.waiting.joined(separator: ", ")

@@ -160,6 +160,7 @@ package struct DeviceState: Sendable {
             declared.add(sample.traits, rules: [])
             do throws(Rejection) { try rule?.convert(&value) } catch {
                 note(error, &outcome, now)
+                outcome.sourceReports.append(.rejected(id, metric: rule?.rename ?? sample.metric, sample.stamp))
                 continue
             }
             guard let found = findSlot(value.metric, value.unit, value.value, after: slot, &outcome, now) else {

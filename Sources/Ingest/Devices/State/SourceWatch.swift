@@ -13,6 +13,8 @@ package enum SourceReport: Hashable, Sendable {
     /// The broker retains this value.
     case retained(Reading)
     case ended(ValueEnd)
+    /// The device has sent a value of this metric that was rejected. `nil` stands for several unreadable messages.
+    case rejected(DeviceID, metric: String?, Stamp)
     /// The device has gone offline like one that sleeps, but has not been seen to wake up. Protections must not rely on
     /// its values.
     case mayBeAsleep(DeviceID, Stamp)
@@ -23,7 +25,7 @@ package enum SourceReport: Hashable, Sendable {
         switch self {
         case .ended(let end): end
         case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
-        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .mayBeAsleep: nil
+        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .rejected, .mayBeAsleep: nil
         }
     }
 }
@@ -38,6 +40,7 @@ package enum SourceReport: Hashable, Sendable {
 /// | the third failed poll in a row | all values have ended |
 /// | any other with a value | the values that are sent on change still hold |
 /// | a value that is rejected or dropped, or an unreadable one | a change was missed |
+/// | a value that is rejected, or the third unreadable message in a row | a rejection |
 /// | retained | its values, if they are sent on change |
 /// | queued or repeated | none, as it says nothing of the present |
 struct SourceWatch: Sendable {
@@ -72,6 +75,7 @@ struct SourceWatch: Sendable {
     private(set) var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
     private var failedReads = 0
+    private var unreadableMessages = 0
     private var heardAt: Microseconds?
     /// When the absence of each metric was last reported.
     private var absences: [String: Microseconds] = [:]
@@ -89,7 +93,7 @@ struct SourceWatch: Sendable {
     }
 
     /// Another gateway has read the device.
-    mutating func forgetFailures() { failedReads = 0 }
+    mutating func forgetFailures() { (failedReads, unreadableMessages) = (0, 0) }
 
     /// - Parameters:
     ///   - decoded: After the `rules` were applied.
@@ -119,6 +123,7 @@ struct SourceWatch: Sendable {
         for metric in decoded.absent + decoded.rejections.compactMap(\.failedMetric) {
             end(input.rules.storedName(of: metric), at: stamp, series, &reports)
         }
+        if isOnline == nil { reportRejections(decoded, input, &reports) }
         if isOnline == false { return receiveWill(decoded, at: stamp, series, &reports) }
         if isOnline == true { receiveBirth(at: stamp.uptime) }
         guard !decoded.measurements.isEmpty, !declarations.isEmpty else { return }
@@ -148,6 +153,17 @@ struct SourceWatch: Sendable {
             let series = Series(device: device, metric: found.metric, unit: found.unit)
             reports.append(.retained(Reading(series: series, stamp: stamp, value: found.value)))
         }
+    }
+
+    private mutating func reportRejections(_ decoded: Decoded, _ input: RoutedMessage, _ reports: inout [SourceReport])
+    {
+        if !decoded.measurements.isEmpty { unreadableMessages = 0 }
+        guard !decoded.rejections.isEmpty else { return }
+        let metrics = decoded.refused + decoded.rejections.compactMap(\.failedMetric).map(input.rules.storedName)
+        reports += metrics.map { .rejected(device, metric: $0, input.stamp) }
+        guard metrics.isEmpty, decoded.measurements.isEmpty, failedReads == 0 else { return }
+        unreadableMessages += 1
+        if unreadableMessages >= Self.failureLimit { reports.append(.rejected(device, metric: nil, input.stamp)) }
     }
 
     /// Only a driver's message, which has no topic, speaks for the whole device.

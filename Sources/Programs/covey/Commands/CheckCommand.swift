@@ -48,6 +48,9 @@ struct CheckCommand: ParsableCommand {
         case .success(let configuration):
             for note in configuration.notes { printMessage(note.text(path: config)) }
             for warning in configuration.accessWarnings { printMessage(printable("\(config): \(warning)")) }
+            for warning in configuration.monitoring.alarmsWithoutNotifier {
+                printMessage(printable("\(config): \(warning.text): \(warning.remedy)"))
+            }
             if let fault = configuration.api.listenerFault {
                 try output.line(printable("\(config): \(fault)"))
                 try output.flush()

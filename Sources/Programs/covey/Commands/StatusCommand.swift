@@ -17,7 +17,7 @@ struct StatusCommand: ParsableCommand {
     var json = false
 
     @Flag(
-        help: "Print all figures and the supervision tree. Without it, a terminal gets them only if something is wrong."
+        help: "Print all figures and the supervision tree. Without it, a terminal gets one screen."
     )
     var all = false
 
@@ -31,7 +31,7 @@ struct StatusCommand: ParsableCommand {
             try output.write(bytes)
             try output.write("\n")
         } else {
-            let isBrief = !all && status.health == .ok && Terminal.width(of: STDOUT_FILENO) != nil
+            let isBrief = !all && isatty(STDOUT_FILENO) == 1
             for line in StatusText.lines(status, .current, now: .now, isBrief: isBrief) { try output.line(line) }
         }
         try output.flush()

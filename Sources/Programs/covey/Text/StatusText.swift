@@ -7,23 +7,25 @@ struct StatusText {
     let status: StatusDocument
     let terminal: Terminal
     let now: UnixTime
+    private let isBrief: Bool
     private(set) var lines: [String] = []
+    /// The places in ``lines`` at which the text may be cut.
+    private var remarkStarts: [Int] = []
 
     /// Limit for the reasons, and for the warnings, that are listed. The others are counted.
     private static let reasonsShown = 8
     /// With fewer columns left after the health, its reason begins on the next line.
     private static let leastRoom = 12
+    /// The brief form fits a screen of 24 lines, with the prompt.
+    private static let briefLength = 23
+    private static let consequencesShown = 3
 
     static func lines(_ status: StatusDocument, _ terminal: Terminal, now: UnixTime, isBrief: Bool = false) -> [String]
     {
-        var text = StatusText(status: status, terminal: terminal, now: now)
+        var text = StatusText(status: status, terminal: terminal, now: now, isBrief: isBrief)
+        if isBrief { return text.brief }
         text.heading()
-        for step in text.nextSteps { text.remark("next", step) }
         text.life()
-        if isBrief {
-            text.overview()
-            return text.lines
-        }
         text.ledger()
         text.sinks()
         text.uploads()
@@ -35,10 +37,26 @@ struct StatusText {
         return text.lines
     }
 
-    private init(status: StatusDocument, terminal: Terminal, now: UnixTime) {
+    private init(status: StatusDocument, terminal: Terminal, now: UnixTime, isBrief: Bool) {
+        self.isBrief = isBrief
         self.status = status
         self.terminal = terminal
         self.now = now
+    }
+
+    /// The figures give way to the conditions, and the last conditions to the first.
+    private var brief: [String] {
+        var text = self
+        text.heading()
+        let head = text.lines
+        text.life()
+        text.overview()
+        guard text.lines.count > Self.briefLength else { return text.lines }
+        let room = Self.briefLength - 1
+        let end = head.count <= room ? head.count : text.remarkStarts.last { $0 <= room } ?? room
+        return head.prefix(end) + [
+            cut("covey status --all shows more\(end < head.count ? " conditions" : "").", to: terminal.width)
+        ]
     }
 
     // MARK: Head
@@ -47,11 +65,12 @@ struct StatusText {
         let conditions = status.conditions
         let health = status.health.rawValue
         let gateway = cut(printable(status.gateway), to: terminal.width / 2)
-        let reasons = conditions.filter { $0.severity > .warning }
-        let warnings = conditions.filter { $0.severity == .warning }
+        let groups = conditions.groups
+        let reasons = groups.filter { $0.cause.severity > .warning }
+        let warnings = groups.filter { $0.cause.severity == .warning }
         let count = cut(conditions.warningCount, to: max(1, terminal.width - columns(gateway) - columns(health) - 4))
         let begun = columns(gateway) + 2 + columns(health) + columns(count)
-        let reason = reasons.first?.text ?? summary
+        let reason = reasons.first?.cause.text ?? summary
         let room = terminal.width - begun - 2
         let text =
             room < Self.leastRoom
@@ -59,26 +78,43 @@ struct StatusText {
         let first = text.first.map { $0.isEmpty ? ":" : ": " + $0 } ?? ""
         lines.append(gateway + "  " + CellStyle(state: health).styled(health, terminal) + count + first)
         lines += text.dropFirst().map { "    " + $0 }
-        if let first = reasons.first { remedy(of: first) }
+        if let first = reasons.first { details(of: first) }
         list(reasons.dropFirst(), as: "also")
         // Many alarms must not hide the other warnings.
-        let isAlarm = { (condition: Condition) in condition.code == ConditionKind.alarmActive.code }
-        list(alarms: warnings.filter(isAlarm))
+        let isAlarm = { (group: ConditionGroup) in group.cause.code == ConditionKind.alarmActive.code }
+        list(alarms: warnings.filter(isAlarm).map(\.cause))
         list(warnings.filter { !isAlarm($0) }[...], as: "warning")
     }
 
-    private mutating func list(_ conditions: ArraySlice<Condition>, as word: String) {
-        for condition in conditions.prefix(Self.reasonsShown) {
-            remark(word, condition.text)
-            remedy(of: condition)
+    private mutating func list(_ groups: ArraySlice<ConditionGroup>, as word: String) {
+        for group in groups.prefix(Self.reasonsShown) {
+            remark(word, group.cause.text)
+            details(of: group)
         }
-        let hidden = conditions.count - Self.reasonsShown
+        let hidden = groups.count - Self.reasonsShown
         if hidden > 0 { remark(word, "\(hidden) more; covey doctor lists all") }
     }
 
     private mutating func list(alarms: [Condition]) {
         for alarm in alarms.prefix(Self.reasonsShown) { remark("alarm", String(alarm.text.trimmingPrefix("alarm "))) }
         if alarms.count > Self.reasonsShown { remark("alarm", "more are active: covey latest '(alarms)' lists all") }
+    }
+
+    private mutating func details(of group: ConditionGroup) {
+        remedy(of: group.cause)
+        let shown = group.consequences.prefix(isBrief ? Self.consequencesShown : Self.reasonsShown)
+        let hidden = group.consequences.count - shown.count
+        for condition in shown {
+            if isBrief {
+                lines.append(cut("    so: " + printable(condition.text), to: terminal.width))
+            } else {
+                remark(condition.severity == .warning ? "warning" : "also", condition.text)
+                remedy(of: condition)
+            }
+        }
+        if hidden > 0 {
+            lines += hanging("    ", "and \(hidden) more consequences; covey doctor lists all", to: terminal.width)
+        }
     }
 
     private mutating func remedy(of condition: Condition) {
@@ -90,6 +126,7 @@ struct StatusText {
     }
 
     private mutating func life() {
+        for step in nextSteps { remark("next", step) }
         let life = "up \(ListText.duration(Double(status.uptime))), covey \(status.version), node \(status.node)"
         for line in wrapped(life, to: terminal.width) { lines.append(CellStyle.dim.styled(line, terminal)) }
     }
@@ -138,6 +175,7 @@ struct StatusText {
     }
 
     private mutating func remark(_ word: String, _ text: String) {
+        remarkStarts.append(lines.count)
         lines += hanging("  \(word): ", text, to: terminal.width)
     }
 

@@ -1,0 +1,219 @@
+import Catalogue
+import Duties
+import Model
+
+/// Traces the conditions of rules to the sensors and relays that cause them, and finds the evidence of their repair.
+package struct Diagnosis: Sendable {
+    private typealias Need = (series: String, maximumAge: Duration)
+
+    /// Of one condition.
+    private static let failureLimit = 64
+    /// Of derived series that are inputs of each other.
+    private static let depthLimit = 8
+
+    let gateway: String
+    let rules: RuleSet
+    let values: CurrentValues
+    let drives: [RelayDrive]
+    let contact: Contact
+    let startedAt: Duration
+    let now: Duration
+
+    // MARK: Causes
+
+    /// Empty if no device is to blame.
+    func failures(behind condition: Fault) -> [EquipmentFailure] {
+        var found: [EquipmentFailure] = []
+        if condition.isOfKind(.relayNotFollowing), let drive = drive(of: condition.subject) {
+            let partners = drive.relay.protections.interlock.compactMap(self.drive).compactMap(absence)
+            found = (absence(of: drive) ?? disobedience(of: drive)).map { [$0] } ?? partners
+        }
+        for need in needs(of: condition) { found += failures(of: need) }
+        if let rule = alarm(of: condition) { found += failures(blinding: rule, among: lostEntries) }
+        var names: Set<String> = []
+        return Array(found.filter { names.insert($0.name).inserted }.prefix(Self.failureLimit))
+    }
+
+    /// The conditions of the alarms whose own values stay lost.
+    func blindAlarms(among armed: [AlarmRule]) -> [Condition] {
+        guard !armed.isEmpty else { return [] }
+        let lost = lostEntries
+        let words = values.all { $0.health.loss == nil && $0.current.map { $0.number == nil } == true }.compactMap(
+            \.current)
+        return armed.compactMap { rule in
+            let cause =
+                failures(blinding: rule, among: lost).first.map { FaultText(rules).sentence(about: $0) }
+                ?? mismatch(of: rule, with: words)
+            return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
+        }
+    }
+
+    /// A word such as `offline` is a value for other rules, but none for a limit of 2 °C.
+    private func mismatch(of rule: AlarmRule, with words: [Observation]) -> String? {
+        let unusable = words.filter { watches(rule, $0.source) && rule.number(of: $0.value) == nil }.map(\.series)
+        guard let first = unusable.first, !values.hasValues(where: { rule.matches($0) && !unusable.contains($0) })
+        else { return nil }
+        return "\(first) has a word in place of a number"
+    }
+
+    private var lostEntries: [CurrentValues.Entry] { values.all { $0.health.loss != nil } }
+
+    private func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
+        lost.flatMap { entry -> [EquipmentFailure] in
+            guard let source = entry.newest?.source, watches(rule, source),
+                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
+            else { return [] }
+            // A wide pattern may include texts beside the numbers that it is meant for.
+            if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
+            let all = failures(of: (source.series.description, rule.maximumAge), in: [entry])
+            // The inputs of a result may not have reported since the start.
+            return all.filter { source.series.device != .derived || $0.lead >= $0.reportTime }
+        }
+    }
+
+    private func watches(_ rule: AlarmRule, _ source: SiteSeries) -> Bool {
+        rule.hasThreshold && rule.aggregate != .known && rule.matches(source.series) && rules.exists(source)
+            && (relay(of: source.series.description) == nil || rule.series.pattern.hasSuffix(RelaySeries.metric))
+    }
+
+    private func alarm(of condition: Fault) -> AlarmRule? {
+        condition.isOfKind(.alarmUnable) ? rules.alarms.first { $0.rule.name == condition.subject }?.rule : nil
+    }
+
+    private func needs(of condition: Fault) -> [Need] {
+        let name = condition.subject
+        let protections = drive(of: name)?.relay.protections ?? Protections()
+        switch condition.code {
+        case ConditionKind.controlUnable.code:
+            return rules.controls.filter { $0.name == name }.compactMap { rule in
+                rule.series.map { ($0, rule.maximumAge) }
+            }
+        case ConditionKind.alarmUnable.code:
+            return alarm(of: condition).map { rule in rule.when.map { ($0.series, rule.maximumAge) } } ?? []
+        case ConditionKind.inputMissing.code:
+            return result("\(DeviceID.derived)/\(name)").map { rule in rule.inputs.map { ($0, rule.maximumAge) } } ?? []
+        case ConditionKind.requirementUnknown.code:
+            return protections.requirements.map { ($0.series, protections.maximumAge) }
+        // A proof fails by the last value of a dead sensor, long before that is too old.
+        case ConditionKind.relayUnproven.code:
+            return protections.proof.map { proof in
+                let pause = values[proof.series].first?.health.longestPause ?? protections.maximumAge
+                return (proof.series, min(pause, protections.maximumAge))
+            }
+        default: return []
+        }
+    }
+
+    private func failures(of need: Need, in entries: [CurrentValues.Entry]? = nil, depth: Int = 0) -> [EquipmentFailure]
+    {
+        if let drive = relay(of: need.series) { return [absence(of: drive)].compactMap(\.self) }
+        let entries = entries ?? values[need.series]
+        let failed = entries.filter { entry in
+            let isUnheard = entry.newest?.source.board != gateway && contact.isDeaf(now: now)
+            return isUnheard || entry.health.loss != nil
+                || entry.health.usableAt.map { now - $0 > need.maximumAge } ?? true
+        }
+        guard failed.count == entries.count else { return [] }
+        guard let rule = result(need.series), depth < Self.depthLimit else { return [failure(of: need, failed.first)] }
+        return rule.inputs.flatMap { failures(of: ($0, min(rule.maximumAge, need.maximumAge)), depth: depth + 1) }
+    }
+
+    private func failure(of need: Need, _ entry: CurrentValues.Entry?) -> EquipmentFailure {
+        let health = entry?.health ?? SeriesHealth()
+        let isSilent = health.loss?.rejectedAt == nil
+        return EquipmentFailure(
+            kind: isSilent ? .silent : .valueless, name: need.series, board: entry?.newest?.source.board,
+            lead: now - (health.loss?.since ?? health.usableAt ?? startedAt),
+            reportTime: isSilent ? min(health.longestPause ?? need.maximumAge, need.maximumAge) : .zero)
+    }
+
+    private func absence(of drive: RelayDrive) -> EquipmentFailure? {
+        guard let since = drive.answers.awaitedSince, now - since > drive.relay.timeout else { return nil }
+        return failure(.unanswered, of: drive.relay, since: since)
+    }
+
+    private func disobedience(of drive: RelayDrive) -> EquipmentFailure? {
+        drive.refusedLevel.map { failure($0.isOn ? .stuckOff : .stuckOn, of: drive.relay, since: $0.since) }
+    }
+
+    private func failure(_ kind: EquipmentFailure.Kind, of relay: Relay, since: Duration) -> EquipmentFailure {
+        EquipmentFailure(
+            kind: kind, name: relay.device, board: relay.isShared || !rules.isSite ? nil : gateway, lead: now - since)
+    }
+
+    private func drive(of device: String) -> RelayDrive? { drives.first { $0.relay.device == device } }
+
+    private func relay(of series: String) -> RelayDrive? {
+        let suffix = "/" + RelaySeries.metric
+        return series.hasSuffix(suffix) ? drive(of: String(series.dropLast(suffix.count))) : nil
+    }
+
+    private func result(_ series: String) -> DerivedSeries? {
+        rules.derived.first { "\(DeviceID.derived)/\($0.rule.name)" == series }?.rule
+    }
+
+    // MARK: Outages
+
+    /// One failure for each device that is offline, or has missed its usual readings. No rule may miss it yet.
+    var absentDevices: [EquipmentFailure] {
+        var absent = drives.filter { $0.answers.last != nil }.compactMap(absence)
+        var named = Set(drives.map(\.relay.device))
+        let isAbsent = { (entry: CurrentValues.Entry) in
+            entry.health.loss.map { $0.rejectedAt == nil } ?? entry.health.isOverdue(now: now)
+        }
+        for entry in values.all(where: isAbsent) {
+            guard let source = entry.newest?.source, source.series.device != .derived,
+                named.insert(source.series.device.rawValue).inserted
+            else { continue }
+            let found = failure(of: (source.series.description, entry.health.longestPause ?? .zero), entry)
+            let times = values.entries(of: source.series.device, on: source.board).compactMap(\.health.usableAt)
+            if times.allSatisfy({ now - $0 >= found.lead / 2 }) { absent.append(found) }
+        }
+        return absent
+    }
+
+    // MARK: Repairs
+
+    /// `true` if the equipment has done what it had failed to do.
+    ///
+    /// - Parameter age: That of the failure's entry. It must not be too large, whatever the wall clocks say.
+    func isRepaired(_ failure: EquipmentFailure, age: Duration) -> Bool {
+        // Gateways differ a little in the beginning of a failure, so evidence must be from after its middle.
+        let middle = now - age - failure.lead / 2
+        let answers = drive(of: failure.name)?.answers
+        let evidence: Duration? =
+            switch failure.kind {
+            case .silent, .valueless:
+                values[failure.name].filter { failure.board == nil || $0.newest?.source.board == failure.board }
+                    .compactMap(\.health.usableAt).max()
+            case .unanswered: answers?.last
+            case .stuckOff: answers?.lastOn
+            case .stuckOn: answers?.lastOff
+            case .cutOff: nil
+            }
+        return evidence.map { $0 > middle } ?? false
+    }
+
+    /// `true` if a rule of this gateway still depends on the equipment, so that its repair would be noticed here.
+    func isWatched(_ fault: Fault) -> Bool {
+        guard let failure = fault.failure, failure.kind != .cutOff, [nil, gateway].contains(fault.gateway) else {
+            return false
+        }
+        guard failure.isOfSensor else {
+            return drive(of: failure.name) != nil && [nil, gateway].contains(failure.board)
+                && !rules.dependents(on: DeviceID(failure.name), series: []).isEmpty
+        }
+        guard let source = SiteSeries(description: failure.name, board: failure.board) else { return false }
+        var inputs = needs(of: fault).map(\.series)
+        if let rule = alarm(of: fault) {
+            if watches(rule, source) { return true }
+            inputs += rules.derived.map { Series(device: .derived, metric: $0.rule.name) }.filter(rule.matches).map(
+                \.description)
+        }
+        for _ in 0...Self.depthLimit {
+            if inputs.contains(failure.name) { return true }
+            inputs = inputs.compactMap(result).flatMap(\.inputs)
+        }
+        return false
+    }
+}

@@ -1,0 +1,209 @@
+import Model
+import Rules
+import Testing
+
+/// What the phone of a person gets.
+@Suite struct FaultTests {
+    enum Breakage: CaseIterable {
+        case null, rejected, unreadable, badQuality, text, offline
+    }
+
+    private static func frost(_ change: (inout AlarmRule) -> Void = { _ in }) -> AlarmRule {
+        var rule = AlarmRule(name: "frost", series: "*/t")
+        (rule.below, rule.notify) = (2, ["phone"])
+        change(&rule)
+        return rule
+    }
+
+    private func site(alarms: [AlarmRule] = [], controls: [ControlRule] = []) -> LoneRules {
+        var site = LoneRules(alarms: alarms, controls: controls)
+        site.reload { $0.notifiers[0].policy.readerZone = .utc }
+        return site
+    }
+
+    /// The texts that arrive meanwhile, without sender and times.
+    private func texts(_ site: inout LoneRules, for seconds: Int, _ values: KeyValuePairs<String, Double> = [:])
+        -> [String]
+    {
+        (0..<seconds).flatMap { _ in
+            site.run(1, values)
+            return site.messages().compactMap { $0["text"]?.replacing(/^north: | \((since|from) .*?\)/, with: "") }
+        }
+    }
+
+    private func breakProbe(_ breakage: Breakage, of name: String = "air", _ site: inout LoneRules) {
+        site.run(1, [:])
+        let device = DeviceID(name)
+        let input: RuleInput =
+            switch breakage {
+            case .null: .ended(ValueEnd(of: device, metric: "t", at: site.stamp))
+            case .offline: .ended(ValueEnd(of: device, at: site.stamp))
+            case .rejected: .rejected(device, metric: "t", site.stamp)
+            case .unreadable: .rejected(device, metric: nil, site.stamp)
+            case .badQuality: .stored(site.reading(0, of: name, quality: .bad))
+            case .text:
+                .stored(Reading(series: site.reading(0, of: name).series, stamp: site.stamp, value: .text("E07")))
+            }
+        site.step(.inputs([input]))
+    }
+
+    @Test(arguments: Breakage.allCases)
+    func `a blind alarm is one fault until its probe has a value, also through a restart`(breakage: Breakage) {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["air": 9])
+        breakProbe(breakage, &site)
+        let state = breakage == .offline ? "is silent" : "has no usable value"
+        #expect(texts(&site, for: 100) == ["FAULT: sensor air/t \(state). That stops alarm frost"])
+        site.restart()
+        #expect(texts(&site, for: 200).isEmpty && site.conditions == ["alarm-unable"])
+        #expect(texts(&site, for: 100, ["air": 9]).map { $0.hasPrefix("fault ended: sensor air/t") } == [true])
+        #expect(site.conditions.isEmpty)
+    }
+
+    @Test func `silence, one bad reading of a slow probe, and a null that never was a number are no faults`() {
+        var site = site(alarms: [Self.frost()])
+        site.run(1, ["air": 9])
+        breakProbe(.null, of: "plug", &site)
+        #expect(texts(&site, for: 300).isEmpty)
+        breakProbe(.null, &site)
+        #expect(texts(&site, for: 300).isEmpty)
+        site.run(1, ["air": 9])
+        #expect(texts(&site, for: 1000).isEmpty)
+    }
+
+    @Test func `each probe of a rule is an event, also one that has never worked`() {
+        var site = site(alarms: [Self.frost()])
+        for name in ["bed-1", "bed-2"] {
+            breakProbe(.rejected, of: name, &site)
+            #expect(
+                texts(&site, for: 300, ["air": 9]) == [
+                    "FAULT: sensor \(name)/t has no usable value. That stops alarm frost"
+                ])
+        }
+    }
+
+    @Test func `a time without a value does not count towards hold`() {
+        var site = site(alarms: [Self.frost { $0.hold = .seconds(20) }])
+        site.run(5, ["air": 0])
+        breakProbe(.offline, &site)
+        site.run(30)
+        site.run(30, ["air": 0])
+        #expect(site.log == ["52 ALARM frost: air/t is 0 °C, below 2"])
+    }
+
+    @Test(arguments: [(0, "21"), (700, "735")]) func `a restart keeps the hold, unless the next reading is late`(
+        pause: Int, second: String
+    ) {
+        var site = site(alarms: [Self.frost { $0.hold = .seconds(19) }])
+        site.run(15, ["air": 0])
+        site.restart()
+        site.run(pause)
+        site.run(30, ["air": 0])
+        #expect(site.log == ["\(second) ALARM frost: air/t is 0 °C, below 2"])
+    }
+
+    @Test func `an active alarm reaches an added notifier, and goes on under a new name`() {
+        var rule = Self.frost { $0.hold = .seconds(20) }
+        var site = site(alarms: [rule])
+        #expect(texts(&site, for: 30, ["air": 0]).count == 1)
+        rule.notify.append("boss")
+        site.reload { $0.alarms = [RuleSet.Alarm(rule, duty: LoneRules.duty("frost"))] }
+        #expect(texts(&site, for: 30, ["air": 0]).isEmpty && site.states("boss") == ["active"])
+        rule.name = "cold"
+        site.offer(["cold", "phone", "boss"])
+        site.reload { $0.alarms = [RuleSet.Alarm(rule, duty: LoneRules.duty("cold"))] }
+        #expect(
+            texts(&site, for: 5) == [
+                "ALARM cold: air/t is 0 °C, below 2", "cleared frost: air/t is now watched by the alarm cold",
+            ])
+    }
+
+    @Test(arguments: [0, 20]) func `a reading from before an unknown when raises no alarm after it`(hold: Int) throws {
+        let when = try Comparison("pump/t == off")
+        var site = site(alarms: [Self.frost { ($0.series, $0.when, $0.hold) = (Glob("air/t"), [when], .seconds(hold)) }]
+        )
+        site.run(5, ["air": 0, "pump": 1])
+        breakProbe(.offline, of: "pump", &site)
+        site.run(200)
+        site.run(10, ["pump": 0])
+        site.run(30, ["pump": 0, "air": 9])
+        #expect(site.log.isEmpty)
+    }
+
+    @Test func `an outage absorbs its consequences, but no frost, and names what stays broken`() {
+        var site = site(alarms: [Self.frost()], controls: [LoneRules.thermostat])
+        site.run(100, ["air": 19, "bed": 9])
+        site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
+        #expect(
+            texts(&site, for: 300) == [
+                "FAULT: 3 devices are out of reach (heater, air and bed): their network or power may be down. That stops control heating"
+            ])
+        let groups = site.machine.diagnosis(at: site.stamp).explained(site.machine.conditions, wall: site.stamp.wall)
+            .groups
+        #expect(groups.map { $0.consequences.map(\.code) } == [["relay-not-following", "control-unable"]])
+        #expect(texts(&site, for: 1, ["wired": 0]) == ["ALARM frost: wired/t is 0 °C, below 2"])
+        site.deadRelays = []
+        #expect(
+            texts(&site, for: 300, ["bed": 9]) == [
+                "FAULT: sensor air/t is silent. That stops control heating; fault ended: relay heater on north did not answer"
+            ])
+    }
+
+    @Test func `a stuck relay is not repaired by the end of its demand`() {
+        var site = site(controls: [LoneRules.thermostat])
+        site.relayAnswers = false
+        for value in [10.0, 25] {
+            for _ in 0..<120 {
+                site.run(1, ["air": value])
+                site.answer("heater", isOn: false)
+            }
+        }
+        #expect(site.states() == ["active"] && site.conditions == ["relay-not-following"])
+        site.relayAnswers = true
+        #expect(texts(&site, for: 30, ["air": 10]) == ["fault ended: relay heater on north did not switch on"])
+    }
+
+    @Test func `a fault ends with the last rule that needs its equipment`() {
+        var site = site(controls: [LoneRules.thermostat])
+        site.deadRelays = ["heater"]
+        #expect(texts(&site, for: 200).count == 1)
+        site.reload { $0.controls = [] }
+        site.wire([:])
+        site.run(4000, [:])
+        #expect(site.states() == ["cleared"] && site.conditions.isEmpty)
+    }
+
+    @Test func `an outage that is over takes one sentence`() {
+        var site = site(controls: [LoneRules.thermostat])
+        site.run(60, ["air": 19])
+        site.run(300, [:])
+        site.run(1, ["air": 19])
+        #expect(site.messages().isEmpty)
+        site.run(20, ["air": 19])
+        #expect(
+            site.messages().map { $0["text"] } == ["north: fault ended: sensor air/t was silent (from 00:01 to 00:06)"])
+    }
+
+    @Test func `people get the silences of one event together, and programs each`() {
+        var site = site(alarms: [Self.frost { ($0.silence, $0.notify) = (.seconds(120), ["phone", "boss"]) }])
+        site.run(1, ["a": 9])
+        site.run(20)
+        site.run(1, ["b": 9])
+        #expect(texts(&site, for: 200) == ["ALARM frost: a/t and b/t are silent"])
+        #expect(texts(&site, for: 20, ["a": 9]).isEmpty)
+        #expect(texts(&site, for: 1, ["a": 9, "b": 9]) == ["cleared frost: a/t and b/t send again"])
+        #expect(site.states("boss").count == 4)
+    }
+
+    @Test func `the cause leads the conditions`() {
+        let site = site()
+        let kinds: [ConditionKind] = [
+            .brokerUnavailable, .commandsUnavailable, .restartNeeded, .siteAddressUnheld, .siteAddressUnguarded,
+        ]
+        let all = site.machine.diagnosis(at: site.stamp).explained(
+            kinds.map { Condition($0, "", $0.code) }, wall: site.stamp.wall)
+        #expect(
+            all.groups.map(\.cause.text) == ["site-address-unguarded", "restart-needed"] && all.count == kinds.count)
+    }
+}
