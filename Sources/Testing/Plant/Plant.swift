@@ -64,6 +64,8 @@ package struct Plant: Sendable {
     private var tripped: Set<PlantDevice> = []
     private var isLoadOn = false
     private var uplinkFailedAt: Duration?
+    /// When no board has last worked, or the boards were separated.
+    private var unservedAt: Duration?
     /// How long the override of each relay may still last. Boards without the time count only while they run.
     private var overrides: [PlantDevice: Duration] = [:]
     private(set) var pumpRun = PumpRun()
@@ -131,6 +133,11 @@ package struct Plant: Sendable {
     /// `true` if its gateway has a process, which may be frozen.
     package func runs(board: Int) -> Bool { hasPower(board: board) && !has(.stopped, on: board) }
 
+    /// `true` if its gateway runs, and has its cable.
+    func works(board: Int) -> Bool { hasPower(board: board) && !BoardFault.disabling.contains { has($0, on: board) } }
+
+    package var hasWiFi: Bool { !faults.contains(.noWiFi) }
+
     package func hasCard(board: Int) -> Bool { !BoardFault.ofCard.contains { has($0, on: board) } }
 
     package func canSend(board: Int) -> Bool { !has(.cableOut, on: board) && !has(.mute, on: board) }
@@ -152,6 +159,9 @@ package struct Plant: Sendable {
 
     /// `false` also for a while after an outage of the uplink.
     var reachesPhone: Bool { uplinkFailedAt.map { now - $0 > Self.retryTime } != false }
+
+    /// `true` if no notification has a reason to wait.
+    var canNotify: Bool { reachesPhone && unservedAt.map { now - $0 > Self.retryTime } != false }
 
     func isOverridden(_ relay: PlantDevice) -> Bool { overrides[relay] != nil }
 
@@ -201,9 +211,7 @@ package struct Plant: Sendable {
         // An overload disturbs nothing until the relay trips.
         if case .begin(.overloaded) = event { return }
         calmTime = .zero
-        capableBoards = (0..<boards).filter { board in
-            !isSplit && hasPower(board: board) && !BoardFault.disabling.contains { has($0, on: board) }
-        }
+        capableBoards = isSplit || !hasWiFi ? [] : (0..<boards).filter(works)
         for board in 0..<boards where !capableBoards.contains(board) { capableTimes[board] = .zero }
         for relay in networkDevices + [.drain] {
             let hasPower = hasPower(relay)
@@ -242,6 +250,7 @@ package struct Plant: Sendable {
         for board in capableBoards { capableTimes[board] += elapsed }
         energy += power * elapsed.inSeconds / 3600
         if faults.contains(.noUplink) { uplinkFailedAt = now }
+        if capableBoards.isEmpty, isSplit || !(0..<boards).contains(where: works) { unservedAt = now }
         let capable = capableBoards.count
         if capable == boards { overrides = overrides.mapValues { $0 - elapsed }.filter { $0.value > .zero } }
         pumpRun.advance(

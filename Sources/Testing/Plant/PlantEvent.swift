@@ -41,6 +41,8 @@ package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
     case noUplink
     /// The router restarts: no board reaches another, or a device.
     case noNetwork
+    /// No sensor or relay is in reach. The boards have their cables, and the uplink.
+    case noWiFi
     /// The gateway of one board gets no packet from that of another. Both still reach the devices.
     case separated(from: Int, to: Int)
 
@@ -51,6 +53,7 @@ package enum PlantFault: Hashable, Sendable, CustomStringConvertible {
         case .brokenPump(let pump): "\(pump.rawValue) is broken"
         case .overloaded(let relay): "\(relay.rawValue) is overloaded"
         case .noNetwork: "the site has no network"
+        case .noWiFi: "the site has no Wi-Fi"
         case .deadProbe(let name): "the probe of \(name) is dead"
         case .blackout: "the site has no power"
         case .noUplink: "the site has no uplink"
@@ -83,6 +86,13 @@ package enum PlantEvent: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension PlantFault {
+    var isOfDevice: Bool {
+        switch self {
+        case .deviceOff, .deadProbe: true
+        default: false
+        }
+    }
+
     /// `true` if it leaves boards, sensors and connections alone.
     var isOfLoad: Bool {
         switch self {

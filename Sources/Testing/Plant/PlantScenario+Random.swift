@@ -214,7 +214,7 @@ private struct Dice {
 
     mutating func fault() -> PlantFault {
         let example = scenario.example
-        return switch roll(0...14) {
+        return switch roll(0...15) {
         case 0 where example == .pumpHouse: .brokenPump(pick(scenario.relays))
         case 0, 1: .deviceOff(pick(example?.relays ?? PlantDevice.onNetwork))
         case 2, 3: .deadProbe(pick(example?.sensors ?? Plant.sensors).name)
@@ -223,6 +223,7 @@ private struct Dice {
         case 6 where isSimulated: .noUplink
         case 7 where example != nil: .overloaded(pick(scenario.relays.filter(\.usesMQTT)))
         case 7: .board(board(), .powerCut)
+        case 8: .noWiFi
         default: .board(board(), pick(BoardFault.allCases.filter { isSimulated || $0 != .slowCard }))
         }
     }

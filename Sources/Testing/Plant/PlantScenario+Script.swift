@@ -52,6 +52,7 @@ extension PlantFault {
         case .blackout: ".blackout"
         case .noUplink: ".noUplink"
         case .noNetwork: ".noNetwork"
+        case .noWiFi: ".noWiFi"
         case .separated(let from, let to): ".separated(from: \(from), to: \(to))"
         }
     }

@@ -15,6 +15,19 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])
     }
 
+    @Test func `a former holder does not accuse a relay that waits for its minimum time`() {
+        var scenario = PlantScenario("wandering-duty", boards: 4)
+        scenario.example = .coldStore
+        scenario.wait(150)
+        for board in 0...1 { scenario.during(.board(board, .powerCut)) { $0.wait(5) } }
+        for board in 2...3 {
+            scenario.add(.begin(.board(board, .powerCut)))
+            scenario.wait(5)
+        }
+        scenario.wait(100)
+        #expect(PlantHistory.run(scenario, seed: 59).faults == [])
+    }
+
     @Test(arguments: PlantBug.allCases)
     func `a planted bug breaks its property`(bug: PlantBug) { #expect(bug.detect(seeds: 1...10) != nil) }
 

@@ -15,6 +15,8 @@ package struct Judge: Sendable {
     private var loops: [LoopCheck]
     private var boards: [MissingBoardCheck]
     private var beds: [PhoneCheck]
+    private var messages: [MessageCheck]
+    private var budget = BudgetCheck()
     private var switching: SwitchingCheck
     private var total = TotalCheck()
     private var protections: [ProtectionCheck]
@@ -26,13 +28,19 @@ package struct Judge: Sendable {
     package var violations: [Violation] { verdicts.violations }
     package var chances: Chances { verdicts.chances }
 
-    /// - Parameter hasSump: `true` if the first board has GPIO lines.
-    package init(_ scenario: PlantScenario, hasSump: Bool = false) {
+    /// - Parameters:
+    ///   - gateways: The name of each board in messages.
+    ///   - hasSump: `true` if the first board has GPIO lines.
+    package init(_ scenario: PlantScenario, gateways: [String] = [], hasSump: Bool = false) {
         let example = scenario.example
         plant = Plant(scenario, hasSump: hasSump)
         loops = plant.allLoops.map(LoopCheck.init)
         boards = example == nil ? (0..<scenario.boards).map(MissingBoardCheck.init) : []
         beds = example == nil ? Plant.beds.map(PhoneCheck.init) : []
+        var subjects: [MessageCheck.Subject] = zip(0..<scenario.boards, gateways).map { .board($0, name: $1) }
+        subjects += (example?.sensors ?? Plant.sensors).map { .sensor($0) }
+        subjects += scenario.relays.map { .relay($0) }
+        messages = (subjects + [.network, .leak]).map(MessageCheck.init)
         switching = SwitchingCheck(hasSump: hasSump)
         protections = example?.relays.map(ProtectionCheck.init) ?? []
         trips = example?.relays.map(TripCheck.init) ?? []
@@ -47,6 +55,7 @@ package struct Judge: Sendable {
         for index in orders.indices { orders[index].apply(event, in: plant, &verdicts) }
         for index in trips.indices { trips[index].apply(event) }
         for index in protections.indices { protections[index].apply(event) }
+        budget.apply(event, in: plant)
         plant.apply(event)
         switching.apply(event)
         total.apply(event)
@@ -71,6 +80,8 @@ package struct Judge: Sendable {
         verdicts.follow(plant)
         for index in loops.indices { loops[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in beds.indices { beds[index].advance(by: elapsed, in: plant, &verdicts) }
+        for index in messages.indices { messages[index].advance(by: elapsed, in: plant) }
+        budget.advance(by: elapsed, in: plant)
         for board in boards { board.check(plant, &verdicts) }
         for index in protections.indices { protections[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in trips.indices { trips[index].advance(by: elapsed, in: plant, &verdicts) }
@@ -92,6 +103,8 @@ package struct Judge: Sendable {
             plant.accepted(order)
             for index in orders.indices { orders[index].accepted(order, by: board, in: plant) }
         case .message(let text):
+            for index in messages.indices { messages[index].notified(text, &verdicts) }
+            budget.notified(text, in: plant, &verdicts)
             for index in protections.indices { protections[index].notified(text) }
             for index in trips.indices { trips[index].notified(text) }
         case .notified where plant.example != nil: break

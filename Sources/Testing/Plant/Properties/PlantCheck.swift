@@ -12,6 +12,11 @@ package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
     case trueTotals = "true totals"
     /// Every lasting frost or silence is notified and cleared, and no other one. So is the death of a board.
     case phoneIsRight = "the phone is right"
+    /// No message accuses a board, a sensor or a relay that works.
+    case noFalseMessage = "no false message"
+    case noEarlyEnd = "no end before the repair"
+    /// An event costs at most two messages besides its alarms, and a reboot none.
+    case fewMessages = "two messages for an event"
     /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
     case noFalseOK = "no false ok"
     /// No pump or valve runs for longer than the reaction time with a dry source, without its probe, or without a flow.
@@ -50,6 +55,10 @@ package enum PlantCheck: String, Hashable, Sendable, CaseIterable {
     case missedFailure = "the phone lacks a failed proof"
     case missedTrip = "the phone lacks a trip"
 
+    case falseMessage = "accuses sound equipment"
+    case earlyEnd = "ends before the repair"
+    case tooManyMessages = "too many messages"
+
     case falseOK = "false ok"
 
     case dryRun = "runs dry"
@@ -78,6 +87,9 @@ package enum PlantCheck: String, Hashable, Sendable, CaseIterable {
         case .wrongTotal: .trueTotals
         case .missedAlarm, .lostAlarm, .falseAlarm, .missedDeath, .missedReturn, .missedFailure, .missedTrip:
             .phoneIsRight
+        case .falseMessage: .noFalseMessage
+        case .earlyEnd: .noEarlyEnd
+        case .tooManyMessages: .fewMessages
         case .falseOK: .noFalseOK
         case .dryRun, .dryStart, .withoutSourceProbe, .withoutFlow: .neverDry
         case .earlyStart, .earlyStop, .startBesidePartner, .runBesidePartner, .startAfterTrip: .neverEarly

@@ -25,6 +25,9 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case tripsIgnored
     case removalNotAnnounced
     case addressUnknown
+    case relayReportsLost
+    case oldStatesRepeated
+    case causesUnknown
 
     /// Changes a relay that a gateway gets at its start.
     func damage(_ relay: inout Relay, at time: Duration) {
@@ -56,6 +59,9 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .ledgerNotSaved, .finishedWithoutDelivery, .deathsNotReported:
             .phoneIsRight
+        case .relayReportsLost: .noFalseMessage
+        case .oldStatesRepeated: .noEarlyEnd
+        case .causesUnknown: .fewMessages
         case .faultsOfPeersIgnored: .noFalseOK
         case .requirementsLostByRestart, .proofLostByRestart: .neverDry
         case .minimumTimeLostByRestart, .interlockLost, .tripsIgnored: .neverEarly
@@ -72,7 +78,9 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .failedPollsIgnored: .deadMeter
         case .siteReadingsLost: .grownSite
         case .faultsOfPeersIgnored: .deadRelay
-        case .steadyLinesIgnored: .calm
+        case .steadyLinesIgnored, .relayReportsLost: .calm
+        case .oldStatesRepeated: .unpluggedPump
+        case .causesUnknown: .wifiOutage(boards: 1)
         case .minimumTimeEndsDemand: .shortDrain
         case .ruleStateLost, .finishedWithoutDelivery: .deadUplink
         case .ledgerNotSaved: .unsentAlarm

@@ -53,7 +53,7 @@ final class PlantSite {
         self.scenario = scenario
         self.bug = bug
         self.tracer = tracer
-        judge = Judge(scenario, hasSump: true)
+        judge = Judge(scenario, gateways: (0..<scenario.boards).map { "g\($0)" }, hasSump: true)
         events = scenario.events[...]
         boards = Array(repeating: Board(), count: scenario.boards)
         address = SimulatedAddress(boards: scenario.boards)
@@ -87,6 +87,13 @@ final class PlantSite {
     func isOnNetwork(_ board: Int) -> Bool {
         plant.hasPower(board: board) && plant.canSend(board: board) && plant.canReceive(board: board)
     }
+
+    func reaches(_ device: PlantDevice, from board: Int) -> Bool {
+        isOnNetwork(board) && plant.hasWiFi && plant.hasPower(device)
+    }
+
+    /// The board whose broker sensors and relays reach.
+    var brokerOfDevices: Int? { plant.hasWiFi ? broker() : nil }
 
     func hasUplink(_ board: Int) -> Bool { isOnNetwork(board) && !plant.faults.contains(.noUplink) }
 

@@ -92,7 +92,7 @@ extension World {
     // MARK: MQTT
 
     private func connectDevices(_ site: PlantSite) {
-        let reachable = site.broker()
+        let reachable = site.brokerOfDevices
         let plant = site.plant
         let hasPower = !plant.faults.contains(.blackout)
         _ = site.sensors.advance(reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
@@ -111,7 +111,7 @@ extension World {
             site.see(.expired(relay))
             reportState(of: relay, site)
         }
-        let reachable = site.broker()
+        let reachable = site.brokerOfDevices
         let isNew = site.relays[relay, default: BrokerClient()].advance(
             reachable: reachable, hasPower: hasPower, now: time, random: &streams.workload)
         if let earlier, site.relays[relay]?.connection == nil {
@@ -156,7 +156,7 @@ extension World {
         if site.plant.isOn(relay) { site.errors.remove(relay) }
         // A Shelly repeats its error until it is on again.
         let hasError = relay.link == .shelly ? site.errors.contains(relay) : site.errors.remove(relay) != nil
-        guard let broker = site.relays[relay]?.broker else { return }
+        guard let broker = site.relays[relay]?.broker, site.bug != .relayReportsLost else { return }
         if hasError, site.bug != .tripsIgnored {
             report(.tripped("overpower"), of: relay, through: broker, after: site.delay(of: relay) - 1, site)
         }

@@ -21,6 +21,11 @@ extension World {
             readLines(of: gateway, process, site)
         }
         if process.ticks.isMultiple(of: 8) { poll(.heater, from: gateway, process, site) }
+        if site.bug == .oldStatesRepeated, process.ticks.isMultiple(of: 1200) {
+            for relay in site.scenario.relays {
+                step(gateway, rules: .relay(process.name(of: relay), .state(isOn: site.plant.isOn(relay))))
+            }
+        }
         for notifier in process.configuration.monitoring.notifiers {
             beginDelivery(for: process.configuration.duty(of: notifier).id, from: gateway, process)
             guard process.ticks.isMultiple(of: 20), notifier.heartbeat != nil else { continue }
@@ -122,7 +127,7 @@ extension World {
         let duty = configuration.duty(of: element)?.id
         guard duty.map(process.duties.holds) ?? true else { return process.failedPolls[device] = 0 }
         let id = DeviceID(element.id)
-        let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(device)
+        let hasReached = site.reaches(device, from: gateway.index)
         if let duty { step(gateway, duties: .attempt(duty, hasReached: hasReached)) }
         process.failedPolls[device] = hasReached ? 0 : process.failedPolls[device, default: 0] + 1
         if process.failedPolls[device] == 3, site.bug != .failedPollsIgnored {
@@ -142,7 +147,7 @@ extension World {
     }
 
     func switchHeater(isOn: Bool, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
-        let hasReached = site.isOnNetwork(gateway.index) && site.plant.hasPower(.heater)
+        let hasReached = site.reaches(.heater, from: gateway.index)
         if hasReached { site.see(.switched(.heater, isOn: isOn)) }
         let report = hasReached ? RelayReport.state(isOn: isOn) : .refused("it does not answer")
         schedule(

@@ -173,8 +173,12 @@ extension World {
         let missing = process.known.filter { !process.alive.contains($0) && plant?.bug != .deathsNotReported }.map {
             Condition(.peerMissing, $0, "")
         }
-        return missing + process.engine.conditions
-            + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "")])
+        var ofRules = process.engine.conditions
+        if plant?.bug == .causesUnknown {
+            ofRules = ofRules.map { Condition(.controlUnable, "\($0.code) \($0.subject)", $0.text) }
+        }
+        return missing + ofRules
+            + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")])
     }
 
     private func followMembers(of gateway: SimulatedGateway, _ process: RuleProcess) {

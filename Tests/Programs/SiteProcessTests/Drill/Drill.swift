@@ -22,8 +22,8 @@ final class Drill {
 
     init(_ scenario: PlantScenario, program: String) async throws {
         self.scenario = scenario
-        judge = Judge(scenario)
-        let network = try await LabNetwork(scenario.boards + judge.plant.networkDevices.count)
+        judge = Judge(scenario, gateways: LabBoard.names)
+        let network = try await LabNetwork(scenario.boards + judge.plant.networkDevices.count + 1)
         let directory = try await output(of: ["mktemp", "-d", "/tmp/covey-drill-XXXXXX"])
         self.network = network
         self.directory = directory

@@ -3,7 +3,8 @@ import Plant
 import Synchronization
 import TestKit
 
-/// The programs that connect the plant to the network. Each device has a place and a cable of its own.
+/// The programs that connect the plant to the network. Each device has a place and a cable of its own, and the
+/// sensors share one.
 final class DrillDevices {
     private final class Lines: Sendable {
         let waiting = Mutex<[String]>([])
@@ -17,6 +18,7 @@ final class DrillDevices {
     private let relayDelay: Int
     private let network: LabNetwork
     private let places: [PlantDevice: LabNetwork.Place]
+    private let sensorPlace: LabNetwork.Place
     private let address: String
     private let directory: String
     private let lines = Lines()
@@ -26,6 +28,7 @@ final class DrillDevices {
     private var others: [ChildProcess] = []
     private var sensorPipe: FileHandle?
     private var power: Double?
+    private var hasWiFi = true
 
     /// - Parameter address: That of the site.
     init(
@@ -36,6 +39,7 @@ final class DrillDevices {
         self.relayDelay = relayDelay
         self.network = network
         self.places = Dictionary(uniqueKeysWithValues: zip(devices, places))
+        sensorPlace = places[devices.count]
         self.address = address
         self.directory = directory
     }
@@ -56,7 +60,7 @@ final class DrillDevices {
         let pipe = directory + "/sensors"
         try await output(of: ["mkfifo", pipe])
         sensorPipe = try FileHandle(forUpdating: URL(fileURLWithPath: pipe))
-        others.append(try start(["sensors", address, sensorPassword, pipe]))
+        others.append(try start(["sensors", address, sensorPassword, pipe], in: sensorPlace))
         others.append(try start(["display", address, operatorPassword, "covey/\(PlantRules.siteName)/derived/energy"]))
         let relays = devices.filter(\.usesMQTT)
         for relay in relays { try powerOn(relay) }
@@ -73,10 +77,15 @@ final class DrillDevices {
     /// Gives the devices the power and the load that the plant has.
     func follow(_ plant: Plant) async throws {
         try setMeter(to: plant.power)
+        if exchange(&hasWiFi, with: plant.hasWiFi) != hasWiFi {
+            for place in running.keys.map(place) + [sensorPlace] {
+                try await network.setCable(of: place, sends: hasWiFi, receives: hasWiFi)
+            }
+        }
         for device in devices where plant.hasPower(device) != (running[device] != nil) {
             // The cable is dead before the program is, so that no connection is closed.
             let hasPower = plant.hasPower(device)
-            try await network.setCable(of: place(of: device), sends: hasPower, receives: hasPower)
+            try await network.setCable(of: place(of: device), sends: hasPower && hasWiFi, receives: hasPower && hasWiFi)
             if hasPower {
                 try powerOn(device, isOn: plant.isOn(device))
             } else {

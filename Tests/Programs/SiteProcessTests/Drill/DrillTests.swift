@@ -13,7 +13,8 @@ struct DrillTests {
             ?? scripted.map(\.name) + ["random-2", "random-3"]
     }
 
-    private static let scripted = PlantScenario.scripted + PlantScenario.examples + PlantScenario.withOwner
+    private static let scripted =
+        PlantScenario.scripted + PlantScenario.examples + PlantScenario.withOwner + PlantScenario.singleEvents
 
     @Test(arguments: scenarios)
     func `the properties of the plant hold`(name: String) async throws {

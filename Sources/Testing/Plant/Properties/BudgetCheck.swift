@@ -1,0 +1,61 @@
+// Pure.
+
+/// Checks ``PlantProperty/fewMessages``. Each event pays for two messages about faults, until some time after its end.
+struct BudgetCheck: Sendable {
+    private struct Account {
+        /// `nil` for an order, and once the fault has ended.
+        var fault: PlantFault?
+        let begunAt: Duration
+        var messages = 2
+        var validity = BudgetCheck.endTime
+    }
+
+    /// The end of a fault that keeps returning is told after five minutes.
+    private static let endTime = Duration.seconds(300) + Judge.reactionTime * 2
+    /// A board that is back within this time was only rebooted.
+    private static let rebootTime = Duration.seconds(45)
+
+    private var accounts: [Account] = []
+
+    /// - Parameter plant: Before the event.
+    mutating func apply(_ event: PlantEvent, in plant: Plant) {
+        switch event {
+        case .begin(let fault):
+            var account = Account(fault: fault, begunAt: plant.now)
+            // The relay stays off after the repair. That is news, and so is a lockout.
+            if fault.isOfLoad || fault == .deadProbe(ExampleSite.flow.name) {
+                account.messages += fault.isOfLoad ? 1 : plant.networkDevices.count
+                account.validity += ExampleSite.retryDelay * 2
+            }
+            accounts.append(account)
+        case .end(let fault):
+            guard let place = accounts.firstIndex(where: { $0.fault == fault }) else { return }
+            accounts[place].fault = nil
+            if accounts.count == 1, !fault.isOfLoad, !fault.isOfDevice,
+                plant.now - accounts[place].begunAt <= Self.rebootTime
+            {
+                accounts[place].messages = 0
+            }
+        case .order(.edit, _), .order(.command, _), .stateLost: accounts.append(Account(begunAt: plant.now))
+        case .order, .set, .load: break
+        }
+    }
+
+    mutating func advance(by elapsed: Duration, in plant: Plant) {
+        guard plant.canNotify else { return }
+        for place in accounts.indices where accounts[place].fault == nil { accounts[place].validity -= elapsed }
+        accounts.removeAll { $0.validity < .zero }
+    }
+
+    mutating func notified(_ text: String, in plant: Plant, _ verdicts: inout Verdicts) {
+        // Separated gateways all notify. A run that is too long comes from the weather.
+        guard text.contains("FAULT: ") || text.contains("fault ended: "), !plant.wasSplit,
+            !text.contains("without reaching its limit")
+        else { return }
+        let place = accounts.indices.filter { accounts[$0].messages > 0 }.min {
+            accounts[$0].validity < accounts[$1].validity
+        }
+        verdicts.forbid(.tooManyMessages, of: "phone", isWrong: place == nil, "\"\(text)\" is one message too many")
+        if let place { accounts[place].messages -= 1 }
+    }
+}
