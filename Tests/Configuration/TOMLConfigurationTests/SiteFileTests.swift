@@ -1,3 +1,4 @@
+import Model
 import Settings
 import Testing
 
@@ -29,6 +30,15 @@ import Testing
     private func faults(_ text: String) -> [String] {
         do { _ = try merged(text) } catch { return (error as? ConfigurationFaults)?.lines ?? ["\(error)"] }
         return []
+    }
+
+    @Test(arguments: [("", ["frost"]), ("notify = []", [])])
+    func `an alarm whose notifier is in the other file gets a warning`(key: String, warned: [String]) throws {
+        let local = try loaded(Self.local + "[[alarm]]\nname = 'frost'\nseries = '*/t'\nbelow = 2\n" + key)
+        let site = SettingsFile(
+            bytes: Array("[[notify]]\nname = 'phone'\nurl = 'https://a.example'".utf8), path: "site")
+        #expect(local.monitoring.alarmsWithoutNotifier.isEmpty)
+        #expect(try local.merging(site) { $0 }.monitoring.alarmsWithoutNotifier.map(\.subject) == warned)
     }
 
     private static func upload(_ sink: String, _ lines: String) -> String {

@@ -82,6 +82,41 @@ import Testing
         }
     }
 
+    @Test func `a loose contact is one fault`() {
+        var site = site(controls: [LoneRules.thermostat])
+        var all: [String] = []
+        for _ in 0..<10 {
+            all += texts(&site, for: 30, ["air": 10])
+            breakProbe(.null, &site)
+            all += texts(&site, for: 30)
+        }
+        #expect(all == ["FAULT: sensor air/t keeps losing its value. That stops control heating"])
+        #expect(texts(&site, for: 700, ["air": 10]) == ["fault ended: sensor air/t kept losing its value"])
+    }
+
+    @Test func `a silenced alarm reports its probe only afterwards`() {
+        var site = site(alarms: [Self.frost()])
+        site.order(.silence("frost", length: .seconds(300)))
+        breakProbe(.rejected, &site)
+        #expect(texts(&site, for: 290).isEmpty)
+        #expect(texts(&site, for: 20).count == 1)
+    }
+
+    @Test(arguments: [40, 700]) func `a failed proof outlasts a restart, whenever its sensor reports`(pause: Int) throws
+    {
+        var protections = Protections()
+        protections.proof = [try Comparison("flow/t > 5")]
+        var site = LoneRules(controls: [LoneRules.thermostat], relays: ["heater": protections])
+        site.answer("heater", isOn: false)
+        site.run(200, ["air": 10, "flow": 0])
+        site.restart()
+        site.run(pause, ["air": 10])
+        site.store(site.reading(0, of: "flow"))
+        site.step(.tick)
+        site.run(60, ["air": 10, "flow": 0])
+        #expect(site.states() == ["active"])
+    }
+
     @Test func `a time without a value does not count towards hold`() {
         var site = site(alarms: [Self.frost { $0.hold = .seconds(20) }])
         site.run(5, ["air": 0])
@@ -167,11 +202,14 @@ import Testing
     @Test func `a fault ends with the last rule that needs its equipment`() {
         var site = site(controls: [LoneRules.thermostat])
         site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
         #expect(texts(&site, for: 200).count == 1)
         site.reload { $0.controls = [] }
-        site.wire([:])
-        site.run(4000, [:])
-        #expect(site.states() == ["cleared"] && site.conditions.isEmpty)
+        #expect(
+            texts(&site, for: 100) == [
+                "fault ended: relay heater is no longer in use; sensor air/t is no longer in use"
+            ])
+        #expect(site.conditions.isEmpty)
     }
 
     @Test func `an outage that is over takes one sentence`() {

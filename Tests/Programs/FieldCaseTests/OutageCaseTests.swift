@@ -124,6 +124,8 @@ struct OutageCaseTests {
             try await site.start()
             #expect(try await site.status().reasons.first?.contains("is damaged, as by a power cut") == true)
             #expect(try await String(decoding: site.statusDocument(), as: UTF8.self).contains("data-lost"))
+            #expect(
+                try await String(decoding: site.statusDocument(), as: UTF8.self).contains(#""remedy":"run sudo cp "#))
             _ = await site.terminate()
         }
         try Data(whole).write(to: URL(fileURLWithPath: site.configuration))

@@ -129,7 +129,6 @@ import Testing
             named.map { device("{device}", "mqtt", "decoder = '\($0)'") }
             + ["senml", "line"].map { device($0, "mqtt", "topic = '\($0)'", "decoder = '\($0)'") }
         try await Site.run(devices.joined()) { site in
-            try await site.gateway?.expect(" zigbee2mqtt/")
             for number in 1...2 {
                 if number == 2 { await site.kill() }
                 for (topic, payload) in [
@@ -178,7 +177,7 @@ import Testing
             }
             site.gateway?.send(SIGHUP)
             try await site.gateway?.expect("device Rain tank appeared")
-            for topic in ["shed/state", "zigbee2mqtt/hall/door at"] {
+            for topic in ["shed/state", "zigbee2mqtt/hall/door"] {
                 try await site.gateway?.expect(" " + topic)
             }
             await site.kill()

@@ -76,7 +76,9 @@ extension RuleEngine {
         return conditions
     }
 
-    package func diagnosis(at stamp: Stamp) -> Diagnosis { diagnosis(rules, contact, now: stamp.sinceBoot) }
+    package func diagnosis(at stamp: Stamp) -> Diagnosis {
+        diagnosis(rules, contact, ledger.index, now: stamp.sinceBoot)
+    }
 
     // MARK: Alarms
 

@@ -184,9 +184,10 @@ package struct RuleEngine: Sendable {
         alarms.setLimits(step)
     }
 
-    func diagnosis(_ rules: RuleSet, _ contact: Contact, now: Duration) -> Diagnosis {
+    func diagnosis(_ rules: RuleSet, _ contact: Contact, _ index: LedgerIndex, now: Duration) -> Diagnosis {
         Diagnosis(
             gateway: name, rules: rules, values: values, drives: relays.drives, contact: contact,
+            knownFailures: index.faults.compactMap(\.content.failure),
             startedAt: startedAt ?? now, now: now)
     }
 
@@ -194,7 +195,7 @@ package struct RuleEngine: Sendable {
         // What the shell has got from the ledger is no new evidence.
         let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
         let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
-        let diagnosis = diagnosis(step.rules, step.contact, now: step.now)
+        let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
         faults.recorder.record(observed + diagnosis.blindAlarms(among: alarms.armedRules(step)), diagnosis, &step)
         alarms.setUnheard(faults.recorder.unheard(step), now: step.now)
     }
@@ -214,7 +215,7 @@ package struct RuleEngine: Sendable {
         alarms.tick(values, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
-        let diagnosis = diagnosis(step.rules, step.contact, now: step.now)
+        let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
         faults.tick(diagnosis, &step)
         outbox.review(&step)
         lastWords.correct(&step)

@@ -26,7 +26,9 @@ extension Diagnosis {
         var explained = conditions
         for (incidents, places) in groups.reversed() {
             let lead = incidents[0]
-            let isOwnText = incidents.count == 1 && lead.cause.fault.isOfKind(.relayNotFollowing) && !lead.isOutage
+            let isOwnText =
+                incidents.count == 1 && lead.cause.fault.isOfKind(.relayNotFollowing)
+                && lead.cause.fault.failure?.isAbsence != true
             let cause = isOwnText ? lead.cause.fault.text : FaultText.joined(incidents.map(\.headline))
             for place in places { explained[place].cause = cause }
             if let remedy = lead.cause.fault.failure?.remedy { explained[places[0]].remedy = remedy }
@@ -52,7 +54,7 @@ extension EquipmentFailure {
         switch kind {
         case _ where isInOutage: "check the access point, the cables and the power of these devices"
         case .silent: "check the sensor's power and connection; covey devices retire is for one that is gone for good"
-        case .valueless: "check the sensor and its wires: covey devices shows its last error"
+        case .valueless, .erratic: "check the sensor and its wires: covey devices shows its last error"
         case .unanswered, .stuckOff, .stuckOn, .cutOff: nil
         }
     }

@@ -16,6 +16,8 @@ package struct Diagnosis: Sendable {
     let values: CurrentValues
     let drives: [RelayDrive]
     let contact: Contact
+    /// Those in the ledger.
+    let knownFailures: [EquipmentFailure]
     let startedAt: Duration
     let now: Duration
 
@@ -65,9 +67,7 @@ package struct Diagnosis: Sendable {
             else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
-            let all = failures(of: (source.series.description, rule.maximumAge), in: [entry])
-            // The inputs of a result may not have reported since the start.
-            return all.filter { source.series.device != .derived || $0.lead >= $0.reportTime }
+            return failures(of: (source.series.description, rule.maximumAge), in: [entry])
         }
     }
 
@@ -114,15 +114,25 @@ package struct Diagnosis: Sendable {
                 || entry.health.usableAt.map { now - $0 > need.maximumAge } ?? true
         }
         guard failed.count == entries.count else { return [] }
-        guard let rule = result(need.series), depth < Self.depthLimit else { return [failure(of: need, failed.first)] }
+        guard let rule = result(need.series), depth < Self.depthLimit else {
+            let health = failed.first?.health
+            guard health?.usableAt == nil, health?.loss == nil else { return [failure(of: need, failed.first)] }
+            // Nothing follows from the time before the start, except what was known then.
+            if var known = knownFailures.first(where: { $0.name == need.series }) {
+                known.lead += now - startedAt
+                return [known]
+            }
+            return now - startedAt > need.maximumAge ? [failure(of: need, failed.first)] : []
+        }
         return rule.inputs.flatMap { failures(of: ($0, min(rule.maximumAge, need.maximumAge)), depth: depth + 1) }
     }
 
     private func failure(of need: Need, _ entry: CurrentValues.Entry?) -> EquipmentFailure {
         let health = entry?.health ?? SeriesHealth()
         let isSilent = health.loss?.rejectedAt == nil
+        let lossKind: EquipmentFailure.Kind = health.isErratic(now: now) ? .erratic : .valueless
         return EquipmentFailure(
-            kind: isSilent ? .silent : .valueless, name: need.series, board: entry?.newest?.source.board,
+            kind: isSilent ? .silent : lossKind, name: need.series, board: entry?.newest?.source.board,
             lead: now - (health.loss?.since ?? health.usableAt ?? startedAt),
             reportTime: isSilent ? min(health.longestPause ?? need.maximumAge, need.maximumAge) : .zero)
     }
@@ -183,9 +193,10 @@ package struct Diagnosis: Sendable {
         let answers = drive(of: failure.name)?.answers
         let evidence: Duration? =
             switch failure.kind {
-            case .silent, .valueless:
+            case .silent, .valueless, .erratic:
                 values[failure.name].filter { failure.board == nil || $0.newest?.source.board == failure.board }
-                    .compactMap(\.health.usableAt).max()
+                    .map(\.health).filter { failure.kind != .erratic || $0.loss == nil && !$0.isErratic(now: now) }
+                    .compactMap(\.usableAt).max()
             case .unanswered: answers?.last
             case .stuckOff: answers?.lastOn
             case .stuckOn: answers?.lastOff

@@ -52,6 +52,7 @@ struct EquipmentFailure: Hashable, Sendable {
         case silent
         /// The sensor sends, but no usable value.
         case valueless
+        case erratic
         case unanswered, stuckOff, stuckOn
         case cutOff
     }
@@ -68,7 +69,7 @@ struct EquipmentFailure: Hashable, Sendable {
     /// `true` if it was told as one of several devices that have vanished together.
     var isInOutage = false
 
-    var isOfSensor: Bool { kind == .silent || kind == .valueless }
+    var isOfSensor: Bool { [.silent, .valueless, .erratic].contains(kind) }
     var isAbsence: Bool { kind == .silent || kind == .unanswered }
     var device: String { isOfSensor ? String(name[..<(name.lastIndex(of: "/") ?? name.endIndex)]) : name }
 }

@@ -35,6 +35,8 @@ struct FaultMachine: Sendable {
     private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]
     private var peers: [String] = []
     private var lostPeerAt: Duration?
+    /// Gateways of the first versions are missed too, but have no duties, and are not among them.
+    private var everKnownPeers: Set<String> = []
 
     /// Call it before each step.
     ///
@@ -65,6 +67,7 @@ struct FaultMachine: Sendable {
     }
 
     private mutating func followDuties(_ step: Step) {
+        everKnownPeers.formUnion(step.duties.knownPeers)
         holders = Dictionary(
             step.rules.relays.filter(\.isShared).map { relay in
                 let holder = step.duties.holders(of: relay.duty).first
@@ -118,7 +121,7 @@ struct FaultMachine: Sendable {
         let told = Set(step.index.toldFaults.filter { $0.content.notifier == notifier.duty }.map(\.content.fault.id))
         return current.filter { entry, fault in
             let isAboutItself = fault.isOfKind(.notifierFailing, .notifierBudgetUsed) && fault.subject == notifier.name
-            return !told.contains(fault.id) && !isAboutItself && !step.index.isSilenced(fault.code)
+            return !told.contains(fault.id) && !isAboutItself && !Self.isSilenced(fault, step.index)
                 && recorder.isConfirmed(entry, step) && !(recorder.isCutOff && fault.restsOnSilence)
                 && !Self.isToldByAlarm(fault, to: notifier, step)
         }.distinct(by: \.content.id).map { entry, fault in
@@ -130,6 +133,14 @@ struct FaultMachine: Sendable {
                 wait = max(wait, deafUntil + failure.reportTime - step.now)
             }
             return (Symptom(fault: fault, lasted: age + (fault.failure?.lead ?? .zero)), wait)
+        }
+    }
+
+    /// Whoever silences an alarm for maintenance may unplug its sensor.
+    private static func isSilenced(_ fault: Fault, _ index: LedgerIndex) -> Bool {
+        let metric = AlarmRule.metric(name: fault.subject, subject: fault.failure?.name ?? "")
+        return ([fault.code] + (fault.isOfKind(.alarmUnable) ? [fault.subject, metric] : [])).contains {
+            index.isSilenced($0)
         }
     }
 
@@ -257,6 +268,9 @@ struct FaultMachine: Sendable {
                     else { continue }
                     symptom.fault.text = own
                     outlasting.append(symptom)
+                } else if isRemoved((entry, symptom), diagnosis, step) {
+                    symptom.fault.text = text.removal(of: symptom.fault)
+                    ended.append(symptom.fault)
                 } else {
                     symptom.fault.text = text.pastSentence(
                         about: isPartial && symptom.fault.failure != nil ? symptom.fault : cause)
@@ -270,6 +284,18 @@ struct FaultMachine: Sendable {
         let lasted = due.map { $0.incident[0].symptom.lasted }.max()
         Self.send(ended.filter { !open.contains($0.id) }, isActive: false, lasted: lasted, to: notifier, &step)
         return outlasting
+    }
+
+    /// `true` for an ended fault whose repair this gateway would have seen, and has not.
+    private func isRemoved(_ told: Told, _ diagnosis: Diagnosis, _ step: Step) -> Bool {
+        let fault = told.symptom.fault
+        if fault.isOfKind(.peerMissing) {
+            return everKnownPeers.contains(fault.subject) && !step.duties.knownPeers.contains(fault.subject)
+        }
+        guard let failure = fault.failure else { return false }
+        let isInSight = failure.isOfSensor ? step.rules.isSite : step.offerers(of: failure.name).isEmpty
+        return (isInSight || step.duties.knownPeers.isEmpty)
+            && !diagnosis.isRepaired(failure, age: step.ledger.watchedAge(of: told.entry.id, now: step.now))
     }
 
     /// `true` for a told fault that no gateway has at present, and whose end nobody has seen.

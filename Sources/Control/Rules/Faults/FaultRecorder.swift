@@ -152,7 +152,11 @@ struct FaultRecorder: Sendable {
         let present = Set(faults.map(\.id))
         var seen: [RuleLedger.EntryID: Duration] = [:]
         for (entry, fault) in own {
-            let lasts = present.contains(fault.id) || diagnosis.isWatched(fault)
+            // A condition that was told as such has not ended because a sensor has failed as well.
+            let isCovered =
+                fault.failure == nil && faults.contains(where: fault.hasSameCondition)
+                && step.index.toldFaults.contains { $0.content.fault.isSame(as: fault) }
+            let lasts = present.contains(fault.id) || isCovered || diagnosis.isWatched(fault)
             // An entry from before the start gets two looks too.
             let time = lasts ? step.now : lastSeen[entry.id] ?? step.now - .milliseconds(1)
             if step.now - time >= Self.endTime { step.remove([entry]) } else { seen[entry.id] = time }

@@ -21,8 +21,10 @@ struct FaultText {
         if cause.isOfKind(.sinkUnavailable), receivers.count > 1 {
             return "nothing reaches \(Self.list(receivers.map(\.subject))): the uplink may be down"
         }
-        // The text of a relay's own condition has the wanted state, and what is in its way.
-        if let failure = cause.failure, !cause.isOfKind(.relayNotFollowing) || cause.subject != failure.name {
+        // The text of a stuck relay has the wanted state, and its answer.
+        if let failure = cause.failure,
+            !cause.isOfKind(.relayNotFollowing) || cause.subject != failure.name || failure.isAbsence
+        {
             return sentence(about: failure)
         }
         return cause.text.replacing("relay \(cause.subject) ", with: "relay \(name(cause.subject)) ")
@@ -35,6 +37,7 @@ struct FaultText {
         switch failure.kind {
         case .silent: return sensor + (isPast ? " was silent" : " is silent")
         case .valueless: return sensor + (isPast ? " had" : " has") + " no usable value"
+        case .erratic: return sensor + (isPast ? " kept" : " keeps") + " losing its value"
         case .unanswered: return relay + " answer"
         case .stuckOff: return relay + " switch on"
         case .stuckOn: return relay + " switch off"
@@ -50,10 +53,20 @@ struct FaultText {
             case ConditionKind.brokerUnavailable.code: return "broker \(cause.subject) was out of reach"
             case ConditionKind.sinkUnavailable.code: return "nothing reached the upload \(cause.subject)"
             case ConditionKind.notifierFailing.code: return "nothing reached the notifier \(cause.subject)"
+            case ConditionKind.deviceUnreadable.code: return "device \(name(cause.subject)) could not be read"
             default: return String(cause.text.prefix { $0 != ";" })
             }
         }
         return failure.isInOutage ? "several devices were out of reach" : sentence(about: failure, isPast: true)
+    }
+
+    /// For a told fault that has ended without a repair.
+    func removal(of fault: Fault) -> String {
+        guard let failure = fault.failure, failure.kind != .cutOff else {
+            return "gateway \(fault.subject) was removed from the cluster"
+        }
+        return (failure.isOfSensor ? "sensor " + title(of: failure) : "relay " + name(failure.name))
+            + " is no longer in use"
     }
 
     /// - Parameter faults: Each has its headline as its text.

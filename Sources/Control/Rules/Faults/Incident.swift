@@ -40,6 +40,11 @@ struct Symptom: Sendable {
         case (nil, let theirs?): return explains(theirs, of: other, rules)
         case (let own?, nil):
             if own.isInOutage, other.fault.isOfUplink || other.fault.isOfKind(.deviceStale) { return beganWith(other) }
+            if fault.hasSameCondition(as: other.fault), other.fault.text.contains(own.name),
+                !fault.isOfKind(.relayUnproven)
+            {
+                return true
+            }
             guard own.device == other.fault.subject else { return false }
             return other.fault.isOfKind(.relayNotFollowing, .relayBlocked, .commandsUnavailable) && !own.isOfSensor
                 || other.fault.isOfKind(.deviceUnreadable, .deviceStale, .deviceRejected, .deviceEmpty, .valuesRejected)
@@ -56,6 +61,8 @@ struct Symptom: Sendable {
     }
 
     private func explains(_ failure: EquipmentFailure, of other: Symptom, _ rules: RuleSet) -> Bool {
+        // It was told before it could be traced, or by an earlier version.
+        if fault.hasSameCondition(as: other.fault), fault.text.contains(failure.name) { return true }
         switch fault.code {
         case ConditionKind.deviceUnreadable.code: return failure.device == fault.subject
         case ConditionKind.loopFailed.code: return failure.device == fault.subject && beganWith(other)

@@ -326,7 +326,7 @@ struct RelayDrive: Sendable {
 
     /// The wanted state, if the relay answers it with the other one.
     var refusedLevel: (isOn: Bool, since: Duration)? {
-        guard let pursuit, case .otherState = pursuit.answer, pursuit.hold == nil else { return nil }
+        guard let pursuit, pursuit.answer != nil, reported == !pursuit.isOn, pursuit.hold == nil else { return nil }
         return (pursuit.isOn, pursuit.since)
     }
 

@@ -16,6 +16,9 @@ struct SeriesHealth: Sendable {
     private static let shortestAbsence = Duration.seconds(30)
     /// So many gaps make a rhythm.
     private static let regularCount = 2
+    /// A sensor is erratic with so many losses, each within that time of the one before.
+    private static let erraticCount = 3
+    private static let calmTime = Duration.seconds(600)
 
     /// `nil` if it has had none since this gateway started.
     private(set) var usableAt: Duration?
@@ -24,16 +27,25 @@ struct SeriesHealth: Sendable {
     /// The longest of the last gaps between two values.
     private var gap = Duration.zero
     private var gapCount = 0
+    /// The last series of returns from unusable values.
+    private var recoveries: (count: Int, last: Duration) = (0, .zero)
 
     /// `true` if it has only ever had texts that are no states.
     var hasOnlyTexts: Bool { content == .texts }
 
     /// A sensor that works sends again within this time; `nil` if that is not known.
-    var longestPause: Duration? { gapCount < Self.regularCount ? nil : max(gap * 2, Self.shortestAbsence) }
+    var longestPause: Duration? { gapCount == 0 ? nil : max(gap * 2, Self.shortestAbsence) }
 
     func isOverdue(now: Duration) -> Bool {
-        guard let usableAt, let longestPause else { return false }
+        guard let usableAt, let longestPause, gapCount >= Self.regularCount else { return false }
         return now - usableAt > longestPause
+    }
+
+    /// `true` if it has lost its value again and again, as with a loose contact.
+    func isErratic(now: Duration) -> Bool { recentRecoveries(at: now) + (loss == nil ? 0 : 1) >= Self.erraticCount }
+
+    private func recentRecoveries(at time: Duration) -> Int {
+        time - recoveries.last < Self.calmTime ? recoveries.count : 0
     }
 
     /// `true` if the reading after the loss was due, and has not ended it.
@@ -58,6 +70,7 @@ struct SeriesHealth: Sendable {
             gap = max(time - usableAt, gap * 0.8)
             gapCount = min(gapCount + 1, Self.regularCount)
         }
+        if loss?.rejectedAt != nil { recoveries = (recentRecoveries(at: time) + 1, time) }
         usableAt = time
         loss = nil
     }

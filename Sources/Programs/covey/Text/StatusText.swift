@@ -109,7 +109,7 @@ struct StatusText {
                 lines.append(cut("    so: " + printable(condition.text), to: terminal.width))
             } else {
                 remark(condition.severity == .warning ? "warning" : "also", condition.text)
-                remedy(of: condition)
+                if condition.remedy != group.cause.remedy { remedy(of: condition) }
             }
         }
         if hidden > 0 {

@@ -41,7 +41,10 @@ struct BrokerConnectionTests {
         let load = Load(site: site, publishers: 1)
         try await load.run(count: 20, rate: nil)
         try await site.start(under: wrapper)
-        #expect(site.gateway?.log.contains { $0.contains("broker local: connected (MQTT 5, session resumed)") } == true)
+        #expect(
+            site.gateway?.log.contains {
+                $0.contains("broker local: connected (MQTT 5, session resumed), subscribed to")
+            } == true)
         try await site.receiver.waitForReadings(20)
         #expect(load.compare(with: site.receiver) == (0, 0))
         await site.end()
