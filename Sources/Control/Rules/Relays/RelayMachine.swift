@@ -15,6 +15,9 @@ import Model
 /// Invariant: a shared relay gets a state only from the holder of its duty, and only after that has the states of its
 /// peers.
 struct RelayMachine: Sendable {
+    /// All gateways have a new site file within this time.
+    private static let spreadTime = Duration.seconds(5)
+
     private(set) var conditions: [Condition] = []
     /// Those of the last steering.
     private(set) var presentPeers: [String] = []
@@ -27,6 +30,8 @@ struct RelayMachine: Sendable {
     private var unserved = UnservedDemands()
     /// The records of ``RelayNames`` that were last checked. A peer may bring older ones of this gateway.
     private var checkedNames: [RuleLedger.EntryID] = []
+    /// Since when a peer has had other protections for each relay, or another group of relays.
+    private var differences: [String: Duration] = [:]
 
     /// `true` if this run has entered at most one state for each relay, and one run for each control.
     func isConsistent(_ index: LedgerIndex, run: UInt64) -> Bool {
@@ -126,6 +131,8 @@ struct RelayMachine: Sendable {
         }
         conditions = []
         presentPeers = step.duties.presentPeers
+        let ofPeers = guards.compactMap { $0.conditionOfPeers(step) }
+        differences = Dictionary(ofPeers.map { ($0.subject, differences[$0.subject] ?? step.now) }) { $1 }
         let own = drives.indices.filter { step.switches(drives[$0].relay) }
         for place in drives.indices where !own.contains(place) { follow(place, values, &step) }
         for place in own { update(place, values, &step) }
@@ -137,7 +144,7 @@ struct RelayMachine: Sendable {
             for partner in drives[place].relay.protections.interlock { waiting[partner] = drives[place].relay.device }
         }
         for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
-        conditions += guards.compactMap { $0.conditionOfPeers(step) }
+        conditions += ofPeers
         conditions += RelayRemoval.review(&step)
         conditions += unserved.serve(&step)
         conditions += controls.conditions(step)
@@ -237,6 +244,12 @@ struct RelayMachine: Sendable {
         }
         let hold = protector.hold(isOn: decision.isOn, partners: partners(of: place, step), step)
         if let hold = hold ?? holdForPeers(place, step) { return .held(hold) }
+        // While a site file spreads, a second holder may stop the relay at the same moment.
+        if decision.isOn, !protector.times.stays(true), let since = differences[relay.device],
+            step.now - since < Self.spreadTime
+        {
+            return .held(RelayGuard.Hold(obstacle: RelayState.doubt))
+        }
         if decision.isOn, relay.protections.minimumOff > .zero, protector.times.stays(true) { return .unlessReported }
         return !bases.isEmpty && requests.runs.contains(where: \.awaitsReport) ? .afterQuestion : .open
     }
