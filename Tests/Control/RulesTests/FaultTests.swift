@@ -201,13 +201,11 @@ import Testing
 
     @Test func `a fault ends with the last rule that needs its equipment`() {
         var site = site(controls: [LoneRules.thermostat])
-        site.deadRelays = ["heater"]
-        site.step(.relay("heater", .presenceChanged))
         #expect(texts(&site, for: 200).count == 1)
         site.reload { $0.controls = [] }
         #expect(
             texts(&site, for: 100) == [
-                "fault ended: relay heater is no longer in use; sensor air/t is no longer in use"
+                "fault ended: sensor air/t is no longer in use"
             ])
         #expect(site.conditions.isEmpty)
     }

@@ -28,6 +28,48 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 59).faults == [])
     }
 
+    @Test func `no pump starts while the removal of its control spreads`() {
+        var scenario = PlantScenario("spreading-removal", boards: 3)
+        (scenario.example, scenario.relayDelay) = (.pumpHouse, 1000)
+        scenario.wait(543)
+        scenario.add(.set(.named("tank/level"), 0))
+        scenario.wait(23)
+        scenario.add(.order(.edit(.withoutRules), board: 1))
+        scenario.wait(32)
+        #expect(PlantHistory.run(scenario, seed: 2350).faults == [])
+    }
+
+    @Test func `the former name of a relay is no absent device`() {
+        var scenario = PlantScenario("renamed-beside-dead", boards: 1)
+        scenario.example = .coldStore
+        scenario.wait(6)
+        scenario.add(.begin(.deviceOff(.defrost)))
+        scenario.wait(6)
+        scenario.add(.order(.edit(.renamedRelays), board: 0))
+        scenario.wait(130)
+        #expect(PlantHistory.run(scenario, seed: 2073).faults == [])
+    }
+
+    @Test func `an outage absorbs a fault that has ended before`() {
+        var scenario = PlantScenario("absorbed-again", boards: 1)
+        scenario.example = .coldStore
+        scenario.wait(5)
+        scenario.during(.deadProbe("probe-2/temperature")) { $0.wait(261) }
+        scenario.wait(8)
+        scenario.during(.noWiFi) { $0.wait(229) }
+        scenario.wait(48)
+        #expect(PlantHistory.run(scenario, seed: 2106).faults == [])
+    }
+
+    @Test func `a board that returns does not say that it is cut off`() {
+        var scenario = PlantScenario("long-cut", boards: 2)
+        (scenario.example, scenario.startTime) = (.coldStore, 8091)
+        scenario.wait(12)
+        scenario.during(.board(1, .filtered)) { $0.wait(347) }
+        scenario.wait(51)
+        #expect(PlantHistory.run(scenario, seed: 2326).faults == [])
+    }
+
     @Test(arguments: PlantBug.allCases)
     func `a planted bug breaks its property`(bug: PlantBug) { #expect(bug.detect(seeds: 1...10) != nil) }
 

@@ -173,6 +173,7 @@ package struct Diagnosis: Sendable {
         }
         for entry in values.all(where: isAbsent) {
             guard let source = entry.newest?.source, source.series.device != .derived,
+                source.series.metric != RelaySeries.metric,
                 named.insert(source.series.device.rawValue).inserted
             else { continue }
             let found = failure(of: (source.series.description, entry.health.longestPause ?? .zero), entry)

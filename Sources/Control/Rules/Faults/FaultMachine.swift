@@ -167,6 +167,12 @@ struct FaultMachine: Sendable {
             if symptom.fault.isOfUplink, wait > gatherTime { continue }
             if let incident = open.first(where: { $0.absorbs(symptom, step.rules) }) {
                 Self.tell(symptom, as: incident.headline, to: notifier, &step)
+                // ``LastWords`` would correct the end of its last occurrence.
+                let ends = step.index.sent.filter {
+                    $0.content.notifier == notifier.duty && $0.content.faults.map(\.id) == [symptom.fault.id]
+                }
+                step.remove(ends.map(\.entry))
+                step.ledger.commit()
             } else {
                 waiting.append((symptom, wait))
             }

@@ -148,6 +148,13 @@ struct FaultRecorder: Sendable {
             faults.isEmpty && step.index.faults.isEmpty && step.index.toldFaults.isEmpty ? [] : diagnosis.absentDevices
         updateCompany(faults, &step)
         if case .cutOff(let since) = company { faults.append(.cutOff(step.name, for: step.now - since)) }
+        // A control that has waited for its sensor may now lack the time.
+        let outdated = Self.own(step).filter { _, old in
+            old.isOfKind(.controlUnable) && old.failure == nil
+                && faults.contains { $0.isSame(as: old) && $0.text != old.text }
+        }
+        step.remove(outdated.map(\.entry))
+        step.ledger.commit()
         let own = Self.own(step)
         let present = Set(faults.map(\.id))
         var seen: [RuleLedger.EntryID: Duration] = [:]

@@ -20,6 +20,17 @@ struct LastWords: Sendable {
     /// For each notifier, the message that this gateway is delivering.
     private var attempts: [DutyID: Attempt] = [:]
 
+    /// `true` if this gateway has tried to report that it is cut off, without success so far.
+    static func hasTriedCutOff(_ notifier: DutyID, _ index: LedgerIndex) -> Bool {
+        index.pending.contains { _, waiting in
+            waiting.notifier == notifier && waiting.saysActive
+                && waiting.faults.contains { $0.failure?.kind == .cutOff }
+                && index.sent.contains {
+                    $0.content.notifier == notifier && $0.content.members["id"] == waiting.members["id"]
+                }
+        }
+    }
+
     mutating func recordSending(_ ids: [RuleLedger.EntryID], _ step: inout Step) {
         let wanted = Set(ids)
         let notifications = step.index.pending.filter { wanted.contains($0.entry.id) }.map(\.content)

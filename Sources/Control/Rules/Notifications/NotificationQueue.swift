@@ -34,6 +34,7 @@ package struct Delivery: Sendable {
 /// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile |
 /// | for people, a silence or its end | other sensors that have vanished with it have followed |
 /// | for people, faults whose cause has just ended | their end can be told in the same sentence |
+/// | faults, after a failed attempt to report that this board is cut off | something has answered, or for an hour |
 /// | the copies of a fallback | its primary has had its time |
 /// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve, but not their reminders |
 struct NotificationQueue {
@@ -103,6 +104,7 @@ struct NotificationQueue {
     /// - Parameter recovering: Has the headlines of the incidents whose causes are over.
     init(
         _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, recovering: [String: Duration] = [:],
+        holdsFaults: Bool = false,
         age: (RuleLedger.Entry) -> Duration
     ) {
         let policy = rules.notifiers.first { $0.duty == notifier }?.policy ?? NotifierPolicy()
@@ -120,6 +122,7 @@ struct NotificationQueue {
         self.policy = policy
         self.rules = rules
         silences = all.filter { $0.silentRule != nil }
+        if holdsFaults { all.removeAll { $0.subject == .faults } }
         if policy.summarizes { all.removeAll { Self.expectsNews(of: $0, index, recovering) } }
         self.siteTime = siteTime
         // A program gets each event of a long series, and that must not delay a single one.
