@@ -90,14 +90,15 @@ struct SharedBrokerTests {
         // The resolver reads this number as 127.0.0.1, and Covey takes it for a name.
         let site = try await SharedSite(3) { "\($0 == 0 ? "127.0.0.1" : "2130706433"):\($1)" }
         try await site.start()
-        for member in site.members {
+        for (round, member) in site.members.enumerated() {
             let loading = Task { try await site.publish(400, rate: Self.rate, qos: 0) }
             try await member.reload {
                 $0.replacing(#"decoder = "number""#, with: #"decoder = "number"\#nrules.value = { min = -1 }"#)
             }
             try await loading.value
+            // At the publisher's next connection, a busy broker would discard what it has not read of this one.
+            try await site.waitForNumbers(400 * (round + 1))
         }
-        try await site.waitForNumbers(1200)
         for member in site.members {
             try await until("\(member.name) has all reports") { try await member.sharing()?.waiting == 0 }
             try await until("\(member.name) has nothing to send") { try await member.status().pendingUploads == 0 }
