@@ -1,3 +1,4 @@
+import Catalogue
 package import Model
 
 /// A rule that reads a device.
@@ -41,6 +42,14 @@ extension RuleSet {
     /// - Parameter known: The series that the device has had.
     package func alarms(endingWith device: DeviceID, series known: [Series]) -> [String] {
         alarms.map(\.rule).filter { !$0.switchesDevice && $0.watches(device, series: known) }.map(\.name)
+    }
+
+    /// The series of a device that energy totals read; empty once the device is retired.
+    func energyInputs(of device: String) -> [(series: String, maximumAge: Duration)] {
+        guard let id = DeviceID(validating: device), !catalogue.retirements.contains(id) else { return [] }
+        return derived.map(\.rule).filter { $0.function == .energy }.flatMap { rule in
+            rule.inputs.filter { $0.hasPrefix(device + "/") }.map { ($0, rule.maximumAge) }
+        }
     }
 
     private func readers(of isInput: (String) -> Bool, relay: String?, watches: (AlarmRule) -> Bool) -> [Dependent] {

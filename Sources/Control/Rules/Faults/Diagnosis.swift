@@ -94,6 +94,7 @@ package struct Diagnosis: Sendable {
             return result("\(DeviceID.derived)/\(name)").map { rule in rule.inputs.map { ($0, rule.maximumAge) } } ?? []
         case ConditionKind.requirementUnknown.code:
             return protections.requirements.map { ($0.series, protections.maximumAge) }
+        case ConditionKind.deviceUnreadable.code: return rules.energyInputs(of: name)
         // A proof fails by the last value of a dead sensor, long before that is too old.
         case ConditionKind.relayUnproven.code:
             return protections.proof.map { proof in

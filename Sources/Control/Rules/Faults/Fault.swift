@@ -33,7 +33,8 @@ struct Fault: Hashable, Sendable {
     /// `true` if a board without its network would have it too.
     var restsOnSilence: Bool {
         if let failure { return failure.isAbsence && failure.board == nil }
-        return isOfUplink || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded)
+        return isOfUplink
+            || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded, .deviceUnreadable)
     }
 
     /// That of a gateway that has lost its peers and its devices together. Its peers report the same condition.

@@ -77,9 +77,7 @@ struct FaultRecorder: Sendable {
     private static func isFault(_ condition: Condition, _ rules: RuleSet) -> Bool {
         guard condition.peer == nil, ConditionKind.faultScopes[condition.code] != nil else { return false }
         guard condition.code == ConditionKind.deviceUnreadable.code else { return true }
-        return rules.derived.contains { _, rule in
-            rule.function == .energy && rule.inputs.contains { $0.hasPrefix(condition.subject + "/") }
-        }
+        return !rules.energyInputs(of: condition.subject).isEmpty
     }
 
     private static func fault(of condition: Condition, _ step: Step) -> Fault {

@@ -40,7 +40,7 @@ package struct Judge: Sendable {
         var subjects: [MessageCheck.Subject] = zip(0..<scenario.boards, gateways).map { .board($0, name: $1) }
         subjects += (example?.sensors ?? Plant.sensors).map { .sensor($0) }
         subjects += scenario.relays.map { .relay($0) }
-        messages = (subjects + [.network, .leak]).map(MessageCheck.init)
+        messages = (subjects + [.meter, .network, .leak]).map(MessageCheck.init)
         switching = SwitchingCheck(hasSump: hasSump)
         protections = example?.relays.map(ProtectionCheck.init) ?? []
         trips = example?.relays.map(TripCheck.init) ?? []

@@ -7,6 +7,7 @@ struct MessageCheck: Sendable {
         case board(Int, name: String)
         case sensor(Sensor)
         case relay(PlantDevice)
+        case meter
         case network
         /// The pump house has none, so only a dead flow sensor excuses its alarm.
         case leak
@@ -36,6 +37,7 @@ struct MessageCheck: Sendable {
         case .relay(let relay):
             let name = "relay " + relay.rawValue
             return (["\(name) should be", "\(name) does not", "\(name) did not follow"], "\(name) did not answer")
+        case .meter: return (["device meter can be read", "meter/power is silent"], "meter/power was silent")
         case .network: return (["devices are out of reach"], "devices were out of reach")
         case .leak: return (["ALARM stray-flow"], nil)
         }
@@ -46,6 +48,7 @@ struct MessageCheck: Sendable {
         case .board(let board, _): !plant.works(board: board)
         case .sensor(let sensor): plant.isDead(sensor)
         case .relay(let relay): !plant.hasPower(relay)
+        case .meter: !plant.hasPower(.meter)
         case .network: plant.faults.contains(.noWiFi)
         case .leak: plant.isDead(ExampleSite.flow)
         }
@@ -55,7 +58,7 @@ struct MessageCheck: Sendable {
     private func seemsBroken(in plant: Plant) -> Bool {
         switch subject {
         case .board: plant.isSplit
-        case .sensor: plant.capableBoards.isEmpty
+        case .sensor, .meter: plant.capableBoards.isEmpty
         case .relay(let relay): plant.capableBoards.isEmpty || plant.mayBePaused(relay)
         case .network: plant.capableBoards.isEmpty || plant.faults.count(where: \.isOfDevice) > 1
         case .leak: false

@@ -177,7 +177,12 @@ extension World {
         if plant?.bug == .causesUnknown {
             ofRules = ofRules.map { Condition(.controlUnable, "\($0.code) \($0.subject)", $0.text) }
         }
-        return missing + ofRules
+        let unreadable = [PlantDevice.heater, .meter].filter { process.failedPolls[$0, default: 0] >= 3 }.map(
+            process.name
+        ).map {
+            Condition(.deviceUnreadable, $0, "no message of device \($0) can be read")
+        }
+        return missing + unreadable + ofRules
             + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")])
     }
 
