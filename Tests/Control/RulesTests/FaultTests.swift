@@ -82,6 +82,23 @@ import Testing
         }
     }
 
+    @Test func `an alarm that gets only a word is a fault, also in the status`() {
+        var site = site(alarms: [Self.frost()])
+        site.store(Reading(series: site.reading(0).series, stamp: site.stamp, value: .text("off")))
+        #expect(texts(&site, for: 100) == ["FAULT: alarm frost cannot decide: air/t has a word in place of a number"])
+        #expect(site.conditions == ["alarm-unable"])
+    }
+
+    @Test func `a dead relay stays a fault without its control, until it has its safe state`() {
+        var site = site(controls: [LoneRules.thermostat])
+        site.deadRelays = ["heater"]
+        #expect(texts(&site, for: 200, ["air": 10]).count == 1)
+        site.reload { $0.controls = [] }
+        #expect(texts(&site, for: 200).isEmpty && site.conditions == ["relay-not-following"])
+        site.deadRelays = []
+        #expect(texts(&site, for: 100) == ["fault ended: relay heater on north did not answer"])
+    }
+
     @Test func `a loose contact is one fault`() {
         var site = site(controls: [LoneRules.thermostat])
         var all: [String] = []
@@ -199,7 +216,7 @@ import Testing
         #expect(texts(&site, for: 30, ["air": 10]) == ["fault ended: relay heater on north did not switch on"])
     }
 
-    @Test func `a fault ends with the last rule that needs its equipment`() {
+    @Test func `a fault ends with the last rule that needs its sensor`() {
         var site = site(controls: [LoneRules.thermostat])
         #expect(texts(&site, for: 200).count == 1)
         site.reload { $0.controls = [] }

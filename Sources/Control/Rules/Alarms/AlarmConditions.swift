@@ -120,3 +120,9 @@ struct AlarmConditions: Sendable {
         return "it needs \(unknown.comparison), and \(unknown.cause)"
     }
 }
+
+extension Condition {
+    static func alarmUnable(_ alarm: String, _ cause: String) -> Condition {
+        Condition(.alarmUnable, alarm, "alarm \(alarm) cannot decide: \(cause)")
+    }
+}

@@ -346,7 +346,7 @@ struct AlarmMachine: Sendable {
             ?? watch.conditions.fault(
                 isEarly: step.awaitsFirstReading(
                     since: watch.since, for: rule.maximumAge, unless: .alarmUnable, rule.name))
-        return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
+        return cause.map { .alarmUnable(rule.name, $0) }
     }
 
     /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner

@@ -58,7 +58,7 @@ extension RuleEngine {
     package var conditions: [Condition] {
         var conditions = relays.conditions + alarms.conditions + derivation.conditions + clockConditions
         conditions += outbox.conditions
-        for open in FaultRecorder.unrepaired(in: ledger.index, of: name, rules)
+        for open in FaultRecorder.unrepaired(in: ledger.index, of: name, rules) + alarmsWithoutNumbers
         where !conditions.contains(where: { $0.code == open.code && $0.subject == open.subject }) {
             conditions.append(open)
         }

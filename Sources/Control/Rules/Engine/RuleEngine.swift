@@ -33,6 +33,8 @@ package struct RuleEngine: Sendable {
     var exchange = StateExchange()
     var clock = SiteClock()
     var clockConditions: [Condition] = []
+    /// Finding these reads all values, so it happens only with ``Event/conditions(_:)``.
+    private(set) var alarmsWithoutNumbers: [Condition] = []
     /// `true` while the state does not fit a message to a peer.
     var isTooLarge = false
     /// When each series that is only watched for silence was last sent to peers.
@@ -196,7 +198,9 @@ package struct RuleEngine: Sendable {
         let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
         let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
         let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
-        faults.recorder.record(observed + diagnosis.blindAlarms(among: alarms.armedRules(step)), diagnosis, &step)
+        let armed = alarms.armedRules(step)
+        alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
+        faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
         alarms.setUnheard(faults.recorder.unheard(step), now: step.now)
     }
 

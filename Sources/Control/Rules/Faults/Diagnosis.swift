@@ -40,22 +40,24 @@ package struct Diagnosis: Sendable {
     func blindAlarms(among armed: [AlarmRule]) -> [Condition] {
         guard !armed.isEmpty else { return [] }
         let lost = lostEntries
-        let words = values.all { $0.health.loss == nil && $0.current.map { $0.number == nil } == true }.compactMap(
-            \.current)
         return armed.compactMap { rule in
-            let cause =
-                failures(blinding: rule, among: lost).first.map { FaultText(rules).sentence(about: $0) }
-                ?? mismatch(of: rule, with: words)
-            return cause.map { Condition(.alarmUnable, rule.name, "alarm \(rule.name) cannot decide: \($0)") }
+            failures(blinding: rule, among: lost).first.map {
+                .alarmUnable(rule.name, FaultText(rules).sentence(about: $0))
+            }
         }
     }
 
-    /// A word such as `offline` is a value for other rules, but none for a limit of 2 °C.
-    private func mismatch(of rule: AlarmRule, with words: [Observation]) -> String? {
-        let unusable = words.filter { watches(rule, $0.source) && rule.number(of: $0.value) == nil }.map(\.series)
-        guard let first = unusable.first, !values.hasValues(where: { rule.matches($0) && !unusable.contains($0) })
-        else { return nil }
-        return "\(first) has a word in place of a number"
+    /// The conditions of the alarms that get only words such as `offline`. Those are states for other rules, so the
+    /// sensor has not failed.
+    func alarmsWithoutNumbers(among armed: [AlarmRule]) -> [Condition] {
+        guard !armed.isEmpty else { return [] }
+        let words = values.all { $0.health.loss == nil && $0.current?.number == nil }.compactMap(\.current)
+        return armed.compactMap { rule in
+            let unusable = words.filter { watches(rule, $0.source) && rule.number(of: $0.value) == nil }.map(\.series)
+            guard let first = unusable.first, !values.hasValues(where: { rule.matches($0) && !unusable.contains($0) })
+            else { return nil }
+            return .alarmUnable(rule.name, "\(first) has a word in place of a number")
+        }
     }
 
     private var lostEntries: [CurrentValues.Entry] { values.all { $0.health.loss != nil } }
@@ -213,8 +215,9 @@ package struct Diagnosis: Sendable {
             return false
         }
         guard failure.isOfSensor else {
-            return drive(of: failure.name) != nil && [nil, gateway].contains(failure.board)
-                && !rules.dependents(on: DeviceID(failure.name), series: []).isEmpty
+            guard let drive = drive(of: failure.name) else { return false }
+            return [nil, gateway].contains(failure.board)
+                && (drive.obstacle != nil || !rules.dependents(on: DeviceID(failure.name), series: []).isEmpty)
         }
         guard let source = SiteSeries(description: failure.name, board: failure.board) else { return false }
         var inputs = needs(of: fault).map(\.series)

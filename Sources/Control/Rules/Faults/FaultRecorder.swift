@@ -101,7 +101,7 @@ struct FaultRecorder: Sendable {
             let cause = FaultText(rules).sentence(about: failure)
             if fault.isOfKind(.relayNotFollowing) { return Condition(.relayNotFollowing, failure.name, cause) }
             guard fault.isOfKind(.alarmUnable) else { return nil }
-            return Condition(.alarmUnable, fault.subject, "alarm \(fault.subject) cannot decide: \(cause)")
+            return .alarmUnable(fault.subject, cause)
         }
     }
 
