@@ -75,9 +75,10 @@ import Testing
         let failure = RoutedMessage(
             message: Message(topic: topic, payload: []),
             decoder: Decoded(rejections: [Rejection(.readFailed, "no answer")]), stamp: stamp(0))
-        let counts = (1...4).map { _ in state.process([failure], now: Self.start).sourceReports.count { $0.end != nil }
-        }
-        #expect(counts == (topic.isEmpty ? [0, 0, 1, 0] : [0, 0, 0, 0]))
+        let reports = (1...4).map { _ in state.process([failure], now: Self.start).sourceReports }
+        let unreachable = SourceReport.unreachable(DeviceID("d"), stamp(0))
+        let rejected = SourceReport.rejected(DeviceID("d"), metric: nil, stamp(0))
+        #expect(reports == (topic.isEmpty ? [[], [], [unreachable], []] : [[], [], [rejected], [rejected]]))
     }
 
     @Test(arguments: [false, true]) func `the minimum interval spares a broker's queue`(isQueued: Bool) {

@@ -87,10 +87,7 @@ extension RuleEngine {
     /// - Parameter mayBeUnsupported: `true` for `null`, which some devices always send for what they cannot measure.
     private mutating func reject(_ end: ValueEnd, mayBeUnsupported: Bool = false, _ step: inout Step) {
         let time = end.stamp.sinceBoot
-        let named = step.rules.alarms.compactMap { SiteSeries(description: $0.rule.series.pattern, board: nil)?.series }
-        let metrics =
-            end.metric.map { [$0] }
-            ?? named.filter { $0.device == end.device && !$0.metric.contains("*") }.map(\.metric)
+        let metrics = end.metric.map { [$0] } ?? metricsNamedByAlarms(of: end.device, step)
         // A probe may be broken from its first day.
         for source in metrics.map({ source(of: Series(device: end.device, metric: $0), step) })
         where values[source] == nil {
@@ -107,6 +104,12 @@ extension RuleEngine {
         }
         noteRejected(rejected)
         sendToSite(.rejections, rejected, &step)
+    }
+
+    private func metricsNamedByAlarms(of device: DeviceID, _ step: Step) -> [String] {
+        let prefix = device.rawValue + "/"
+        let patterns = step.rules.alarms.map(\.rule.series.pattern).filter { $0.hasPrefix(prefix) && !$0.contains("*") }
+        return patterns.map { String($0.dropFirst(prefix.count)) }.filter { !$0.contains("/") }
     }
 
     private mutating func noteRejected(_ rejections: [Observation]) {

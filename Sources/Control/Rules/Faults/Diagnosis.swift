@@ -32,8 +32,7 @@ package struct Diagnosis: Sendable {
         }
         for need in needs(of: condition) { found += failures(of: need) }
         if let rule = alarm(of: condition) { found += failures(blinding: rule, among: lostEntries) }
-        var names: Set<String> = []
-        return Array(found.filter { names.insert($0.name).inserted }.prefix(Self.failureLimit))
+        return Array(found.distinct(by: \.name).prefix(Self.failureLimit))
     }
 
     /// The conditions of the alarms whose own values stay lost.

@@ -93,7 +93,6 @@ struct Incident: Sendable {
     var symptoms: [Symptom]
 
     var cause: Symptom { symptoms[0] }
-    var isOutage: Bool { cause.fault.failure?.isInOutage == true }
 
     func absorbs(_ other: Symptom, _ rules: RuleSet) -> Bool { symptoms.contains { $0.explains(other, rules) } }
 

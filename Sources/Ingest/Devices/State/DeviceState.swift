@@ -123,7 +123,8 @@ package struct DeviceState: Sendable {
                 accept(decoded, rules, input, &outcome, now)
             }
             let isOld = outcome.readings.count > start && outcome.readings[start...].allSatisfy { $0.quality == .stale }
-            source.observe(decoded, input, series, isOld: isOld, into: &outcome.sourceReports)
+            source.observe(
+                decoded, input, series, isOld: isOld, isUnreadable: unreadable != nil, into: &outcome.sourceReports)
             for report in outcome.sourceReports[earlierReports...] {
                 if let end = report.end { series.markEnded(by: end) }
             }

@@ -75,7 +75,6 @@ struct SourceWatch: Sendable {
     private(set) var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
     private var failedReads = 0
-    private var unreadableMessages = 0
     private var heardAt: Microseconds?
     /// When the absence of each metric was last reported.
     private var absences: [String: Microseconds] = [:]
@@ -93,14 +92,15 @@ struct SourceWatch: Sendable {
     }
 
     /// Another gateway has read the device.
-    mutating func forgetFailures() { (failedReads, unreadableMessages) = (0, 0) }
+    mutating func forgetFailures() { failedReads = 0 }
 
     /// - Parameters:
     ///   - decoded: After the `rules` were applied.
     ///   - series: With the readings of the message.
     ///   - isOld: `true` if the message repeats a state that is known to be old.
+    ///   - isUnreadable: `true` if the last few messages of the device had no readable value.
     mutating func observe(
-        _ decoded: Decoded, _ input: RoutedMessage, _ series: SeriesTable, isOld: Bool,
+        _ decoded: Decoded, _ input: RoutedMessage, _ series: SeriesTable, isOld: Bool, isUnreadable: Bool,
         into reports: inout [SourceReport]
     ) {
         declarations.add(decoded.sentOnChange, rules: input.rules)
@@ -123,7 +123,9 @@ struct SourceWatch: Sendable {
         for metric in decoded.absent + decoded.rejections.compactMap(\.failedMetric) {
             end(input.rules.storedName(of: metric), at: stamp, series, &reports)
         }
-        if isOnline == nil { reportRejections(decoded, input, &reports) }
+        if isOnline == nil, !decoded.rejections.isEmpty {
+            reports += rejections(in: decoded, input, isUnreadable: isUnreadable)
+        }
         if isOnline == false { return receiveWill(decoded, at: stamp, series, &reports) }
         if isOnline == true { receiveBirth(at: stamp.uptime) }
         guard !decoded.measurements.isEmpty, !declarations.isEmpty else { return }
@@ -155,15 +157,11 @@ struct SourceWatch: Sendable {
         }
     }
 
-    private mutating func reportRejections(_ decoded: Decoded, _ input: RoutedMessage, _ reports: inout [SourceReport])
-    {
-        if !decoded.measurements.isEmpty { unreadableMessages = 0 }
-        guard !decoded.rejections.isEmpty else { return }
+    private func rejections(in decoded: Decoded, _ input: RoutedMessage, isUnreadable: Bool) -> [SourceReport] {
         let metrics = decoded.refused + decoded.rejections.compactMap(\.failedMetric).map(input.rules.storedName)
-        reports += metrics.map { .rejected(device, metric: $0, input.stamp) }
-        guard metrics.isEmpty, decoded.measurements.isEmpty, failedReads == 0 else { return }
-        unreadableMessages += 1
-        if unreadableMessages >= Self.failureLimit { reports.append(.rejected(device, metric: nil, input.stamp)) }
+        // Failed polls mean that the device is unreachable, and have their own report.
+        if metrics.isEmpty, isUnreadable, failedReads == 0 { return [.rejected(device, metric: nil, input.stamp)] }
+        return metrics.map { .rejected(device, metric: $0, input.stamp) }
     }
 
     /// Only a driver's message, which has no topic, speaks for the whole device.
