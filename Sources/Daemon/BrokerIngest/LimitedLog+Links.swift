@@ -21,7 +21,7 @@ private final class ConnectionLine: Sendable {
                 let text = "connected (\(version)\(sessionPresent ? ", session resumed" : ""))"
                 guard state.subscribes else { return (text, true) }
                 state.connection = text
-            case .settled(let filters):
+            case .subscriptionsAnswered(let filters):
                 let connection = state.connection.take()
                 let parts = [connection, Self.text(of: filters)].compactMap(\.self)
                 return parts.isEmpty ? nil : (parts.joined(separator: ", "), connection != nil)
@@ -58,7 +58,7 @@ extension LimitedLog {
                     burst: isConnection ? 2 : 8, "broker \(name): \(text)")
             }
             switch event {
-            case .connecting, .queueLost, .resolved, .settled: break
+            case .connecting, .queueLost, .resolved, .subscriptionsAnswered: break
             case .batch(let count, _, let window, _): instruments?.acknowledged(count, of: name, window: window)
             case .connected(let sessionPresent, _): if !sessionPresent { sessionLost() }
             case .renewed:

@@ -70,7 +70,7 @@ package enum LinkEvent: Hashable, Sendable {
     case subscribed(filter: String, qos: Int)
     case refused(filter: String, reason: String)
     /// The broker has answered all requests of a connection, or of a later change, and has granted these filters.
-    case settled(granted: [String])
+    case subscriptionsAnswered(granted: [String])
     /// Connected, but without a message for this long. Reported once per silence.
     case silent(Duration)
     /// The first message after ``silent(_:)``.

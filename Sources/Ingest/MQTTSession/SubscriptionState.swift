@@ -31,7 +31,7 @@ package struct SubscriptionState: Sendable {
     /// The suspects of ``FatalFilters`` that this connection has yet to request, the next one last.
     private var dueSuspects: [String] = []
     private var hasAnswered = false
-    /// The filters that were granted since ``takeSettled()`` has last returned; `nil` if there is no news.
+    /// The filters that were granted since ``dequeueGranted()`` has last returned; `nil` if there is no news.
     private var granted: [String]?
 
     /// - Parameter held: Filters that earlier links of the same client requested.
@@ -94,7 +94,9 @@ package struct SubscriptionState: Sendable {
     }
 
     /// Returns the newly granted filters once no answer is missing. A new connection may have none.
-    package mutating func takeSettled() -> [String]? { pending.isEmpty && dueSuspects.isEmpty ? granted.take() : nil }
+    package mutating func dequeueGranted() -> [String]? {
+        pending.isEmpty && dueSuspects.isEmpty ? granted.take() : nil
+    }
 
     package mutating func sent(_ filters: [String], messageID: Int32) {
         pending[messageID] = filters

@@ -80,6 +80,9 @@ struct AlarmEvidence: Sendable {
         heardAt = now
     }
 
+    /// The last reading, or a later value within the `deadband`.
+    var lastSignOfLife: Duration { max(heardAt, repeatedAt ?? heardAt) }
+
     func accepts(_ reading: Observation, now: Duration) -> Bool {
         guard hasReading else { return true }
         // The successor of a dead gateway stores its last messages again, with their times.
@@ -92,7 +95,7 @@ struct AlarmEvidence: Sendable {
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
         if reading.series.unit != source.series.unit { clearWindow() }
-        let earlier = max(heardAt, repeatedAt ?? heardAt)
+        let earlier = lastSignOfLife
         let beforeWatch = !hasReading && reading.origin == .peer ? heardAt - reading.time : .zero
         hear(reading)
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
@@ -147,16 +150,21 @@ struct AlarmEvidence: Sendable {
         gap = (cause, gap?.since ?? time)
     }
 
-    /// - Parameter cause: `nil` for any.
-    mutating func endGap(of cause: Gap? = nil, at time: Duration) {
-        guard let gap, cause ?? gap.cause == gap.cause, time >= gap.since else { return }
+    /// A lost value returns only with a reading.
+    mutating func becameReachable(at time: Duration) {
+        if gap?.cause == .outOfReach { endGap(at: time) }
+    }
+
+    /// Moves the beginning of the violation, so that the gap does not count towards `hold`.
+    private mutating func endGap(at time: Duration) {
+        guard let gap, time >= gap.since else { return }
         self.gap = nil
         violatedSince = violatedSince.map { min($0, gap.since) + (time - gap.since) }
     }
 
     /// The time until the alarm is silent, unless its sensor is known to be on time.
     func timeUntilSilent(after silence: Duration, now: Duration) -> Duration? {
-        let quiet = now - max(heardAt, repeatedAt ?? heardAt)
+        let quiet = now - lastSignOfLife
         return quiet > (interval ?? .zero) * 1.5 ? silence + deafTime - quiet : nil
     }
 
@@ -206,7 +214,7 @@ struct AlarmEvidence: Sendable {
         if announced != .silent { wasBeyondLimit = announced == .beyondLimit }
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
-        if let silence = rule.silence, end - max(heardAt, repeatedAt ?? heardAt) > silence { return .silent }
+        if let silence = rule.silence, end - lastSignOfLife > silence { return .silent }
         guard hasReading, announced != .beyondLimit || !rule.lacksLimit else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
         if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
@@ -216,12 +224,14 @@ struct AlarmEvidence: Sendable {
 
     /// For how long the value is known to have been beyond its limit; `nil` if it is not.
     func violationTime(at time: Duration) -> Duration? {
-        violatedSince.map { min(time, max(gap?.since ?? time, $0)) - $0 }
+        guard let violatedSince else { return nil }
+        let knownUntil = gap.map { max($0.since, violatedSince) } ?? time
+        return min(time, knownUntil) - violatedSince
     }
 
     /// The time from the first sign of an alarm in this state until it was due.
     func onset(of state: AlarmState, by rule: AlarmRule) -> ClosedRange<Duration> {
-        let start = state == .silent ? max(heardAt, repeatedAt ?? heardAt) : violatedSince ?? heardAt
+        let start = state == .silent ? lastSignOfLife : violatedSince ?? heardAt
         return start...start + (state == .silent ? rule.silence ?? .zero : rule.hold)
     }
 

@@ -106,7 +106,7 @@ enum AlarmHandling {
             guard !alarm.notifierNames.contains(notifier.name), !alarm.notifiers.contains(notifier.duty) else {
                 continue
             }
-            let text = "passed \(alarm.metric) on to \(notifier.name)"
+            let text = "sent \(alarm.metric) to the added notifier \(notifier.name)"
             // A full history may have lost that line.
             let events = step.index.events
             guard events.count < historyLimit || events[0].entry.id < entry.id,

@@ -31,10 +31,6 @@ struct AlarmMachine: Sendable {
 
     /// A gateway that returns gets the newest readings of its peers within this time.
     private static let copyTime = Duration.seconds(15)
-    /// People get the silences of one rule in one message, if they begin or end within this time.
-    private static let gatherTime = Duration.seconds(300)
-    /// So many alarms of a rule are searched for them.
-    private static let gatherLimit = 256
 
     /// `true` if the disk may still have those of the last process.
     let hasRestoredHolds: Bool
@@ -262,13 +258,13 @@ struct AlarmMachine: Sendable {
         }
     }
 
-    mutating func setUnheard(_ isUnheard: (SiteSeries) -> Bool, now: Duration) {
+    mutating func pauseHolds(where isUnreachable: (SiteSeries) -> Bool, now: Duration) {
         for index in watches.indices where watches[index].rule.hold > .zero {
             for place in watches[index].alarms.indices {
-                if isUnheard(watches[index].alarms[place].evidence.source) {
+                if isUnreachable(watches[index].alarms[place].evidence.source) {
                     watches[index].alarms[place].evidence.beginGap(.outOfReach, at: now)
                 } else {
-                    watches[index].alarms[place].evidence.endGap(of: .outOfReach, at: now)
+                    watches[index].alarms[place].evidence.becameReachable(at: now)
                 }
             }
         }
@@ -392,10 +388,12 @@ struct AlarmMachine: Sendable {
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
             measurement: verdict == .silent ? nil : evidence.measurement(rule),
             title: step.rules.catalogue.title(of: source.series, on: source.board))
-        if verdict == .silent
-            || verdict == .normal && announced == .silent && watches[watch].conditions.disarmingCause == nil
-        {
-            change.gatherTime = gatherTime(for: key, in: watches[watch], isActive: change.isActive, step)
+        let grouping = SilenceGrouping(silence: rule.silence ?? .zero)
+        if verdict == .silent {
+            let others = watches[watch].alarms.prefix(SilenceGrouping.searchLimit).map(\.evidence)
+            change.gatherTime = grouping.waitAtBeginning(for: others, now: step.now)
+        } else if verdict == .normal, announced == .silent, watches[watch].conditions.disarmingCause == nil {
+            change.gatherTime = grouping.waitAtEnd(of: key, step)
         }
         if verdict == .normal {
             announcer.clear(change, key, &step)
@@ -405,26 +403,6 @@ struct AlarmMachine: Sendable {
             if isGuess, !guesses.contains(key) { guesses.append(key) }
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
-    }
-
-    /// How long other sensors of the rule may take to fall silent too, or to return.
-    private func gatherTime(for key: AlarmKey, in watch: Watch, isActive: Bool, _ step: Step) -> Duration {
-        guard let silence = watch.rule.silence else { return .zero }
-        let longest = min(silence / 2, Self.gatherTime)
-        if isActive {
-            let times = watch.alarms.prefix(Self.gatherLimit).compactMap {
-                $0.evidence.timeUntilSilent(after: silence, now: step.now)
-            }
-            return times.filter { $0 > .zero && $0 <= longest }.max().map { $0 + .seconds(1) } ?? .zero
-        }
-        let silent = step.index.alarms.prefix(Self.gatherLimit).filter {
-            $0.content.isSilence && $0.content.key.duty == key.duty
-        }
-        guard let age = silent.first(where: { $0.content.key == key }).map({ step.age(of: $0.entry) }) else {
-            return .zero
-        }
-        let together = silent.filter { (age - longest...age + longest).contains(step.age(of: $0.entry)) }
-        return together.contains { $0.content.key != key } ? longest : .zero
     }
 
     /// That of the evidence, as far as the conditions of the rule admit it.
@@ -437,7 +415,7 @@ struct AlarmMachine: Sendable {
             rule, announced: announced, at: time, heardUntil: heardUntil)
         guard rule.hasConditions, verdict != .normal else { return verdict }
         guard watches[watch].conditions.disarmingCause == nil else { return .normal }
-        let heardAt = watches[watch].alarms[place].evidence.onset(of: .silent, by: rule).lowerBound
+        let heardAt = watches[watch].alarms[place].evidence.lastSignOfLife
         if verdict == .beyondLimit, watches[watch].conditions.isOutdated(readingOf: heardAt, by: rule, at: time) {
             return announced
         }

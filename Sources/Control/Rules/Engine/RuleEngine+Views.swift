@@ -114,7 +114,8 @@ extension RuleEngine {
         guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
         let time = siteTime(stamp)
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults = !contact.isCurrent(now: stamp.sinceBoot) && LastWords.hasTriedCutOff(notifier, ledger.index)
+        let holdsFaults =
+            !contact.isCurrent(now: stamp.sinceBoot) && LastWords.hasFailedCutOffReport(notifier, ledger.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: ledger.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
             holdsFaults: holdsFaults

@@ -125,7 +125,7 @@ package struct RuleEngine: Sendable {
         case .nextRelays(let next): RelayRemoval.begin(keeping: next, &step)
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
-        case .conditions(let conditions): look(at: conditions, &step)
+        case .conditions(let conditions): recordFaults(among: conditions, &step)
         case .setpoints(let texts): setSetpoints(texts, &step)
         case .relay(let device, let report): relays.receive(report, of: device, &step)
         case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
@@ -193,7 +193,7 @@ package struct RuleEngine: Sendable {
             startedAt: startedAt ?? now, now: now)
     }
 
-    private mutating func look(at conditions: [Condition], _ step: inout Step) {
+    private mutating func recordFaults(among conditions: [Condition], _ step: inout Step) {
         // What the shell has got from the ledger is no new evidence.
         let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
         let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
@@ -201,7 +201,7 @@ package struct RuleEngine: Sendable {
         let armed = alarms.armedRules(step)
         alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
         faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
-        alarms.setUnheard(faults.recorder.unheard(step), now: step.now)
+        alarms.pauseHolds(where: faults.recorder.unreachableSeries(step), now: step.now)
     }
 
     private mutating func tick(_ step: inout Step) {

@@ -7,7 +7,7 @@ extension Diagnosis {
         let faults = conditions.map { Fault(code: $0.code, subject: $0.subject, gateway: $0.peer, text: $0.text) }
         let symptoms = zip(conditions, faults).flatMap { condition, fault in
             let age = Duration.milliseconds(wall.rawValue &- (condition.since ?? wall).rawValue)
-            return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.lead ?? age) }
+            return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.initialDuration ?? age) }
         }
         let hasAbsence = symptoms.contains { $0.fault.failure?.isAbsence == true }
         var groups: [(incidents: [Incident], places: [Int])] = []

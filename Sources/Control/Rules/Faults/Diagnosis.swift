@@ -28,7 +28,7 @@ package struct Diagnosis: Sendable {
         var found: [EquipmentFailure] = []
         if condition.isOfKind(.relayNotFollowing), let drive = drive(of: condition.subject) {
             let partners = drive.relay.protections.interlock.compactMap(self.drive).compactMap(absence)
-            found = (absence(of: drive) ?? disobedience(of: drive)).map { [$0] } ?? partners
+            found = (absence(of: drive) ?? stuckFailure(of: drive)).map { [$0] } ?? partners
         }
         for need in needs(of: condition) { found += failures(of: need) }
         if let rule = alarm(of: condition) { found += failures(blinding: rule, among: lostEntries) }
@@ -92,7 +92,8 @@ package struct Diagnosis: Sendable {
         case ConditionKind.alarmUnable.code:
             return alarm(of: condition).map { rule in rule.when.map { ($0.series, rule.maximumAge) } } ?? []
         case ConditionKind.inputMissing.code:
-            return result("\(DeviceID.derived)/\(name)").map { rule in rule.inputs.map { ($0, rule.maximumAge) } } ?? []
+            return derivedRule("\(DeviceID.derived)/\(name)").map { rule in rule.inputs.map { ($0, rule.maximumAge) } }
+                ?? []
         case ConditionKind.requirementUnknown.code:
             return protections.requirements.map { ($0.series, protections.maximumAge) }
         case ConditionKind.deviceUnreadable.code: return rules.energyInputs(of: name)
@@ -116,12 +117,12 @@ package struct Diagnosis: Sendable {
                 || entry.health.usableAt.map { now - $0 > need.maximumAge } ?? true
         }
         guard failed.count == entries.count else { return [] }
-        guard let rule = result(need.series), depth < Self.depthLimit else {
+        guard let rule = derivedRule(need.series), depth < Self.depthLimit else {
             let health = failed.first?.health
             guard health?.usableAt == nil, health?.loss == nil else { return [failure(of: need, failed.first)] }
             // Nothing follows from the time before the start, except what was known then.
             if var known = knownFailures.first(where: { $0.name == need.series }) {
-                known.lead += now - startedAt
+                known.initialDuration += now - startedAt
                 return [known]
             }
             return now - startedAt > need.maximumAge ? [failure(of: need, failed.first)] : []
@@ -135,7 +136,7 @@ package struct Diagnosis: Sendable {
         let lossKind: EquipmentFailure.Kind = health.isErratic(now: now) ? .erratic : .valueless
         return EquipmentFailure(
             kind: isSilent ? .silent : lossKind, name: need.series, board: entry?.newest?.source.board,
-            lead: now - (health.loss?.since ?? health.usableAt ?? startedAt),
+            initialDuration: now - (health.loss?.since ?? health.usableAt ?? startedAt),
             reportTime: isSilent ? min(health.longestPause ?? need.maximumAge, need.maximumAge) : .zero)
     }
 
@@ -144,13 +145,14 @@ package struct Diagnosis: Sendable {
         return failure(.unanswered, of: drive.relay, since: since)
     }
 
-    private func disobedience(of drive: RelayDrive) -> EquipmentFailure? {
+    private func stuckFailure(of drive: RelayDrive) -> EquipmentFailure? {
         drive.refusedLevel.map { failure($0.isOn ? .stuckOff : .stuckOn, of: drive.relay, since: $0.since) }
     }
 
     private func failure(_ kind: EquipmentFailure.Kind, of relay: Relay, since: Duration) -> EquipmentFailure {
         EquipmentFailure(
-            kind: kind, name: relay.device, board: relay.isShared || !rules.isSite ? nil : gateway, lead: now - since)
+            kind: kind, name: relay.device, board: relay.isShared || !rules.isSite ? nil : gateway,
+            initialDuration: now - since)
     }
 
     private func drive(of device: String) -> RelayDrive? { drives.first { $0.relay.device == device } }
@@ -160,7 +162,7 @@ package struct Diagnosis: Sendable {
         return series.hasSuffix(suffix) ? drive(of: String(series.dropLast(suffix.count))) : nil
     }
 
-    private func result(_ series: String) -> DerivedSeries? {
+    private func derivedRule(_ series: String) -> DerivedSeries? {
         rules.derived.first { "\(DeviceID.derived)/\($0.rule.name)" == series }?.rule
     }
 
@@ -180,7 +182,7 @@ package struct Diagnosis: Sendable {
             else { continue }
             let found = failure(of: (source.series.description, entry.health.longestPause ?? .zero), entry)
             let times = values.entries(of: source.series.device, on: source.board).compactMap(\.health.usableAt)
-            if times.allSatisfy({ now - $0 >= found.lead / 2 }) { absent.append(found) }
+            if times.allSatisfy({ now - $0 >= found.initialDuration / 2 }) { absent.append(found) }
         }
         return absent
     }
@@ -192,7 +194,7 @@ package struct Diagnosis: Sendable {
     /// - Parameter age: That of the failure's entry. It must not be too large, whatever the wall clocks say.
     func isRepaired(_ failure: EquipmentFailure, age: Duration) -> Bool {
         // Gateways differ a little in the beginning of a failure, so evidence must be from after its middle.
-        let middle = now - age - failure.lead / 2
+        let middle = now - age - failure.initialDuration / 2
         let answers = drive(of: failure.name)?.answers
         let evidence: Duration? =
             switch failure.kind {
@@ -227,7 +229,7 @@ package struct Diagnosis: Sendable {
         }
         for _ in 0...Self.depthLimit {
             if inputs.contains(failure.name) { return true }
-            inputs = inputs.compactMap(result).flatMap(\.inputs)
+            inputs = inputs.compactMap(derivedRule).flatMap(\.inputs)
         }
         return false
     }

@@ -31,7 +31,7 @@ struct Fault: Hashable, Sendable {
     var isOfUplink: Bool { isOfKind(.sinkUnavailable, .backlogGrowing, .notifierFailing) }
 
     /// `true` if a board without its network would have it too.
-    var restsOnSilence: Bool {
+    var mayComeFromIsolation: Bool {
         if let failure { return failure.isAbsence && failure.board == nil }
         return isOfUplink
             || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded, .deviceUnreadable)
@@ -42,7 +42,7 @@ struct Fault: Hashable, Sendable {
         Fault(
             code: ConditionKind.peerMissing.code, subject: gateway, gateway: nil,
             text: "gateway \(gateway) reaches no other gateway and no device",
-            failure: EquipmentFailure(kind: .cutOff, name: gateway, lead: time))
+            failure: EquipmentFailure(kind: .cutOff, name: gateway, initialDuration: time))
     }
 }
 
@@ -64,7 +64,7 @@ struct EquipmentFailure: Hashable, Sendable {
     /// The gateway whose hardware it is; `nil` for equipment of the site.
     var board: String?
     /// How long it had lasted when it was found, or when its entry was added.
-    var lead: Duration
+    var initialDuration: Duration
     /// After an outage, a sound device has reported within this time.
     var reportTime = Duration.zero
     /// `true` if it was told as one of several devices that have vanished together.

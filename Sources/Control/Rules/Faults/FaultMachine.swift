@@ -13,7 +13,7 @@ import Model
 struct FaultMachine: Sendable {
     private typealias Told = (entry: RuleLedger.Entry, symptom: Symptom)
     /// `wait` is the time until it is due.
-    private typealias Untold = (symptom: Symptom, wait: Duration)
+    private typealias Unnotified = (symptom: Symptom, wait: Duration)
 
     /// In place of an alarm's name.
     static let name = "(faults)"
@@ -35,7 +35,7 @@ struct FaultMachine: Sendable {
     private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]
     private var peers: [String] = []
     private var lostPeerAt: Duration?
-    /// Gateways of the first versions are missed too, but have no duties, and are not among them.
+    /// Tells a removed peer from one of an early version, which has no duties and so is never a known peer.
     private var everKnownPeers: Set<String> = []
 
     /// Call it before each step.
@@ -62,7 +62,7 @@ struct FaultMachine: Sendable {
         for notifier in step.rules.notifiers where step.decides(notifier.duty) {
             let outlasting = endIncidents(of: notifier, current, since: earlier[notifier.duty] ?? [:], diagnosis, &step)
             step.ledger.commit()
-            beginIncidents(of: notifier, untold(among: current, by: notifier, step), outlasting, &step)
+            beginIncidents(of: notifier, unnotified(among: current, by: notifier, step), outlasting, &step)
         }
     }
 
@@ -106,8 +106,8 @@ struct FaultMachine: Sendable {
     /// The faults of each incident, with its cause first.
     private static func told(to notifier: RuleSet.Notifier, _ step: Step) -> [[Told]] {
         let all: [Told] = step.index.toldFaults.filter { $0.content.notifier == notifier.duty }.map { entry, told in
-            let lead = told.fault.failure?.lead ?? delay(of: told.fault, at: notifier)
-            return (entry, Symptom(fault: told.fault, lasted: step.age(of: entry) + lead))
+            let initialDuration = told.fault.failure?.initialDuration ?? delay(of: told.fault, at: notifier)
+            return (entry, Symptom(fault: told.fault, lasted: step.age(of: entry) + initialDuration))
         }
         let byHeadline = Dictionary(grouping: all, by: \.symptom.fault.text)
         return all.map(\.symptom.fault.text).distinct.compactMap { byHeadline[$0] }
@@ -115,24 +115,24 @@ struct FaultMachine: Sendable {
 
     // MARK: Beginnings
 
-    private func untold(among current: [LedgerIndex.Item<Fault>], by notifier: RuleSet.Notifier, _ step: Step)
-        -> [Untold]
+    private func unnotified(among current: [LedgerIndex.Item<Fault>], by notifier: RuleSet.Notifier, _ step: Step)
+        -> [Unnotified]
     {
         let told = Set(step.index.toldFaults.filter { $0.content.notifier == notifier.duty }.map(\.content.fault.id))
         return current.filter { entry, fault in
             let isAboutItself = fault.isOfKind(.notifierFailing, .notifierBudgetUsed) && fault.subject == notifier.name
             return !told.contains(fault.id) && !isAboutItself && !Self.isSilenced(fault, step.index)
-                && recorder.isConfirmed(entry, step) && !(recorder.isCutOff && fault.restsOnSilence)
-                && !Self.isToldByAlarm(fault, to: notifier, step)
+                && recorder.isConfirmed(entry, step) && !(recorder.isCutOff && fault.mayComeFromIsolation)
+                && !Self.isReportedAsSilence(fault, to: notifier, step)
         }.distinct(by: \.content.id).map { entry, fault in
             let age = step.age(of: entry)
             var wait = Self.delay(of: fault, at: notifier) - age
             if let failure = fault.failure, failure.kind == .silent, let deafUntil = recorder.deafUntil,
-                step.now - age - failure.lead <= deafUntil + .seconds(1)
+                step.now - age - failure.initialDuration <= deafUntil + .seconds(1)
             {
                 wait = max(wait, deafUntil + failure.reportTime - step.now)
             }
-            return (Symptom(fault: fault, lasted: age + (fault.failure?.lead ?? .zero)), wait)
+            return (Symptom(fault: fault, lasted: age + (fault.failure?.initialDuration ?? .zero)), wait)
         }
     }
 
@@ -145,7 +145,7 @@ struct FaultMachine: Sendable {
     }
 
     /// `true` if the alarm has reported the silence of that sensor itself.
-    private static func isToldByAlarm(_ fault: Fault, to notifier: RuleSet.Notifier, _ step: Step) -> Bool {
+    private static func isReportedAsSilence(_ fault: Fault, to notifier: RuleSet.Notifier, _ step: Step) -> Bool {
         fault.isOfKind(.alarmUnable) && fault.failure != nil
             && step.index.alarms.contains { _, alarm in
                 alarm.isSilence && alarm.source?.series.description == fault.failure?.name
@@ -154,19 +154,19 @@ struct FaultMachine: Sendable {
     }
 
     private func beginIncidents(
-        of notifier: RuleSet.Notifier, _ untold: [Untold], _ outlasting: [Symptom], _ step: inout Step
+        of notifier: RuleSet.Notifier, _ unnotified: [Unnotified], _ outlasting: [Symptom], _ step: inout Step
     ) {
-        guard let delay = notifier.faultDelay, !untold.isEmpty || !outlasting.isEmpty else { return }
+        guard let delay = notifier.faultDelay, !unnotified.isEmpty || !outlasting.isEmpty else { return }
         let open = Self.told(to: notifier, step).map {
             Incident(headline: $0[0].symptom.fault.text, symptoms: $0.map(\.symptom))
         }
         let gatherTime = min(Self.gatherTime, delay)
-        var waiting: [Untold] = []
-        for (symptom, wait) in (outlasting.map { ($0, Duration.zero) } + untold).distinct(by: \.0.fault.id) {
+        var waiting: [Unnotified] = []
+        for (symptom, wait) in (outlasting.map { ($0, Duration.zero) } + unnotified).distinct(by: \.0.fault.id) {
             // An upload that takes its time to resume must not delay the end of a short outage.
             if symptom.fault.isOfUplink, wait > gatherTime { continue }
             if let incident = open.first(where: { $0.absorbs(symptom, step.rules) }) {
-                Self.tell(symptom, as: incident.headline, to: notifier, &step)
+                Self.markNotified(symptom, as: incident.headline, to: notifier, &step)
                 // ``LastWords`` would correct the end of its last occurrence.
                 let ends = step.index.sent.filter {
                     $0.content.notifier == notifier.duty && $0.content.faults.map(\.id) == [symptom.fault.id]
@@ -187,7 +187,7 @@ struct FaultMachine: Sendable {
             incidents[place].symptoms.append(symptom)
         }
         let begun = incidents.flatMap { incident in
-            incident.symptoms.map { Self.tell($0, as: incident.headline, to: notifier, &step) }
+            incident.symptoms.map { Self.markNotified($0, as: incident.headline, to: notifier, &step) }
         }
         let isGuess = recorder.isCutOff || step.contact.doubts(valueOf: .zero)
         Self.send(
@@ -195,18 +195,20 @@ struct FaultMachine: Sendable {
     }
 
     @discardableResult
-    private static func tell(_ symptom: Symptom, as headline: String, to notifier: RuleSet.Notifier, _ step: inout Step)
+    private static func markNotified(
+        _ symptom: Symptom, as headline: String, to notifier: RuleSet.Notifier, _ step: inout Step
+    )
         -> Fault
     {
         var fault = symptom.fault
         fault.text = headline
-        fault.failure?.lead = symptom.lasted
+        fault.failure?.initialDuration = symptom.lasted
         step.add(.toldFault(fault, notifier: notifier.duty))
         return fault
     }
 
-    /// What this gateway could not deliver while it heard nothing is taken back. The end of
-    /// its absence is told instead.
+    /// Withdraws the undelivered faults from the time in which this gateway received nothing. People get the end of
+    /// that outage instead.
     private static func withdrawGuesses(_ step: inout Step) {
         for (entry, guess) in step.index.pending where guess.isGuess && entry.author == step.name {
             let told = step.index.toldFaults.filter { item in
@@ -258,38 +260,40 @@ struct FaultMachine: Sendable {
             || due.contains { lastingCauses.contains(where: $0.incident[0].symptom.beganWith) }
         let longestWait = min(Self.gatherTime, notifier.faultDelay ?? .zero)
         guard due.contains(where: { !awaitsOthers || $0.wait <= .zero - longestWait }) else { return [] }
-        let text = FaultText(step.rules)
-        var ended: [Fault] = []
-        var outlasting: [Symptom] = []
-        for (incident, lasting, _) in due {
-            step.remove(incident.map(\.entry))
-            let cause = incident[0].symptom.fault
-            let isPartial = cause.failure != nil && !lasting.isEmpty || lasting.first?.entry.id == incident[0].entry.id
-            for (entry, var symptom) in incident {
-                symptom.fault.failure?.isInOutage = false
-                if lasting.contains(where: { $0.entry.id == entry.id }) {
-                    guard
-                        let own = present[symptom.fault.id]?.text
-                            ?? symptom.fault.failure.map({ text.sentence(about: $0) })
-                    else { continue }
-                    symptom.fault.text = own
-                    outlasting.append(symptom)
-                } else if isRemoved((entry, symptom), diagnosis, step) {
-                    symptom.fault.text = text.removal(of: symptom.fault)
-                    ended.append(symptom.fault)
-                } else {
-                    symptom.fault.text = text.pastSentence(
-                        about: isPartial && symptom.fault.failure != nil ? symptom.fault : cause)
-                    ended.append(symptom.fault)
-                }
-            }
-        }
+        let ended = due.flatMap { endedFaults(of: $0.incident, lasting: $0.lasting, diagnosis, step) }
+        let outlasting = due.flatMap(\.lasting).compactMap { Self.detached($0.symptom, present: present, step.rules) }
+        step.remove(due.flatMap(\.incident).map(\.entry))
         step.ledger.commit()
         // Both parts of a partition may have told one fault, with different headlines.
         let open = Set(step.index.toldFaults.filter { $0.content.notifier == notifier.duty }.map(\.content.fault.id))
         let lasted = due.map { $0.incident[0].symptom.lasted }.max()
         Self.send(ended.filter { !open.contains($0.id) }, isActive: false, lasted: lasted, to: notifier, &step)
         return outlasting
+    }
+
+    /// Each has the sentence for its end. After a partial repair, that names its own device instead of the cause.
+    private func endedFaults(of incident: [Told], lasting: [Told], _ diagnosis: Diagnosis, _ step: Step) -> [Fault] {
+        let text = FaultText(step.rules)
+        let cause = incident[0].symptom.fault
+        let isPartial = cause.failure != nil && !lasting.isEmpty
+        let lastingIDs = Set(lasting.map(\.entry.id))
+        return incident.filter { !lastingIDs.contains($0.entry.id) }.map { told in
+            var fault = told.symptom.fault
+            fault.failure?.isInOutage = false
+            let subject = isPartial && fault.failure != nil ? fault : cause
+            fault.text = isRemoved(told, diagnosis, step) ? text.removal(of: fault) : text.pastSentence(about: subject)
+            return fault
+        }
+    }
+
+    /// Gives a symptom its own text in place of its incident's headline; `nil` if no gateway has that text any more.
+    private static func detached(_ symptom: Symptom, present: [Fault.ID: Fault], _ rules: RuleSet) -> Symptom? {
+        let sentence = symptom.fault.failure.map { FaultText(rules).sentence(about: $0) }
+        guard let text = present[symptom.fault.id]?.text ?? sentence else { return nil }
+        var own = symptom
+        own.fault.text = text
+        own.fault.failure?.isInOutage = false
+        return own
     }
 
     /// `true` for an ended fault whose repair this gateway would have seen, and has not.
@@ -392,7 +396,7 @@ struct FaultMachine: Sendable {
             members["text"] = "\(text) (\(isActive ? "for" : "after") \(lasted.wholeUnits.text))"
             members[SiteNotification.lastedKey] = String(lasted.components.seconds)
         }
-        if isGuess, faults.contains(where: { $0.isOfKind(.peerMissing) || $0.restsOnSilence }) {
+        if isGuess, faults.contains(where: { $0.isOfKind(.peerMissing) || $0.mayComeFromIsolation }) {
             members[SiteNotification.guessKey] = "true"
         }
         Outbox.notify([notifier.duty], members, about: nil, faults: faults, &step)

@@ -7,9 +7,9 @@ import Model
 /// |---|---|
 /// | of a sensor or relay | when that has worked again, or no rule needs it any more |
 /// | any other | when two looks at the conditions have not found it |
-/// | that rests on silence | also when a board that has heard nothing finds its peers again |
+/// | that isolation can cause | also when a board that has heard nothing finds its peers again |
 struct FaultRecorder: Sendable {
-    private enum Company {
+    private enum Connectivity {
         case withPeers
         case alone(since: Duration)
         /// Its devices have vanished with its peers, so the fault is probably its own.
@@ -28,27 +28,27 @@ struct FaultRecorder: Sendable {
     private var lookedAt = Duration.zero
     /// When each of this gateway's faults was last among its conditions.
     private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
-    private var company = Company.withPeers
+    private var connectivity = Connectivity.withPeers
     private var wasInDoubt = false
 
-    var isCutOff: Bool { if case .cutOff = company { true } else { false } }
+    var isCutOff: Bool { if case .cutOff = connectivity { true } else { false } }
 
     func absentDevices(now: Duration) -> [EquipmentFailure] {
         absent.map { failure in
             var later = failure
-            later.lead += now - lookedAt
+            later.initialDuration += now - lookedAt
             return later
         }
     }
 
     /// Returns a test for the series that are known to be out of reach. Mere silence is not enough for that, as many
     /// sensors send only changes.
-    func unheard(_ step: Step) -> (SiteSeries) -> Bool {
+    func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
         let lostBrokers = Self.own(step).filter { entry, fault in
             fault.isOfKind(.brokerUnavailable) && isConfirmed(entry, step) && step.duties.presentPeers.isEmpty
         }.map { RuleSet.Route.broker($0.content.subject) }
         let symptoms = step.index.faults.map { entry, fault in
-            Symptom(fault: fault, lasted: step.age(of: entry) + (fault.failure?.lead ?? .zero))
+            Symptom(fault: fault, lasted: step.age(of: entry) + (fault.failure?.initialDuration ?? .zero))
         }
         let outages = symptoms.map { Incident.devices(vanishedWith: $0, among: [$0], absent: absent) }
         let vanished = Set(outages.filter { $0.count > 1 }.joined())
@@ -112,8 +112,8 @@ struct FaultRecorder: Sendable {
         if hasPaused {
             deafUntil = step.now
             // The time of the pause must not count towards `fault_delay`.
-            for (entry, var fault) in Self.own(step) where fault.restsOnSilence {
-                fault.failure?.lead += step.ledger.watchedAge(of: entry.id, now: step.now)
+            for (entry, var fault) in Self.own(step) where fault.mayComeFromIsolation {
+                fault.failure?.initialDuration += step.ledger.watchedAge(of: entry.id, now: step.now)
                 step.remove([entry])
                 step.add(.fault(fault))
             }
@@ -121,18 +121,19 @@ struct FaultRecorder: Sendable {
         }
         guard step.duties.presentPeers.isEmpty, step.rules.isSite, !step.duties.knownPeers.isEmpty else {
             if isCutOff || wasInDoubt { dropGuesses(&step) }
-            company = .withPeers
+            connectivity = .withPeers
             wasInDoubt = false
             return
         }
-        if case .withPeers = company { company = .alone(since: step.now) }
+        if case .withPeers = connectivity { connectivity = .alone(since: step.now) }
         wasInDoubt = step.contact.doubts(valueOf: .zero) && !step.duties.isLearning
     }
 
     private mutating func dropGuesses(_ step: inout Step) {
         deafUntil = step.now
         step.remove(
-            Self.own(step).filter { $0.content.restsOnSilence || $0.content.failure?.kind == .cutOff }.map(\.entry))
+            Self.own(step).filter { $0.content.mayComeFromIsolation || $0.content.failure?.kind == .cutOff }.map(
+                \.entry))
         step.ledger.commit()
     }
 
@@ -144,8 +145,8 @@ struct FaultRecorder: Sendable {
         lookedAt = step.now
         absent =
             faults.isEmpty && step.index.faults.isEmpty && step.index.toldFaults.isEmpty ? [] : diagnosis.absentDevices
-        updateCompany(faults, &step)
-        if case .cutOff(let since) = company { faults.append(.cutOff(step.name, for: step.now - since)) }
+        updateConnectivity(faults, &step)
+        if case .cutOff(let since) = connectivity { faults.append(.cutOff(step.name, for: step.now - since)) }
         // A control that has waited for its sensor may now lack the time.
         let outdated = Self.own(step).filter { _, old in
             old.isOfKind(.controlUnable) && old.failure == nil
@@ -173,20 +174,21 @@ struct FaultRecorder: Sendable {
         lastSeen = seen
     }
 
-    private mutating func updateCompany(_ faults: [Fault], _ step: inout Step) {
-        switch company {
+    private mutating func updateConnectivity(_ faults: [Fault], _ step: inout Step) {
+        switch connectivity {
         case .withPeers: break
         case .alone(let since):
             let lacksAddress = Self.own(step).contains { entry, fault in
                 fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
             }
             let lacksDevice = (absent + faults.compactMap(\.failure)).contains {
-                $0.isAbsence && $0.board == nil && $0.lead - $0.reportTime / 2 <= step.now - since + Symptom.spread
+                $0.isAbsence && $0.board == nil
+                    && $0.initialDuration - $0.reportTime / 2 <= step.now - since + Symptom.spread
             }
-            if step.contact.isDeaf(now: step.now), lacksAddress || lacksDevice { company = .cutOff(since: since) }
+            if step.contact.isDeaf(now: step.now), lacksAddress || lacksDevice { connectivity = .cutOff(since: since) }
         case .cutOff(let since):
             guard step.contact.deviceAnsweredAt > since else { return }
-            company = .alone(since: since)
+            connectivity = .alone(since: since)
             dropGuesses(&step)
         }
     }

@@ -124,7 +124,7 @@ struct Incident: Sendable {
         let others = absent.map { failure in
             var fault = cause.fault
             fault.failure = failure
-            return Symptom(fault: fault, lasted: failure.lead)
+            return Symptom(fault: fault, lasted: failure.initialDuration)
         }
         return (symptoms + others).filter(cause.beganWith).compactMap(\.fault.failure).filter(\.isAbsence).map(\.device)
             .distinct

@@ -170,7 +170,7 @@ extension RelayRecord {
 extension Fault {
     fileprivate var place: String? {
         guard let failure else { return gateway }
-        let times = [failure.lead, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
+        let times = [failure.initialDuration, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
         let names = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
         return (names + times + [failure.isInOutage ? "1" : "0"]).joined(separator: "\n")
     }
@@ -185,7 +185,8 @@ extension Fault {
             return
         }
         let failure = EquipmentFailure(
-            kind: kind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], lead: times[0], reportTime: times[1],
+            kind: kind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], initialDuration: times[0],
+            reportTime: times[1],
             isInOutage: lines[6] == "1")
         self.init(
             code: code, subject: subject, gateway: lines[0].isEmpty ? nil : lines[0], text: text, failure: failure)

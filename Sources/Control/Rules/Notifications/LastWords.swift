@@ -21,7 +21,7 @@ struct LastWords: Sendable {
     private var attempts: [DutyID: Attempt] = [:]
 
     /// `true` if this gateway has tried to report that it is cut off, without success so far.
-    static func hasTriedCutOff(_ notifier: DutyID, _ index: LedgerIndex) -> Bool {
+    static func hasFailedCutOffReport(_ notifier: DutyID, _ index: LedgerIndex) -> Bool {
         index.pending.contains { _, waiting in
             waiting.notifier == notifier && waiting.saysActive
                 && waiting.faults.contains { $0.failure?.kind == .cutOff }

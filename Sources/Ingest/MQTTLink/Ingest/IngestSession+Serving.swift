@@ -33,7 +33,9 @@ extension IngestSession {
             if mayWrite {
                 try subscribeChanges(connection)
                 if let request = subscriptions.nextSuspect() { send(request, connection) }
-                if let filters = subscriptions.takeSettled() { link.events(.settled(granted: filters)) }
+                if let filters = subscriptions.dequeueGranted() {
+                    link.events(.subscriptionsAnswered(granted: filters))
+                }
                 if renewal.action(now: now) == .sendBarrier { try sendBarrier(connection) }
                 if connection.wantsWrite { try connection.write() }
             } else if batch.acknowledgeable > 0, hasNewFilters || isBrokerWaiting {
