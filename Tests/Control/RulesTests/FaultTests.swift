@@ -71,6 +71,60 @@ import Testing
         #expect(texts(&site, for: 1000).isEmpty)
     }
 
+    /// Sends a value of `air/t` after each of these numbers of seconds.
+    private func send(after gaps: [Int], to site: inout LoneRules, value: (Int) -> Double = { _ in 9 }) {
+        for (index, gap) in gaps.enumerated() {
+            site.run(gap)
+            site.store(site.reading(value(index)))
+        }
+    }
+
+    @Test func `a periodic value that stops is a fault after three intervals, also through a restart`() {
+        var site = site(alarms: [Self.frost()])
+        send(after: [1, 300, 301, 299, 300, 300], to: &site)
+        #expect(texts(&site, for: 890, ["soil": 9]).isEmpty && site.conditions.isEmpty)
+        #expect(texts(&site, for: 100, ["soil": 9]) == ["FAULT: sensor air/t is silent. That stops alarm frost"])
+        site.restart()
+        #expect(texts(&site, for: 200).isEmpty && site.conditions == ["alarm-unable"])
+        #expect(texts(&site, for: 100, ["air": 9]) == ["fault ended: sensor air/t was silent"])
+    }
+
+    enum Pause: CaseIterable {
+        case afterChanges, afterEvents, afterBurst, asLongAsBefore, withinSilent, afterRenaming
+    }
+
+    @Test(arguments: Pause.allCases) func `a pause that may be normal is no fault`(pause: Pause) {
+        var rule = AlarmRule(name: "frost", series: "air/*")
+        rule.below = 2
+        if pause == .withinSilent { rule.silence = .seconds(7200) }
+        var site = site(alarms: [rule])
+        let minutes = Array(repeating: 60, count: 15)
+        switch pause {
+        case .afterChanges: send(after: minutes, to: &site) { Double(9 + $0) }
+        case .afterEvents: send(after: [10, 200, 30, 150, 60, 190, 20, 120], to: &site)
+        case .afterBurst: send(after: Array(repeating: 2, count: 15), to: &site)
+        case .asLongAsBefore: send(after: [1, 1000] + minutes, to: &site)
+        case .withinSilent: send(after: minutes, to: &site)
+        case .afterRenaming:
+            send(after: minutes, to: &site)
+            site.run(60)
+            site.store(
+                Reading(series: Series(device: DeviceID("air"), metric: "t-1"), stamp: site.stamp, value: .number(9)))
+        }
+        #expect(texts(&site, for: 1000).isEmpty && site.conditions.isEmpty)
+    }
+
+    @Test func `a loss does not end with the gateway that has seen it, but after its day`() {
+        var site = site()
+        site.run(100, conditions: [Condition(.messagesLost, "site", "broker site: 3 messages were lost")])
+        #expect(site.states() == ["active"])
+        site.becomeSurvivor()
+        #expect(texts(&site, for: 200).isEmpty)
+        site.freeze(for: 86_400)
+        site.run(200)
+        #expect(site.states() == ["cleared"])
+    }
+
     @Test func `each probe of a rule is an event, also one that has never worked`() {
         var site = site(alarms: [Self.frost()])
         for name in ["bed-1", "bed-2"] {

@@ -7,6 +7,7 @@ import Testing
 struct LoneRules {
     private(set) var machine = RuleEngine(name: "north", run: 1, saved: nil)
     private var duties = DutyMachine(name: "north", run: 1, isAlone: true, now: .zero)
+    private var name = "north"
     private var set = RuleSet()
     private var saved: [UInt8]?
     private(set) var now = Duration.zero
@@ -69,7 +70,7 @@ struct LoneRules {
     }
 
     private mutating func start() {
-        machine = RuleEngine(name: "north", run: UInt64(now.nanoseconds) + 1, saved: saved)
+        machine = RuleEngine(name: name, run: UInt64(now.nanoseconds) + 1, saved: saved)
         step(.rules(set, ring))
         step(.readiness([:]))
     }
@@ -112,6 +113,15 @@ struct LoneRules {
 
     /// The gateway has a peer from now on, which never answers.
     mutating func losePeer() { _ = duties.step(.peers(alive: [], known: ["south"]), now: now) }
+
+    /// From now on this is the peer `south`, which has the ledger and the notifiers, and gets no answer from `north`.
+    mutating func becomeSurvivor() {
+        name = "south"
+        duties = DutyMachine(name: name, run: 1, isAlone: true, now: now)
+        offer(["phone", "boss"])
+        _ = duties.step(.peers(alive: [], known: ["north"]), now: now)
+        restart()
+    }
 
     mutating func offer(_ names: [String], relays: [String] = []) {
         _ = duties.step(.offer(names.map { Duty($0) } + relays.map { .relay($0) }), now: now)

@@ -59,16 +59,29 @@ package struct Diagnosis: Sendable {
         }
     }
 
-    private var lostEntries: [CurrentValues.Entry] { values.all { $0.health.loss != nil } }
+    private var lostEntries: [CurrentValues.Entry] {
+        values.all { $0.health.loss != nil || $0.health.hasStopped(now: now) }
+    }
 
     private func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
         lost.flatMap { entry -> [EquipmentFailure] in
             guard let source = entry.newest?.source, watches(rule, source),
-                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
+                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now) || misses(rule, entry, of: source)
             else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
             return failures(of: (source.series.description, rule.maximumAge), in: [entry])
+        }
+    }
+
+    /// `true` if a periodic value has stopped, and the alarm has no limit for that in `silent`. A later value of the
+    /// device that also fits the pattern may be the same probe under a new name.
+    private func misses(_ rule: AlarmRule, _ entry: CurrentValues.Entry, of source: SiteSeries) -> Bool {
+        guard rule.silence == nil, entry.health.hasStopped(now: now), let last = entry.health.usableAt else {
+            return false
+        }
+        return !values.entries(of: source.series.device, on: source.board).compactMap(\.newest).contains {
+            rule.matches($0.series) && $0.time > last + CurrentValues.tolerance
         }
     }
 

@@ -27,6 +27,8 @@ struct FaultMachine: Sendable {
     private static let uploadFactor = 10
     /// A board that is cut off outwaits the restart of a router. If only its cable is out, its peers report that.
     private static let cutOffFactor = 5
+    /// A gateway has the condition of a loss for this time.
+    private static let lossTime = Duration.seconds(86_400)
 
     var recorder = FaultRecorder()
     /// For each notifier and headline, since when the cause of an incident is over.
@@ -77,12 +79,15 @@ struct FaultMachine: Sendable {
         ) { first, _ in first }
     }
 
-    /// Nobody knows if the card of a dead gateway is well again. What it saw of others is out of date.
+    /// Nobody knows if the card of a dead gateway is well again. What it saw of others is out of date, but
+    /// messages that it has found missing stay lost.
     private func currentFaults(_ step: inout Step) -> [LedgerIndex.Item<Fault>] {
         let known = step.duties.knownPeers
         var current: [LedgerIndex.Item<Fault>] = []
         for (entry, fault) in step.index.faults {
-            if step.isPresent(entry.author) || fault.gateway != nil && (known.isEmpty || known.contains(entry.author)) {
+            let outlastsAuthor =
+                fault.gateway != nil || fault.isOfKind(.messagesLost) && step.age(of: entry) < Self.lossTime
+            if step.isPresent(entry.author) || outlastsAuthor && (known.isEmpty || known.contains(entry.author)) {
                 if !Self.isOfReturnedPeer(fault, step) { current.append((entry, fault)) }
             } else if step.isDead(entry.author) {
                 step.remove([entry])

@@ -45,7 +45,7 @@ struct CurrentValues: Sendable {
         var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
 
         fileprivate mutating func observe(_ observation: Observation) {
-            health.observe(observation)
+            health.observe(observation, after: current?.value)
             if observation.kind == .undated {
                 if observation.time >= undated?.time ?? observation.time { undated = observation }
             } else if observation.kind.isConfirmation {

@@ -27,6 +27,7 @@ struct SeriesHealth: Sendable {
     /// The longest of the last gaps between two values.
     private var gap = Duration.zero
     private var gapCount = 0
+    private var rhythm = Rhythm()
     /// The last series of returns from unusable values.
     private var recoveries: (count: Int, last: Duration) = (0, .zero)
 
@@ -39,6 +40,12 @@ struct SeriesHealth: Sendable {
     func isOverdue(now: Duration) -> Bool {
         guard let usableAt, let longestPause, gapCount >= Self.regularCount else { return false }
         return now - usableAt > longestPause
+    }
+
+    /// `true` if a sensor that sends by a timer has stopped, without any sign of a loss.
+    func hasStopped(now: Duration) -> Bool {
+        guard loss == nil, let usableAt, let limit = rhythm.silenceLimit else { return false }
+        return now - usableAt > limit
     }
 
     /// `true` if it has lost its value again and again, as with a loose contact.
@@ -55,7 +62,8 @@ struct SeriesHealth: Sendable {
         return now - loss.since >= min(interval * 1.25, maximumAge)
     }
 
-    mutating func observe(_ observation: Observation) {
+    /// - Parameter previous: The value before it.
+    mutating func observe(_ observation: Observation, after previous: Value?) {
         let time = observation.time
         guard let value = observation.unendedValue else { return lose(at: time) }
         guard value.number(comparedWith: []) != nil else {
@@ -69,6 +77,7 @@ struct SeriesHealth: Sendable {
         if let usableAt, loss == nil, observation.kind != .undated, time - usableAt > CurrentValues.tolerance {
             gap = max(time - usableAt, gap * 0.8)
             gapCount = min(gapCount + 1, Self.regularCount)
+            rhythm.observe(time - usableAt, isRepeated: value == previous)
         }
         if loss?.rejectedAt != nil { recoveries = (recentRecoveries(at: time) + 1, time) }
         usableAt = time
