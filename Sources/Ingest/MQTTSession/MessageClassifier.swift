@@ -129,7 +129,7 @@ package struct MessageClassifier: Sendable {
                 unstored[packet.messageID] = true
             }
         }
-        let isFurtherCopy = !packet.identifiers.isEmpty && overlaps.isFurtherCopy(packet)
+        let isFurtherCopy = !packet.identifiers.isEmpty && !overlaps.admit(packet)
         return Kind(
             isResent: isRedelivery || (isResent && hasRestartedIDs), wasInFlight: isResent, isRedelivery: isRedelivery,
             isFurtherCopy: isFurtherCopy,

@@ -11,6 +11,7 @@ package struct OverlappingFilters: Sendable {
     private struct Entry {
         let text: String
         let filter: TopicFilter
+        let identifier: UInt32
         var isRefused = false
     }
 
@@ -30,7 +31,7 @@ package struct OverlappingFilters: Sendable {
         arriving = arriving.map { $0.intersection(identifiers) }
         let ranked = Set(filters).sorted().map { (text: $0, rank: Self.rank(of: $0)) }
         let parsed = ranked.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.compactMap { text, _ in
-            (try? TopicFilter(text)).map { Entry(text: text, filter: $0) }
+            (try? TopicFilter(text)).map { Entry(text: text, filter: $0, identifier: Self.identifier(of: text)) }
         }
         // Two filters without wildcards are either equal or match no common topic.
         let open = parsed.filter(\.filter.hasWildcard)
@@ -40,7 +41,7 @@ package struct OverlappingFilters: Sendable {
             }
         }
         places = [:]
-        for (place, entry) in entries.enumerated() { places[Self.identifier(of: entry.text)] = place }
+        for (place, entry) in entries.enumerated() { places[entry.identifier] = place }
     }
 
     /// At each level a name comes before `+`, then `#`, and then the end of the filter.
@@ -62,15 +63,15 @@ package struct OverlappingFilters: Sendable {
         if let place = places[Self.identifier(of: filter)] { entries[place].isRefused = isRefused }
     }
 
-    /// `true` if a message for the filters with these identifiers is a copy of one that also arrives for an earlier
-    /// filter.
-    mutating func isFurtherCopy(_ packet: MessageClassifier.Packet) -> Bool {
-        guard let first = packet.identifiers.compactMap({ places[$0] }).min() else { return false }
+    /// Notes that the copies of the packet's filter arrive. Returns `false` if the message also arrives for an earlier
+    /// filter, so that this copy does not count.
+    mutating func admit(_ packet: MessageClassifier.Packet) -> Bool {
+        guard let first = packet.identifiers.compactMap({ places[$0] }).min() else { return true }
         let qos = Int(min(packet.qos, 1))
-        if !packet.isRetained { arriving[qos].insert(Self.identifier(of: entries[first].text)) }
-        return entries[..<first].contains {
+        if !packet.isRetained { arriving[qos].insert(entries[first].identifier) }
+        return !entries[..<first].contains {
             !$0.isRefused && $0.filter.match(packet.topic) != nil
-                && (packet.isRetained || arriving[qos].contains(Self.identifier(of: $0.text)))
+                && (packet.isRetained || arriving[qos].contains($0.identifier))
         }
     }
 }

@@ -164,7 +164,7 @@ struct DataDirectoryGoldenTests {
         #expect(memory.key(of: brokers[0], among: brokers) == "old")
         let expected = [
             "client/old": "hub:1883 covey-g", "client-place/old": "- /data", "filters/old": "a\nb/#\n",
-            "broker-key/new": "old",
+            "removed-filters/old": "a\nb/#\n", "broker-key/new": "old",
         ]
         #expect(identityValues() == expected)
     }

@@ -13,7 +13,7 @@ struct OverlapTests {
         _ copies: [String]..., topic: String = exact, qos: UInt8 = 1, isRetained: Bool = false
     ) -> [Bool] {
         copies.map { copy in
-            !filters.isFurtherCopy(
+            filters.admit(
                 .init(
                     topic: topic, messageID: 1, qos: qos, isRetained: isRetained,
                     identifiers: copy.map(OverlappingFilters.identifier)))

@@ -7,7 +7,7 @@ from devices import readings
 from gateways import Gateway, folder, until
 from mosquitto import QUEUES, Mosquitto
 
-broker, numbers, sent = Mosquitto(*QUEUES), itertools.count(), []
+broker, numbers, sent = Mosquitto(*QUEUES, "log_type unsubscribe"), itertools.count(), []
 gateway = Gateway("north", broker.toml)
 settings = folder / "north.toml"
 plain = settings.read_text()
@@ -51,6 +51,17 @@ for event, topics in [("a narrower filter", list(DEVICES)[:3]), ("a wider filter
     gateway.start()
     expect_each_once(event + " that is newer than the queue")
 broker.wait_for_subscription("+/+")
+
+gateway.stop()
+configure(*list(DEVICES)[1:])
+gateway.start()
+until("the gateway unsubscribes", lambda: "covey-north meters/a" in broker.log.read_text())
+expect_each_once("the removal of a filter")
+gateway.stop()
+send("abc")
+configure(*DEVICES)
+gateway.start()
+expect_each_once("a filter that returns, and is newer than the queue")
 
 gateway.stop()
 broker.stop()

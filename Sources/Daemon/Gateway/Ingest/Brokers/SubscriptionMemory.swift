@@ -30,15 +30,25 @@ struct SubscriptionMemory: Sendable {
         }
     }
 
-    /// Saves the present filters, and returns those that may be subscribed to already.
+    /// Saves the present filters, and returns those that may be subscribed to already. A filter that returns counts as
+    /// new, as the broker has queued nothing for it.
     func exchange(_ broker: String, for filters: [String]) -> [String] {
         let key = "filters/" + broker
-        let known = store.text(for: key, in: .identity)?.split(separator: "\n").map(String.init) ?? []
+        let removedKey = "removed-filters/" + broker
+        let known = lines(for: key)
+        let removedBefore = lines(for: removedKey)
         // Earlier filters stay for a while, as the broker may be away whenever the gateway wants to unsubscribe.
         let all = Set(known).union(filters).sorted()
         let kept = all.count > 2 * filters.count + Self.spare ? filters : all
         if kept != known { store.put(text: Self.text(kept), for: key, in: .identity) }
-        return known
+        let removed = Set(kept).subtracting(filters).sorted()
+        if removed != removedBefore { store.put(text: Self.text(removed), for: removedKey, in: .identity) }
+        let returning = Set(removedBefore).intersection(filters)
+        return known.filter { !returning.contains($0) }
+    }
+
+    private func lines(for key: String) -> [String] {
+        store.text(for: key, in: .identity)?.split(separator: "\n").map(String.init) ?? []
     }
 
     /// An earlier client id, under which the broker may still keep messages.
