@@ -65,7 +65,7 @@ extension KeyCommand {
             try output.line(
                 "The cluster has \(abort ? "its old" : "a new") key, \(state.id). All other keys are deleted.")
             try output.line(
-                "New gateways need it as their key_file: copy data_dir/cluster.key of any gateway of the cluster.")
+                "New gateways need it as their key_file: copy cluster.key from the data directory of any gateway.")
             try output.flush()
         }
 

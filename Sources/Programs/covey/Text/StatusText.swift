@@ -158,7 +158,11 @@ struct StatusText {
                 "no device is configured: add a [[device]] to /etc/covey/covey.toml (its comments show how), "
                     + "covey check --config it, and systemctl reload covey")
         } else if status.ledger.received == 0 {
-            steps.append("no readings yet: covey devices shows which devices are silent")
+            // A peer may store all readings of a shared broker.
+            steps.append(
+                status.cluster == nil
+                    ? "no readings yet: covey devices shows which devices are silent"
+                    : "no readings yet on this gateway: covey latest also shows those of its peers")
         }
         if status.uploads.isEmpty {
             steps.append("no upload is configured: readings stay on this disk; add an [[upload]] to send them on")
