@@ -37,6 +37,18 @@ import Testing
         #expect(Set(IdealGateway(scenario, mistake: mistake).judge.violations.map(\.property)) == [property])
     }
 
+    @Test(arguments: [(200, true), (317, false), (400, true)])
+    func `each board may report its isolation only if the network returns at its first attempt`(
+        seconds: Int, isTooMuch: Bool
+    ) {
+        var judge = Judge(PlantScenario("outage", boards: 2))
+        _ = judge.apply(.begin(.noNetwork))
+        for _ in 0..<seconds { _ = judge.advance(by: .seconds(1)) }
+        _ = judge.apply(.end(.noNetwork))
+        for text in ["FAULT: of g0", "FAULT: of g1", "fault ended: of both"] { judge.see(.message(text)) }
+        #expect(judge.violations.contains { $0.property == .fewMessages } == isTooMuch)
+    }
+
     @Test func `a relay without power is exempt from harm, but not from being reported`() {
         let judge = IdealGateway(Self.lasting(.deviceOff(.pump)), mistake: .alwaysOK).judge
         #expect(judge.violations.map(\.property) == [.noFalseOK])

@@ -14,6 +14,9 @@ struct BudgetCheck: Sendable {
     private static let endTime = Duration.seconds(300) + Judge.reactionTime * 2
     /// A board that is back within this time was only rebooted.
     private static let rebootTime = Duration.seconds(45)
+    /// After this time without a network, each board tries once to report that it is cut off. If the network returns
+    /// just then, all succeed before they have met, and none can know that it is not the only one with an uplink.
+    private static let cutOffReportTime = PlantRules.faultDelay * 5...PlantRules.faultDelay * 6
 
     private var accounts: [Account] = []
 
@@ -31,6 +34,9 @@ struct BudgetCheck: Sendable {
         case .end(let fault):
             guard let place = accounts.firstIndex(where: { $0.fault == fault }) else { return }
             accounts[place].fault = nil
+            if fault == .noNetwork, Self.cutOffReportTime.contains(plant.now - accounts[place].begunAt) {
+                accounts[place].messages += plant.boards - 1
+            }
             if accounts.count == 1, !fault.isOfLoad, !fault.isOfDevice,
                 plant.now - accounts[place].begunAt <= Self.rebootTime
             {
