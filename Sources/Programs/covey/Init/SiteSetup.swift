@@ -125,6 +125,9 @@ struct SiteSetup {
             metAt = since
             return !expectsSiteFile && since.duration(to: .now) > .seconds(6)
         }
+        if site.hasPeer, site.lagging.contains(name), try giveUpBroker() {
+            return try meet(peers, as: name, expectsSiteFile: expectsSiteFile)
+        }
         try report.table(site.gateways)
         guard site.hasPeer, !expectsSiteFile || site.newest != nil else {
             throw Failure(
@@ -133,7 +136,6 @@ struct SiteSetup {
             )
         }
         guard !site.lagging.contains(name) else {
-            if try giveUpBroker() { return try meet(peers, as: name, expectsSiteFile: expectsSiteFile) }
             throw Failure(
                 .unhealthy,
                 "this gateway cannot use the site file: remove the cause, and run \(AddressInstaller.command)")
