@@ -1,5 +1,5 @@
 /// The bytes of a TOML file with settings.
-package struct SettingsFile {
+package struct SettingsFile: Sendable {
     /// What a reader has made of a file without faults.
     package struct Contents<Value> {
         package let value: Value

@@ -39,7 +39,13 @@ extension GatewayConfiguration {
         let contents = try file.read(files: files) { GatewayConfiguration($0, inspect: inspect) }
         var configuration = contents.value
         configuration.notes = contents.notes
+        configuration.file = file
         return configuration
+    }
+
+    /// Reads the same text of `covey.toml` again, with the board's present time zone. `nil` if it now has faults.
+    package func readAgain() -> GatewayConfiguration? {
+        file.flatMap { try? Self.load($0, .note) { _ in [] } }
     }
 
     /// The files that a configuration names, even if it has faults because they are missing.

@@ -45,7 +45,7 @@ struct OutputsCommand: ParsableCommand {
         server.run(wakeup: wakeup) { isStopping.load(ordering: .acquiring) }
     }
 
-    /// Lines need their safe levels also while a mistake in the file keeps the gateway from starting.
+    /// Lines need their safe levels also while the file has a mistake.
     private func load() -> GatewayConfiguration? {
         let last = LastConfiguration(path: file.path)
         return last.recovered()?.configuration ?? (try? GatewayConfiguration.load(path: file.path, files: .none).get())

@@ -19,19 +19,13 @@ struct RunCommand: AsyncParsableCommand {
     private static let startupTime = Duration.seconds(10)
 
     func run() async throws {
-        let configuration: GatewayConfiguration
-        let last = LastConfiguration(path: file.path)
-        let recovered = last.recovered()
-        // A missing certificate only stops its own link, so missing files are notes here. `covey check` reports them as
-        // faults.
-        switch recovered.map({ .success($0.configuration) }) ?? GatewayConfiguration.load(path: file.path, files: .note)
-        {
-        case .success(let loaded): configuration = loaded
-        case .failure(let faults):
-            for line in faults.lines { printMessage(printable(line)) }
-            if last.hasZeros { printMessage(LastConfiguration.advice) }
+        let start: StartConfiguration
+        do { start = try StartConfiguration(path: file.path) } catch {
+            for line in error.lines { printMessage(printable(line)) }
+            if LastConfiguration(path: file.path).hasZeros { printMessage(LastConfiguration.advice) }
             throw ExitCode(Failure.Code.unhealthy.rawValue)
         }
+        let configuration = start.configuration
         let threshold = LogThreshold(Logger.Level(rawValue: configuration.log.level.rawValue) ?? .notice)
         let logger = Logger(label: "covey") { _ in LogOutput(threshold) }
 
@@ -42,10 +36,10 @@ struct RunCommand: AsyncParsableCommand {
         do {
             let gateway = try await Gateway.open(configuration, logger: logger, threshold: threshold)
             for note in gateway.notes { logger.warning("\(note.text(path: file.path))") }
-            if let recovered {
-                gateway.report(damagedConfiguration: file.path, copy: recovered.copy)
-            } else {
-                await keepCopies(gateway, logger)
+            switch start.origin {
+            case .file: await keepCopies(gateway, logger)
+            case .copyOfDamagedFile(let copy): gateway.report(damagedConfiguration: file.path, copy: copy)
+            case .copyOfRefusedFile(let faults): gateway.refuse(faults)
             }
             let cleanup = Task {
                 try await Task.sleep(for: Self.startupTime)

@@ -27,10 +27,7 @@ extension Gateway {
             }
         switch (loaded, resolved) {
         case (.failure(let faults), _), (_, .failure(let faults)):
-            for line in faults.lines { context.logger.error("\(line)") }
-            let count = faults.faults.count == 1 ? "1 error" : "\(faults.faults.count) errors"
-            context.logger.error("the new configuration has \(count) and is not used; the previous one stays in effect")
-            context.live.refuse(faults.lines)
+            refuse(faults)
         case (.success(let local), .success(let resolution)):
             if let refusal = site.upgradeCheck.refusal(
                 ofReloadFrom: context.configuration, to: resolution.configuration)
@@ -53,6 +50,14 @@ extension Gateway {
             context.logger.notice("reload: done")
         }
         manager.ready(status: "gateway \(context.name) runs")
+    }
+
+    /// Reports that the file has faults, so that an earlier configuration is in effect.
+    package func refuse(_ faults: ConfigurationFaults) {
+        for line in faults.lines { context.logger.error("\(line)") }
+        let count = faults.faults.count == 1 ? "1 error" : "\(faults.faults.count) errors"
+        context.logger.error("the new configuration has \(count) and is not used; the previous one stays in effect")
+        context.live.refuse(faults.lines)
     }
 
     /// The notes about `covey.toml` that the site file has not made obsolete.

@@ -8,7 +8,7 @@ import Supervision
 import Synchronization
 import TOMLConfiguration
 
-// Follows the site: its files, its boards, and its address.
+// Follows the site: its files, its boards, its address and its time zone.
 
 extension Gateway {
     /// The other boards that have a broker of the site.
@@ -26,6 +26,7 @@ extension Gateway {
             group.addTask { try await self.follow(site.files.arrivals, self.applySiteFile) }
             group.addTask { try await self.follow(site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(site.address.moves, self.reconnectToAddress) }
+            group.addTask { try await self.follow(self.housekeeping.zoneChanges, self.applyTimeZone) }
             group.addTask { await topics.publishDueValues() }
             group.addTask { try await topics.clearBrokerOfStandby() }
             try await group.next()
@@ -57,6 +58,15 @@ extension Gateway {
         files.adopt(resolution, local: local)
     }
 
+    /// Schedules, notifiers and decoders have the zone that the board had when their configuration was read.
+    private func applyTimeZone() async {
+        guard let local = site.files.local.readAgain(), case .success(let resolution) = await site.files.resolve(local)
+        else { return context.live.postpone("the board's time zone") }
+        await adoptKeepingFaults(resolution.configuration, as: "time zone")
+        site.files.adopt(resolution, local: local)
+        context.logger.notice("the board's new time zone is in use")
+    }
+
     private func readBrokersOfPeers() async {
         let wanted = wanted.withLock(\.self)
         guard wanted.reading(peers: sitePeers).peerBrokers != context.configuration.peerBrokers else { return }
@@ -65,9 +75,9 @@ extension Gateway {
 
     /// The faults of `covey.toml` last until that is read again.
     private func adoptKeepingFaults(_ configuration: GatewayConfiguration, as cause: String) async {
-        let faults = context.live.snapshot.faults
+        let before = context.live.snapshot
         await adopt(configuration).log(as: cause, to: context.logger)
-        context.live.refuse(faults)
+        context.live.refuse(before.faults, remedy: before.remedy)
     }
 
     /// The old holder may be dead, and a connection to it would only end by its keep-alive.

@@ -8,9 +8,10 @@ import Model
 import LogFormat
 import Posix
 import SavedFiles
+import Settings
 import Supervision
 
-/// Looks at what nothing announces: the state of the clock, free memory, and the presence of files. It also writes
+/// Looks at what nothing announces: the clock, the time zone, free memory, and the presence of files. It also writes
 /// suppressed log lines, and saves the values of quiet series. It never waits for the disk.
 struct Housekeeping: Sendable {
     /// Supervisors wake at the same moments.
@@ -23,12 +24,14 @@ struct Housekeeping: Sendable {
     let clock: SystemClock
     let quietSeries: QuietSeries
     let files: DataDirectory
+    let zoneChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
 
     func run(_ child: ChildContext) async {
         var wasTrusted = clock.stamp.isTrusted
         // Readings of an earlier process in this boot may still have no trusted time.
         if wasTrusted { await anchor() }
         var lastLook = clock.now
+        var zone = ZoneFiles.local
         let changes = Changes(clock: clock)
         while await changes.next(every: wasTrusted ? Self.interval : Self.intervalWithoutTime) {
             child.heartbeat()
@@ -36,6 +39,7 @@ struct Housekeeping: Sendable {
             let isTrusted = clock.refreshTrust()
             if isTrusted, !wasTrusted { await clockSynchronized() }
             wasTrusted = isTrusted
+            if exchange(&zone, with: ZoneFiles.local) != zone { zoneChanges.offer(()) }
             // The memory that a start, a burst or a query has freed returns to the system.
             ProcessMemory.trimHeap()
             guard lastLook.duration(to: clock.now) >= Self.lookInterval else { continue }
