@@ -15,6 +15,28 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])
     }
 
+    @Test func `a board that was deaf does not revive a run that its peer has ended`() {
+        var scenario = PlantScenario("revived-run", boards: 2)
+        scenario.wait(148)
+        scenario.during(.board(1, .deaf)) { $0.wait(51) }
+        scenario.wait(7)
+        scenario.add(.set(Plant.tank.sensor, 0))
+        scenario.wait(114)
+        #expect(PlantHistory.run(scenario, seed: 88285).faults == [])
+    }
+
+    @Test func `a board that was deaf reports no conflict with an alarm that is over`() {
+        var scenario = PlantScenario("outdated-conflict", boards: 3)
+        scenario.wait(15)
+        scenario.during(.deviceOff(.heater)) { $0.wait(350) }
+        scenario.wait(48)
+        scenario.add(.load(isOn: true))
+        scenario.wait(23)
+        scenario.during(.board(2, .deaf)) { $0.wait(98) }
+        scenario.wait(51)
+        #expect(PlantHistory.run(scenario, seed: 88372).faults == [])
+    }
+
     @Test func `a former holder does not accuse a relay that waits for its minimum time`() {
         var scenario = PlantScenario("wandering-duty", boards: 4)
         scenario.example = .coldStore

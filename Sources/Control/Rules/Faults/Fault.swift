@@ -33,6 +33,8 @@ struct Fault: Hashable, Sendable {
     /// `true` if a board without its network would have it too.
     var mayComeFromIsolation: Bool {
         if let failure { return failure.isAbsence && failure.board == nil }
+        // Without readings, a control of a shared relay opposes an alarm that peers may have ended.
+        if isOfKind(.relayConflict) { return gateway == nil }
         return isOfUplink
             || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded, .deviceUnreadable)
     }
