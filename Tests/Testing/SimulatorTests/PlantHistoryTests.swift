@@ -16,13 +16,7 @@ import Testing
     }
 
     @Test func `a board that was deaf does not revive a run that its peer has ended`() {
-        var scenario = PlantScenario("revived-run", boards: 2)
-        scenario.wait(148)
-        scenario.during(.board(1, .deaf)) { $0.wait(51) }
-        scenario.wait(7)
-        scenario.add(.set(Plant.tank.sensor, 0))
-        scenario.wait(114)
-        #expect(PlantHistory.run(scenario, seed: 88285).faults == [])
+        #expect(PlantHistory.run(.revivedRun, seed: 88285).faults == [])
     }
 
     @Test func `a board that was deaf reports no conflict with an alarm that is over`() {

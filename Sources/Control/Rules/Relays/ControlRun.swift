@@ -139,12 +139,14 @@ struct ControlRun {
     ///
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
     func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [Condition] {
-        // A board that hears nothing cannot stop the relay. A new entry would revive a run that a peer has ended.
-        let isOutOfReach = relay.isShared && stored?.content.state == .running && step.contact.isDeaf(now: step.now)
-        let isHeld = count == .unheard || (count == .awaitingReport || isOutOfReach) && !isOver
+        let isHeld = count == .unheard || count == .awaitingReport && !isOver
         let board = step.board(of: relay)
         let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: board)
-        let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
+        // A new entry would revive a run that a peer has ended unheard, so the interruption waits for that news.
+        let isPostponed =
+            relay.isShared && stored?.content.state == .running && next?.state == .interrupted
+            && step.contact.awaitsReunion(now: step.now)
+        let kept = isPostponed || next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
         if let next, kept == nil { step.add(.phase(next)) }
         var conditions: [Condition] = []
