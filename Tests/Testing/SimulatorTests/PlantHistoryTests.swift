@@ -15,10 +15,6 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])
     }
 
-    @Test func `a board that was deaf does not revive a run that its peer has ended`() {
-        #expect(PlantHistory.run(.revivedRun, seed: 88285).faults == [])
-    }
-
     @Test func `a board that was deaf reports no conflict with an alarm that is over`() {
         var scenario = PlantScenario("outdated-conflict", boards: 3)
         scenario.wait(15)

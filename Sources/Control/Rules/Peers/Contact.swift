@@ -99,12 +99,6 @@ struct Contact: Sendable {
         return lastAnswer <= lostPeersAt && now - lostPeersAt > Self.longestGap
     }
 
-    /// `true` while this gateway is deaf, and after its first answer for as long as peers may need to appear.
-    func awaitsReunion(now: Duration) -> Bool {
-        guard case .learning(let end) = state else { return isDeaf(now: now) }
-        return doubts(valueOf: .zero) && now < end - Self.learningTime + Self.reunionTime
-    }
-
     /// `true` if a relay that is in reach since `time` may mean that this board's own network is back. A peer has then
     /// switched the relay meanwhile, and is about to appear.
     func expectsPeers(afterReturnAt time: Duration, now: Duration) -> Bool {

@@ -142,11 +142,7 @@ struct ControlRun {
         let isHeld = count == .unheard || count == .awaitingReport && !isOver
         let board = step.board(of: relay)
         let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: board)
-        // A new entry would revive a run that a peer has ended unheard, so the interruption waits for that news.
-        let isPostponed =
-            relay.isShared && stored?.content.state == .running && next?.state == .interrupted
-            && step.contact.awaitsReunion(now: step.now)
-        let kept = isPostponed || next == stored?.content && count != .corrected ? stored?.entry.id : nil
+        let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
         if let next, kept == nil { step.add(.phase(next)) }
         var conditions: [Condition] = []
