@@ -66,7 +66,8 @@ package struct Diagnosis: Sendable {
     private func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
         lost.flatMap { entry -> [EquipmentFailure] in
             guard let source = entry.newest?.source, watches(rule, source),
-                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now) || misses(rule, entry, of: source)
+                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
+                    || isOverdue(entry, of: source, for: rule)
             else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
@@ -76,7 +77,7 @@ package struct Diagnosis: Sendable {
 
     /// `true` if a periodic value has stopped, and the alarm has no limit for that in `silent`. A later value of the
     /// device that also fits the pattern may be the same probe under a new name.
-    private func misses(_ rule: AlarmRule, _ entry: CurrentValues.Entry, of source: SiteSeries) -> Bool {
+    private func isOverdue(_ entry: CurrentValues.Entry, of source: SiteSeries, for rule: AlarmRule) -> Bool {
         guard rule.silence == nil, entry.health.hasStopped(now: now), let last = entry.health.usableAt else {
             return false
         }
