@@ -3,6 +3,7 @@
 import ctypes
 import os
 import shutil
+import signal
 import subprocess
 import time
 
@@ -28,12 +29,18 @@ settings = folder / "north.toml"
 settings.write_text(settings.read_text().replace("above = 1", "above = 100"))
 
 
-def is_active():
+def is_active(alarm="night-flow"):
     gateway.send("water", flow=5)
-    return any(reading["device"] == "(alarms)" and reading["value"] for reading in gateway.get("/v1/latest"))
+    return any(reading["metric"].startswith(alarm) and reading["value"] for reading in gateway.get("/v1/latest"))
 
 
 assert not is_active()
 shutil.copyfile("/usr/share/zoneinfo/Etc/GMT-12", zone)
 until("the schedule has begun", is_active)
+
+# A file that cannot be read is no change to UTC.
+zone.write_bytes(b"")
+settings.write_text(settings.read_text().replace("above = 100", "above = 1").replace("night-flow", "renamed"))
+gateway.process.send_signal(signal.SIGHUP)
+until("the new alarm is within its schedule", lambda: is_active("renamed"))
 print("passed")

@@ -1,18 +1,24 @@
 import Glibc
 package import Model
+import Synchronization
 
 /// The time zones of the system, from the package tzdata.
 package enum ZoneFiles {
     private static let folder = "/usr/share/zoneinfo"
     /// The largest current files have 4 KiB.
     private static let fileBytes = 1 << 16
+    private static let lastLocal = Mutex(TimeZoneRules(name: "local", offset: 0))
 
-    /// The gateway's own zone; UTC if none is set.
+    /// The gateway's own zone; UTC if none is set. While its file cannot be read, the zone stays as it was.
     package static var local: TimeZoneRules {
         if let name = getenv("TZ").map({ String(cString: $0) }), let zone = named(name) {
             return zone.renamed("local")
         }
-        return read("/etc/localtime", name: "local") ?? TimeZoneRules(name: "local", offset: 0)
+        let zone = read("/etc/localtime", name: "local")
+        return lastLocal.withLock { last in
+            last = zone ?? last
+            return last
+        }
     }
 
     /// The zone with a name such as `Europe/Berlin`; `nil` if there is none.

@@ -26,7 +26,7 @@ extension Gateway {
             group.addTask { try await self.follow(site.files.arrivals, self.applySiteFile) }
             group.addTask { try await self.follow(site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(site.address.moves, self.reconnectToAddress) }
-            group.addTask { try await self.follow(self.housekeeping.zoneChanges, self.applyTimeZone) }
+            group.addTask { try await self.follow(self.housekeeping.zone.changes, self.applyTimeZone) }
             group.addTask { await topics.publishDueValues() }
             group.addTask { try await topics.clearBrokerOfStandby() }
             try await group.next()

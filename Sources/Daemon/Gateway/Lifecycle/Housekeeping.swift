@@ -8,7 +8,6 @@ import Model
 import LogFormat
 import Posix
 import SavedFiles
-import Settings
 import Supervision
 
 /// Looks at what nothing announces: the clock, the time zone, free memory, and the presence of files. It also writes
@@ -24,14 +23,13 @@ struct Housekeeping: Sendable {
     let clock: SystemClock
     let quietSeries: QuietSeries
     let files: DataDirectory
-    let zoneChanges = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
+    let zone = ZoneWatch()
 
     func run(_ child: ChildContext) async {
         var wasTrusted = clock.stamp.isTrusted
         // Readings of an earlier process in this boot may still have no trusted time.
         if wasTrusted { await anchor() }
         var lastLook = clock.now
-        var zone = ZoneFiles.local
         let changes = Changes(clock: clock)
         while await changes.next(every: wasTrusted ? Self.interval : Self.intervalWithoutTime) {
             child.heartbeat()
@@ -39,7 +37,7 @@ struct Housekeeping: Sendable {
             let isTrusted = clock.refreshTrust()
             if isTrusted, !wasTrusted { await clockSynchronized() }
             wasTrusted = isTrusted
-            if exchange(&zone, with: ZoneFiles.local) != zone { zoneChanges.offer(()) }
+            zone.check(on: files.thread)
             // The memory that a start, a burst or a query has freed returns to the system.
             ProcessMemory.trimHeap()
             guard lastLook.duration(to: clock.now) >= Self.lookInterval else { continue }
