@@ -25,6 +25,7 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
         var timer: Duration?
 
         var isInterlocked: Bool { partner.map { ExampleSite.needs(of: $0).partner != nil } ?? false }
+        var interlock: PlantDevice? { isInterlocked ? partner : nil }
         var hasConditions: Bool { source != nil || partner != nil }
     }
 

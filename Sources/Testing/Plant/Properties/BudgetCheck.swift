@@ -16,7 +16,8 @@ struct BudgetCheck: Sendable {
     private static let rebootTime = Duration.seconds(45)
     /// After this time without a network, each board tries once to report that it is cut off. If the network returns
     /// just then, all succeed before they have met, and none can know that it is not the only one with an uplink.
-    private static let cutOffReportTime = PlantRules.faultDelay * 5...PlantRules.faultDelay * 6
+    private static let cutOffReportTime =
+        PlantRules.faultDelay * 5 + .seconds(5)...PlantRules.faultDelay * 5 + .seconds(30)
 
     private var accounts: [Account] = []
 
@@ -43,6 +44,10 @@ struct BudgetCheck: Sendable {
                 accounts[place].messages = 0
             }
         case .order(.edit, _), .order(.command, _), .stateLost: accounts.append(Account(begunAt: plant.now))
+        // It may block its partner, or be blocked by it.
+        case .order(.override(let relay, true, let seconds), _)
+        where ExampleSite.needs(of: relay).isInterlocked && .seconds(seconds) > PlantRules.faultDelay:
+            accounts.append(Account(begunAt: plant.now))
         case .order, .set, .load: break
         }
     }

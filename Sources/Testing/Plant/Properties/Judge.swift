@@ -40,6 +40,9 @@ package struct Judge: Sendable {
         var subjects: [MessageCheck.Subject] = zip(0..<scenario.boards, gateways).map { .board($0, name: $1) }
         subjects += (example?.sensors ?? Plant.sensors).map { .sensor($0) }
         subjects += scenario.relays.map { .relay($0) }
+        subjects += scenario.relays.compactMap { relay in
+            ExampleSite.needs(of: relay).interlock.map { .interlock(relay, partner: $0) }
+        }
         messages = (subjects + [.meter, .network, .leak]).map(MessageCheck.init)
         switching = SwitchingCheck(hasSump: hasSump)
         protections = example?.relays.map(ProtectionCheck.init) ?? []

@@ -7,6 +7,8 @@ struct MessageCheck: Sendable {
         case board(Int, name: String)
         case sensor(Sensor)
         case relay(PlantDevice)
+        /// A sound relay that is wanted while its partner runs.
+        case interlock(PlantDevice, partner: PlantDevice)
         case meter
         case network
         /// The pump house has none, so only a dead flow sensor excuses its alarm.
@@ -37,10 +39,24 @@ struct MessageCheck: Sendable {
         case .relay(let relay):
             let name = "relay " + relay.rawValue
             return (["\(name) should be", "\(name) does not", "\(name) did not follow"], "\(name) did not answer")
+        case .interlock(let relay, let partner): return ([Self.blockage(of: relay, by: partner)], nil)
         case .meter: return (["device meter can be read", "meter/power is silent"], "meter/power was silent")
         case .network: return (["devices are out of reach"], "devices were out of reach")
         case .leak: return (["ALARM stray-flow"], nil)
         }
+    }
+
+    private static func blockage(of relay: PlantDevice, by partner: PlantDevice) -> String {
+        "relay \(relay.rawValue) should be on, but \(partner.rawValue) is on"
+    }
+
+    /// The part of a message that tells of new faults, without what another check judges.
+    private func accusations(in text: String) -> Substring {
+        let present = text.split(separator: "fault ended: ", omittingEmptySubsequences: false)[0]
+        guard case .relay(let relay) = subject, let partner = ExampleSite.needs(of: relay).interlock else {
+            return present
+        }
+        return present.replacing(Self.blockage(of: relay, by: partner), with: "")
     }
 
     private func isBroken(in plant: Plant) -> Bool {
@@ -48,6 +64,7 @@ struct MessageCheck: Sendable {
         case .board(let board, _): !plant.works(board: board)
         case .sensor(let sensor): plant.isDead(sensor)
         case .relay(let relay): !plant.hasPower(relay)
+        case .interlock(let relay, let partner): plant.isOn(partner) && !plant.isOn(relay)
         case .meter: !plant.hasPower(.meter)
         case .network: plant.faults.contains(.noWiFi)
         case .leak: plant.isDead(ExampleSite.flow)
@@ -58,7 +75,7 @@ struct MessageCheck: Sendable {
     private func seemsBroken(in plant: Plant) -> Bool {
         switch subject {
         case .board: plant.isSplit
-        case .sensor, .meter: plant.capableBoards.isEmpty
+        case .sensor, .meter, .interlock: plant.capableBoards.isEmpty
         case .relay(let relay): plant.capableBoards.isEmpty || plant.mayBePaused(relay)
         case .network: plant.capableBoards.isEmpty || plant.faults.count(where: \.isOfDevice) > 1
         case .leak: false
@@ -76,8 +93,7 @@ struct MessageCheck: Sendable {
 
     mutating func notified(_ text: String, _ verdicts: inout Verdicts) {
         let (beginnings, end) = phrases
-        let present = text.split(separator: "fault ended: ", omittingEmptySubsequences: false)[0]
-        if beginnings.contains(where: present.contains) {
+        if beginnings.contains(where: accusations(in: text).contains) {
             let isFalse = soundTime.map { $0 > Self.crossingTime } ?? true
             verdicts.forbid(.falseMessage, of: beginnings[0], isWrong: isFalse, "\"\(text)\" is not true")
             isTold = brokenTime > Judge.reactionTime
