@@ -15,6 +15,10 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])
     }
 
+    @Test func `a board that was deaf does not revive a run that its peer has ended`() {
+        #expect(PlantHistory.run(.revivedRun, seed: 88285).faults == [])
+    }
+
     @Test func `a board that was deaf reports no conflict with an alarm that is over`() {
         var scenario = PlantScenario("outdated-conflict", boards: 3)
         scenario.wait(15)
@@ -25,6 +29,17 @@ import Testing
         scenario.during(.board(2, .deaf)) { $0.wait(98) }
         scenario.wait(51)
         #expect(PlantHistory.run(scenario, seed: 88372).faults == [])
+    }
+
+    @Test func `the phone may tell that an interlock blocks an override`() {
+        var scenario = PlantScenario("blocked-override", boards: 2)
+        scenario.example = .greenhouse
+        scenario.wait(20)
+        scenario.add(.order(.override(.drip, isOn: true, seconds: 150), board: 0))
+        scenario.wait(10)
+        scenario.add(.order(.override(.mist, isOn: true, seconds: 120), board: 1))
+        scenario.wait(180)
+        #expect(PlantHistory.run(scenario, seed: 88559).faults == [])
     }
 
     @Test func `a former holder does not accuse a relay that waits for its minimum time`() {

@@ -5,6 +5,8 @@ import Model
 /// removed.
 struct Controls: Sendable {
     private var controllers: [Controller] = []
+    /// For each control, the time of the last value that was beyond the limit at which it stops.
+    private var satisfiedAt: [String: Duration] = [:]
 
     mutating func setRules(after old: RuleSet, _ step: inout Step) {
         let new = step.rules
@@ -22,6 +24,7 @@ struct Controls: Sendable {
             step.remove(Self.phases(of: relay, step).map(\.entry))
             Self.release(relay, to: control.safeLevel ?? relay.safeLevel, after: control.name, &step)
         }
+        satisfiedAt = satisfiedAt.filter { name, _ in new.controls.contains { $0.name == name } }
         controllers = new.controls.map { rule in
             Controller(rule, after: controllers.first { $0.rule.id == rule.id }, now: step.now)
         }
@@ -29,8 +32,11 @@ struct Controls: Sendable {
 
     /// - Parameter candidates: The relays that this gateway switches.
     /// - Returns: One run for each of their controls.
-    func runs(among candidates: [Rotation.Candidate], _ values: CurrentValues, _ step: inout Step) -> [ControlRun] {
+    mutating func runs(among candidates: [Rotation.Candidate], _ values: CurrentValues, _ step: inout Step)
+        -> [ControlRun]
+    {
         for candidate in candidates { Self.endFormerRuns(on: candidate.relay, &step) }
+        endRevivedRuns(&step)
         return controllers.compactMap { controller in
             let rule = controller.rule
             let own = rule.devices.compactMap { device in candidates.first { $0.relay.device == device } }
@@ -43,8 +49,24 @@ struct Controls: Sendable {
             let entries = ControlRun.entries(of: rule, on: own.map(\.relay), step)
             let past = Self.past(of: chosen, under: rule, hasRun: !entries.isEmpty)
             let verdict = controller.verdict(for: chosen.relay, past: past, values, step)
+            if case .stop(let time) = verdict { satisfiedAt[rule.name] = time }
             return ControlRun(rule, of: chosen.relay, at: chosen.position, verdict: verdict, entries: entries, step)
         }
+    }
+
+    /// A board that hears nothing interrupts its copy of a run. That is a new entry, so it outlives the end of the run
+    /// here. It would start the relay without a need, and shorten the next run.
+    private func endRevivedRuns(_ step: inout Step) {
+        let revived = step.index.phases.filter { entry, phase in
+            guard entry.author != step.name, phase.board == nil, phase.state != .resting, phase.used > .zero,
+                let end = satisfiedAt[phase.control]
+            else { return false }
+            let latestBeginning = step.now - step.age(of: entry) - phase.used
+            return latestBeginning < end
+        }
+        guard !revived.isEmpty else { return }
+        step.remove(revived.map(\.entry))
+        step.ledger.commit()
     }
 
     private static func past(of chosen: Rotation.Candidate, under rule: ControlRule, hasRun: Bool) -> Controller.Past? {

@@ -2,7 +2,18 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport, returningBoard, addedControl]
+    static let regressions = [staleReport, returningBoard, addedControl, revivedRun]
+
+    /// A board is deaf while its peer ends a run. The next run needs all of its time.
+    package static var revivedRun: PlantScenario {
+        var scenario = PlantScenario("revived-run", boards: 2)
+        scenario.wait(148)
+        scenario.during(.board(1, .deaf)) { $0.wait(51) }
+        scenario.wait(7)
+        scenario.add(.set(Plant.tank.sensor, 0))
+        scenario.wait(114)
+        return scenario
+    }
 
     /// A board that has not heard the well for minutes returns just after its peer has started a pump.
     private static var returningBoard: PlantScenario {
