@@ -62,6 +62,10 @@ say "$(wc -l </dev/shm/stored) readings are restored; $missing were sent after t
 restore south south.tar.gz
 new_board east
 invite south east
+has_condition north messages-lost || fail "the messages since the backup are not reported as lost"
+eventually 30 is_told 'may be missing'
+# A restart ends that report.
+on north 'systemctl restart covey'
 all_are_well
 typed south 'covey peers'
 : >"$folder/phone"
