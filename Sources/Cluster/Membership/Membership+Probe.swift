@@ -78,10 +78,10 @@ extension Membership {
             to: member.identity.start, at: member.address)
     }
 
-    private mutating func pingByStream(_ member: Member, sequence: UInt64, _ now: MonotonicInstant) {
+    mutating func pingWithoutRumours(_ member: Member, sequence: UInt64, by way: Transport, _ now: MonotonicInstant) {
         send(
             .ping(sequence: sequence, piggyback: piggyback, buddyRecords(about: member, now)),
-            to: member.identity.start, at: member.address, by: .frame)
+            to: member.identity.start, at: member.address, by: way)
     }
 
     func buddyRecords(about member: Member, _ now: MonotonicInstant) -> [MemberRecord] {
@@ -104,7 +104,7 @@ extension Membership {
                     sequence: probe.sequence, node: probe.node, start: probe.start, address: target.address, []),
                 to: helper.identity.start, at: helper.address)
         }
-        pingByStream(target, sequence: probe.sequence, now)
+        pingWithoutRumours(target, sequence: probe.sequence, by: .frame, now)
     }
 
     mutating func endProbe(_ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator) {
@@ -124,7 +124,7 @@ extension Membership {
             // The suspect is informed by datagram and by stream: if the stream was slow to open, the refutation still
             // arrives long before the timeout.
             ping(members[index], sequence: nextSequence(), now)
-            pingByStream(members[index], sequence: nextSequence(), now)
+            pingWithoutRumours(members[index], sequence: nextSequence(), by: .frame, now)
         case .suspect: confirm(probe.node, by: identity.node, now)
         case .dead, .left, .forgotten: break
         }
@@ -215,7 +215,7 @@ extension Membership {
             deadProbes += 1
             let target = members[deadCursor]
             if deadProbes % settings.deadProbesPerStream == 0 {
-                pingByStream(target, sequence: nextSequence(), now)
+                pingWithoutRumours(target, sequence: nextSequence(), by: .frame, now)
             } else {
                 ping(target, sequence: nextSequence(), now)
             }

@@ -33,11 +33,17 @@ extension Membership {
         suspicion.since.advanced(by: suspicionTime(confirmations: suspicion.accusers.count - 1))
     }
 
+    /// After half of the shortest timeout, a refutation has usually arrived by gossip.
+    private func firstPing(_ suspicion: Suspicion) -> MonotonicInstant {
+        suspicion.since.advanced(by: suspicionTime(confirmations: scale.confirmations) / 2)
+    }
+
     mutating func suspect(_ node: NodeID, by accuser: NodeID, _ now: MonotonicInstant) {
         guard suspicionIndex(of: node) == nil else { return }
         let suspicion = Suspicion(node: node, since: now, accusers: [accuser])
         suspicions.insert(suspicion, at: suspicionPoint(of: node))
         nextSuspicionAt = min(nextSuspicionAt, deadline(suspicion))
+        nextSuspectPingAt = min(nextSuspectPingAt, firstPing(suspicion))
     }
 
     /// Adds an accuser. While accusers still shorten the timeout, they are gossiped.
@@ -53,6 +59,18 @@ extension Membership {
 
     mutating func endSuspicion(of node: NodeID) {
         if let position = suspicionIndex(of: node) { suspicions.remove(at: position) }
+    }
+
+    /// Asks suspects for their refutation, at the pace of gossip. On a lossy link this member may have missed the
+    /// rumour of it, and its local health may then delay its next probe of the suspect beyond the timeout.
+    mutating func pingSuspects(_ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator) {
+        let overdue: [Suspicion] = suspicions.filter { firstPing($0) <= now }
+        for suspicion in overdue.shuffled(using: &rng).prefix(settings.gossipFanout) {
+            guard let suspect = member(suspicion.node) else { continue }
+            // The few transmissions of a rumour are not spent on a member that is probably dead.
+            pingWithoutRumours(suspect, sequence: nextSequence(), by: .datagram, now)
+        }
+        nextSuspectPingAt = max(suspicions.map(firstPing).min() ?? .never, now.advanced(by: settings.gossipInterval))
     }
 
     /// Declares members dead whose suspicion has timed out. They can still refute.

@@ -61,6 +61,7 @@ package struct Membership: Sendable {
     // Suspicions, ascending by node.
     var suspicions: [Suspicion] = []
     var nextSuspicionAt = MonotonicInstant.never
+    var nextSuspectPingAt = MonotonicInstant.never
 
     // Gossip.
     var rumours = GossipQueue()
@@ -163,7 +164,7 @@ package struct Membership: Sendable {
 extension Membership {
     var earliest: MonotonicInstant {
         guard phase == .running || phase == .leaving else { return .never }
-        var earliest = min(nextProbeAt, nextDeadProbeAt, nextRelayAt, nextSuspicionAt)
+        var earliest = min(nextProbeAt, nextDeadProbeAt, nextRelayAt, nextSuspicionAt, nextSuspectPingAt)
         earliest = min(earliest, nextGossipAt, nextPushPullAt, nextJoinAt, syncByStreamAt)
         earliest = min(earliest, leaveBy, nextChallengeAt, forgetAt, restoreEndsAt)
         if let probe, !probe.isIndirect { earliest = min(earliest, probe.indirectAt) }
@@ -176,6 +177,7 @@ extension Membership {
         if let probe, !probe.isIndirect, now >= probe.indirectAt { probeIndirectly(now, &rng) }
         if now >= nextProbeAt { endProbe(now, &rng); startProbe(now, &rng) }
         if now >= nextSuspicionAt { endSuspicions(now, using: &rng) }
+        if now >= nextSuspectPingAt { pingSuspects(now, &rng) }
         if now >= nextChallengeAt { serveChallenges(now, &rng) }
         if now >= restoreEndsAt { endRestoreTime(now, &rng) }
         if now >= nextDeadProbeAt { probeDead(now, &rng) }

@@ -58,6 +58,18 @@ import Testing
         #expect(cluster.deaths().isEmpty)
     }
 
+    /// TCP stalls at such a loss. With these seeds, a gateway gets no refutation by gossip or by its regular probes.
+    @Test(arguments: [(2, 489), (3, 4), (4, 633), (10, 364)] as [(Int, UInt64)])
+    func missedRefutationCausesNoDeath(gateways: Int, seed: UInt64) {
+        var cluster = Cluster(seed: seed)
+        cluster.addMany(gateways)
+        cluster.run(seconds: 10)
+        cluster.loss = 0.3
+        cluster.streamsWork = false
+        cluster.run(seconds: 30)
+        #expect(cluster.deaths().isEmpty)
+    }
+
     @Test func partitionHealsWithoutSeeds() throws {
         var cluster = Cluster(seed: 6)
         cluster.addMany(16)

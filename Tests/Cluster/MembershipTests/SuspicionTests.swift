@@ -64,6 +64,22 @@ import Testing
         #expect(four == three)
     }
 
+    @Test(arguments: [(1, 10), (5, 30)])
+    func suspectsArePingedAtALimitedRateUntilTheyRefute(suspects: Int, pings: Int) {
+        var rig = Rig(peers)
+        rig.machine.nextProbeAt = .never
+        func countPings(in duration: Duration) -> Int {
+            rig.forgetSent()
+            rig.pass(duration)
+            return rig.messages(.datagram).compactMap(\.pingSequence).count
+        }
+        rig.receive(.rumours(peers.suffix(suspects).map { $0.record(.suspect, by: peers[0]) }), from: peers[0])
+        #expect(countPings(in: .milliseconds(1900)) == 0)
+        #expect(countPings(in: .seconds(2)) == pings)
+        rig.receive(.rumours(peers.suffix(suspects).map { $0.record(.alive, 2) }), from: peers[0])
+        #expect(countPings(in: .seconds(2)) == 0)
+    }
+
     @Test func deathsAreCountedOnceAndLeavesAreNoDeaths() {
         var rig = Rig(peers)
         rig.receive(.rumours([peers[1].record(.dead)]), from: peers[0])
