@@ -132,6 +132,17 @@ import Testing
         #expect((41...101).contains(seconds))
     }
 
+    @Test func `a power cut without the time does not start a rest over`() {
+        var site = heating(isClockTrusted: false)
+        _ = remainingRun(&site)
+        site.run(330, at: 10)
+        site.cutPower(for: 5)
+        site.run(165, at: 10)
+        #expect(!site.isOn)
+        site.run(60, at: 10)
+        #expect(site.isOn)
+    }
+
     @Test(arguments: [1, 7, 25]) func `no series of power cuts without the time extends an override`(interval: Int) {
         var site = LoneRules()
         site.isClockTrusted = false

@@ -273,8 +273,13 @@ package struct RuleEngine: Sendable {
     /// The shortest of the limits that are running out; `nil` if there is none.
     var shortestLimit: Duration? {
         let index = ledger.index
-        let runs = index.phases.filter { $0.content.state == .running }.compactMap { _, phase in
-            rules.controls.first { $0.name == phase.control }?.longestRun
+        let runs: [Duration] = index.phases.compactMap { _, phase in
+            let rule: ControlRule? = rules.controls.first { $0.name == phase.control }
+            switch phase.state {
+            case .running: return rule?.longestRun
+            case .resting: return rule?.rest
+            case .interrupted: return nil
+            }
         }
         return (runs + index.overrides.map(\.content.length) + index.silences.map(\.content.length)).min()
     }

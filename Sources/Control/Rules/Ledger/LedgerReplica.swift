@@ -44,12 +44,17 @@ struct LedgerReplica: Sendable {
         return max(seen, .milliseconds(siteTime.wall.rawValue &- entry.time.rawValue))
     }
 
-    /// Those of runs, overrides and silences, each with `margin` added.
+    /// Those of runs, overrides and silences, each with `margin` added, and those of rests. A rest gets no margin, as
+    /// it must not end early.
     func ages(now: Duration, margin: Duration = .zero) -> [EntryAge] {
         let runs = index.phases.filter { $0.content.state == .running }.map(\.entry)
-        return (runs + index.overrides.map(\.entry) + index.silences.map(\.entry)).prefix(EntryAge.limit).map {
+        let limited: [EntryAge] = (runs + index.overrides.map(\.entry) + index.silences.map(\.entry)).map {
             EntryAge(id: $0.id, age: watchedAge(of: $0.id, now: now) + margin)
         }
+        let rests: [EntryAge] = index.phases.filter { $0.content.state == .resting }.map {
+            EntryAge(id: $0.entry.id, age: watchedAge(of: $0.entry.id, now: now))
+        }
+        return Array((limited + rests).prefix(EntryAge.limit))
     }
 
     /// Also those of the records of relays. These are not saved: that would wear the card, and too small an age is
