@@ -77,6 +77,17 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 2073).faults == [])
     }
 
+    @Test(arguments: [1, 2]) func `a sensor that no rule reads any more is no absent device`(boards: Int) {
+        var scenario = PlantScenario("unread-beside-dead", boards: boards)
+        scenario.example = .greenhouse
+        scenario.wait(100)
+        scenario.add(.begin(.deadProbe("probe-1/temperature")))
+        scenario.wait(76)
+        scenario.add(.order(.edit(.withoutRelays), board: 0))
+        scenario.wait(120)
+        #expect(PlantHistory.run(scenario, seed: 1437).faults == [])
+    }
+
     @Test func `an outage absorbs a fault that has ended before`() {
         var scenario = PlantScenario("absorbed-again", boards: 1)
         scenario.example = .coldStore

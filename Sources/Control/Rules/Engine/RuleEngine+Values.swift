@@ -239,6 +239,11 @@ extension RuleEngine {
         }
     }
 
+    /// A series that no rule reads any more gets no updates here, so its device would soon seem to be absent.
+    mutating func forgetUnreadValues(_ rules: RuleSet) {
+        values.keepSeries { $0.series.metric == RelaySeries.metric || interests.match($0.series, rules).isWanted }
+    }
+
     /// Earlier readings give inputs and totals, but raise no alarm and start no relay.
     mutating func recall(_ recalled: [Observation], _ step: Step) {
         for observation in recalled.sorted(by: { $0.time > $1.time }) {
@@ -309,7 +314,9 @@ extension RuleEngine {
     }
 
     private mutating func merge(_ state: RuleMessage.State, of peer: String, _ step: inout Step) {
-        interests.set(state.interests, of: peer, knownPeers: step.duties.knownPeers)
+        if interests.set(state.interests, of: peer, knownPeers: step.duties.knownPeers) {
+            forgetUnreadValues(step.rules)
+        }
         if step.rules.isSite {
             alarms.merge(state.evidence, step)
             derivation.merge(state.saved.totals, now: step.now)

@@ -187,7 +187,8 @@ package struct RuleEngine: Sendable {
         relays.setRules(after: old, &step)
         derivation.setRules(values, step)
         values.inherit(new.replacedInputs(after: old))
-        values.keepBoards(where: new.exists)
+        values.keepSeries { $0.board == nil || new.exists($0) }
+        forgetUnreadValues(step.rules)
         let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
         alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, &step)
         recall(recalled, step)

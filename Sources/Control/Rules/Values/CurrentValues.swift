@@ -198,10 +198,10 @@ struct CurrentValues: Sendable {
         body(&entries[name, default: []][place])
     }
 
-    /// Forgets the series of boards that no longer have them.
-    mutating func keepBoards(where exists: (SiteSeries) -> Bool) {
+    /// Forgets all other series.
+    mutating func keepSeries(where isKept: (SiteSeries) -> Bool) {
         entries = entries.compactMapValues { boards in
-            let kept = boards.filter { $0.newest.map { $0.source.board == nil || exists($0.source) } == true }
+            let kept = boards.filter { $0.newest.map { isKept($0.source) } == true }
             return kept.isEmpty ? nil : kept
         }
         names = names.mapValues { [entries] in $0.filter { entries[$0] != nil } }

@@ -61,11 +61,13 @@ struct Interests: Sendable {
         matches = [:]
     }
 
-    /// They are kept while the peer is away, so that it can learn the values when it returns.
-    mutating func set(_ interests: [Interest], of peer: String, knownPeers: [String]) {
-        guard ofPeers.updateValue(interests, forKey: peer) != interests else { return }
+    /// They are kept while the peer is away, so that it can learn the values when it returns. Returns `true` if they
+    /// have changed.
+    mutating func set(_ interests: [Interest], of peer: String, knownPeers: [String]) -> Bool {
+        guard ofPeers.updateValue(interests, forKey: peer) != interests else { return false }
         ofPeers = ofPeers.filter { $0.key == peer || knownPeers.contains($0.key) }
         matches = [:]
+        return true
     }
 
     mutating func match(_ series: Series, _ rules: RuleSet) -> Match {
