@@ -66,6 +66,19 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 2350).faults == [])
     }
 
+    @Test(arguments: [0, 1]) func `no standby pump starts while both pumps are removed`(board: Int) {
+        var scenario = PlantScenario("removed-standby", boards: 2)
+        (scenario.example, scenario.relayDelay) = (.pumpHouse, 1000)
+        scenario.wait(67)
+        scenario.add(.set(.named("tank/level"), 0))
+        scenario.wait(42)
+        scenario.add(.set(.named("tank/level"), 0))
+        scenario.wait(30)
+        scenario.add(.order(.edit(.withoutRelays), board: board))
+        scenario.wait(70)
+        #expect(PlantHistory.run(scenario, seed: 1701).faults == [])
+    }
+
     @Test func `the former name of a relay is no absent device`() {
         var scenario = PlantScenario("renamed-beside-dead", boards: 1)
         scenario.example = .coldStore

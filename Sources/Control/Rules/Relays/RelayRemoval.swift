@@ -20,11 +20,18 @@ enum RelayRemoval {
         return wanted != relay.safeLevel || state.reported == !relay.safeLevel
     }
 
+    /// `true` if a rule holds it in its safe state. That rule must not start it before the removal is complete, as a
+    /// control would do with the standby of a pump that is being released.
+    private static func isIdle(_ relay: Relay, _ state: RelayState?) -> Bool {
+        relay.address?.isOnNetwork == true && state?.wanted == relay.safeLevel && state?.reported == relay.safeLevel
+    }
+
     static func begin(keeping next: [Relay], _ step: inout Step) {
         for relay in step.rules.relays where relay.place(among: next) == nil {
             // Without a site, the other gateways keep their files.
             let staysWithPeer = relay.isShared && !step.rules.isSite && step.offerers(of: relay.device).count > 1
-            guard !staysWithPeer, needsRelease(relay, step.index.state(of: relay, at: step.name)) else { continue }
+            let state: RelayState? = step.index.state(of: relay, at: step.name)
+            guard !staysWithPeer, needsRelease(relay, state) || isIdle(relay, state) else { continue }
             step.addRecord(.leaving, of: relay)
         }
     }
