@@ -70,6 +70,14 @@ package struct AddressMachine: Sendable {
         case revoked
     }
 
+    /// The priority of this board in keepalived.
+    package enum Priority: Sendable {
+        /// That of the previous process counts, so a holder stays senior through a restart of its gateway.
+        case inherited
+        case normal
+        case senior
+    }
+
     private enum Reception {
         case withPeers
         /// The counter has had this value since the peers were lost.
@@ -116,6 +124,7 @@ package struct AddressMachine: Sendable {
     private var reception = Reception.withPeers
     private var seniority = Seniority.none
     private var suspicion = Suspicion.none
+    package private(set) var priority: Priority = .inherited
 
     package var isSenior: Bool { if case .senior = seniority { true } else { false } }
 
@@ -146,6 +155,11 @@ package struct AddressMachine: Sendable {
         let canServe = hasBroker && canReceive && (hasBegunToStore || look.isHolder)
         let state = AddressState(isHolder: look.isHolder, isReady: canServe && isFit)
         guard connectedAt != nil || now - startedAt > Self.brokerPatience * 2 else { return (state, .unchanged) }
+        if isSenior {
+            priority = .senior
+        } else if priority == .senior || !look.isHolder {
+            priority = .normal
+        }
         let hasReadyPeer = duties.addressStates.dropFirst().contains(where: \.state.isReady)
         return (state, canServe && (isFit || !hasReadyPeer) ? .renewed : .revoked)
     }

@@ -101,6 +101,17 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 1437).faults == [])
     }
 
+    @Test func `a restarted holder keeps the virtual IP from a board that receives only ARP`() {
+        var scenario = PlantScenario("restart-beside-filtered", boards: 2)
+        scenario.wait(16)
+        scenario.during(.board(1, .filtered)) { scenario in
+            scenario.wait(160)
+            scenario.during(.board(0, .stopped)) { $0.wait(2) }
+            scenario.wait(120)
+        }
+        #expect(PlantHistory.run(scenario, seed: 1441).faults == [])
+    }
+
     @Test func `an outage absorbs a fault that has ended before`() {
         var scenario = PlantScenario("absorbed-again", boards: 1)
         scenario.example = .coldStore

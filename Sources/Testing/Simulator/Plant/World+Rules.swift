@@ -211,7 +211,9 @@ extension World {
             hasClients: hasClients)
         let (state, lease) = process.address.step(look, duties: process.duties, now: uptime(gateway))
         step(gateway, duties: .address(state))
-        site.address.areSenior[gateway.index] = process.address.isSenior
+        if process.address.priority != .inherited {
+            site.address.areSenior[gateway.index] = process.address.priority == .senior
+        }
         switch lease {
         case .unchanged: break
         case .renewed: site.address.leases[gateway.index] = time + AddressMachine.leaseTime.nanoseconds

@@ -79,7 +79,7 @@ final class AddressWatcher: Sendable {
     func run(intake: () async -> BrokerIntake) async throws {
         var machine = AddressMachine(now: site.clock.uptime)
         var lease: Int64?
-        var isSenior: Bool?
+        var priority: AddressMachine.Priority = .inherited
         var hasBroker = false
         var clients = AddressClients()
         var askedAt: Duration?
@@ -126,12 +126,9 @@ final class AddressWatcher: Sendable {
             let decision = machine.step(look, duties: duties, now: now)
             if wasStarting, hasBroker { state.withLock { $0.changedAt = now } }
             state.withLock { $0.awaitsPacket = machine.awaitsPacket(now: now) }
-            // A gateway that restarts keeps the seniority of its board for as long as that has the address.
-            let isSettled =
-                decision.lease != .unchanged && (isSenior != nil || machine.isSenior || !decision.state.isHolder)
-            if isSettled, exchange(&isSenior, with: machine.isSenior) != machine.isSenior {
+            if exchange(&priority, with: machine.priority) != machine.priority {
                 let file = BrokerSetup.seniorityFile(of: BrokerSetup.leaseFile(of: configuration))
-                if machine.isSenior { _ = write("", to: file) } else { unlink(file) }
+                if priority == .senior { _ = write("", to: file) } else { unlink(file) }
             }
             site.duties.handle(.address(decision.state))
             let states = site.duties.machine.addressStates
