@@ -177,6 +177,9 @@ package struct Plant: Sendable {
     /// The capable boards that have had the time to find each other.
     var steadyBoards: [Int] { capableBoards.filter { capableTimes[$0] >= Judge.reactionTime } }
 
+    /// `true` if no board has been capable for long enough to start its gateway.
+    var isBooting: Bool { capableBoards.allSatisfy { capableTimes[$0] < Judge.crossingTime } }
+
     /// `true` if an order reaches the cards of all boards at once.
     var isWhole: Bool { steadyBoards.count(where: hasCard) == boards }
 

@@ -79,6 +79,22 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 1701).faults == [])
     }
 
+    @Test func `a pump may stop early when the last gateway fails while another boots without the time`() {
+        var scenario = PlantScenario("overlapping-boots", boards: 2)
+        (scenario.example, scenario.relayDelay) = (.pumpHouse, 1000)
+        scenario.wait(5)
+        scenario.add(.set(.named("tank/level"), 0))
+        scenario.wait(43)
+        for board in 0...1 {
+            scenario.during(.board(board, .powerCut)) { scenario in
+                scenario.add(.begin(.board(board, .noClock)))
+                scenario.wait(5)
+            }
+        }
+        scenario.wait(20)
+        #expect(PlantHistory.run(scenario, seed: 1771).faults == [])
+    }
+
     @Test func `the former name of a relay is no absent device`() {
         var scenario = PlantScenario("renamed-beside-dead", boards: 1)
         scenario.example = .coldStore
@@ -110,6 +126,16 @@ import Testing
             scenario.wait(120)
         }
         #expect(PlantHistory.run(scenario, seed: 1441).faults == [])
+    }
+
+    @Test(arguments: [327, 331]) func `a board may report that it is cut off just as its network returns`(seconds: Int)
+    {
+        var scenario = PlantScenario("crossing-report", boards: 4)
+        scenario.example = .pumpHouse
+        scenario.wait(5)
+        scenario.during(.board(3, .filtered)) { $0.wait(seconds) }
+        scenario.wait(30)
+        #expect(PlantHistory.run(scenario, seed: 1631).faults == [])
     }
 
     @Test func `an outage absorbs a fault that has ended before`() {

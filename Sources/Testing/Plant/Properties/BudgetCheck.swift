@@ -35,8 +35,8 @@ struct BudgetCheck: Sendable {
         case .end(let fault):
             guard let place = accounts.firstIndex(where: { $0.fault == fault }) else { return }
             accounts[place].fault = nil
-            if fault == .noNetwork, Self.cutOffReportTime.contains(plant.now - accounts[place].begunAt) {
-                accounts[place].messages += plant.boards - 1
+            if Self.cutOffReportTime.contains(plant.now - accounts[place].begunAt) {
+                accounts[place].messages += Self.crossingReports(after: fault, in: plant)
             }
             if accounts.count == 1, !fault.isOfLoad, !fault.isOfDevice,
                 plant.now - accounts[place].begunAt <= Self.rebootTime
@@ -49,6 +49,16 @@ struct BudgetCheck: Sendable {
         where ExampleSite.needs(of: relay).isInterlocked && .seconds(seconds) > PlantRules.faultDelay:
             accounts.append(Account(begunAt: plant.now))
         case .order, .set, .load: break
+        }
+    }
+
+    /// The further messages that a repair at ``cutOffReportTime`` may cause. A single board cannot know either that its
+    /// peers have reported it.
+    private static func crossingReports(after fault: PlantFault, in plant: Plant) -> Int {
+        switch fault {
+        case .noNetwork: plant.boards - 1
+        case .board(_, .cableOut), .board(_, .deaf), .board(_, .filtered), .board(_, .mute): 1
+        default: 0
         }
     }
 

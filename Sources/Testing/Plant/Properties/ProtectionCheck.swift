@@ -57,6 +57,8 @@ struct ProtectionCheck: Sendable {
     private func isEndangered(in plant: Plant) -> Bool {
         if plant.mayBePaused(relay) || plant.edition == .withoutRelays { return true }
         guard let source = needs.source else { return false }
+        // Boards that boot without the time cannot tell the age of the source's last reading.
+        if plant.isBooting, !plant.hasTime { return true }
         return !plant.hasWater(source) || reportedDryAt != nil || !plant.serves(relay) || plant.isDead(ExampleSite.flow)
             || plant.faults.contains(.brokenPump(relay))
     }
