@@ -72,7 +72,7 @@ package struct AddressMachine: Sendable {
 
     /// The priority of this board in keepalived.
     package enum Priority: Sendable {
-        /// That of the previous process counts, so a holder stays senior through a restart of its gateway.
+        /// The previous process has set it, so a holder stays senior through a restart of its gateway.
         case inherited
         case normal
         case senior

@@ -34,7 +34,7 @@ extension Membership {
     }
 
     /// After half of the shortest timeout, a refutation has usually arrived by gossip.
-    private func firstPing(_ suspicion: Suspicion) -> MonotonicInstant {
+    private func firstPingAt(_ suspicion: Suspicion) -> MonotonicInstant {
         suspicion.since.advanced(by: suspicionTime(confirmations: scale.confirmations) / 2)
     }
 
@@ -43,7 +43,7 @@ extension Membership {
         let suspicion = Suspicion(node: node, since: now, accusers: [accuser])
         suspicions.insert(suspicion, at: suspicionPoint(of: node))
         nextSuspicionAt = min(nextSuspicionAt, deadline(suspicion))
-        nextSuspectPingAt = min(nextSuspectPingAt, firstPing(suspicion))
+        nextSuspectPingAt = min(nextSuspectPingAt, firstPingAt(suspicion))
     }
 
     /// Adds an accuser. While accusers still shorten the timeout, they are gossiped.
@@ -64,13 +64,13 @@ extension Membership {
     /// Asks suspects for their refutation, at the pace of gossip. On a lossy link this member may have missed the
     /// rumour of it, and its local health may then delay its next probe of the suspect beyond the timeout.
     mutating func pingSuspects(_ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator) {
-        let overdue: [Suspicion] = suspicions.filter { firstPing($0) <= now }
+        let overdue: [Suspicion] = suspicions.filter { firstPingAt($0) <= now }
         for suspicion in overdue.shuffled(using: &rng).prefix(settings.gossipFanout) {
             guard let suspect = member(suspicion.node) else { continue }
             // The few transmissions of a rumour are not spent on a member that is probably dead.
             pingWithoutRumours(suspect, sequence: nextSequence(), by: .datagram, now)
         }
-        nextSuspectPingAt = max(suspicions.map(firstPing).min() ?? .never, now.advanced(by: settings.gossipInterval))
+        nextSuspectPingAt = max(suspicions.map(firstPingAt).min() ?? .never, now.advanced(by: settings.gossipInterval))
     }
 
     /// Declares members dead whose suspicion has timed out. They can still refute.

@@ -198,7 +198,7 @@ struct CurrentValues: Sendable {
         body(&entries[name, default: []][place])
     }
 
-    /// Forgets all other series.
+    /// Forgets the series that fail this test, with their health.
     mutating func keepSeries(where isKept: (SiteSeries) -> Bool) {
         entries = entries.compactMapValues { boards in
             let kept = boards.filter { $0.newest.map { isKept($0.source) } == true }
