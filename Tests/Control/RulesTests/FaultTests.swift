@@ -264,6 +264,22 @@ import Testing
             ])
     }
 
+    @Test(arguments: [false, true])
+    func `an outage is notified once, although it absorbs a fault whose end still waits`(isForPerson: Bool) {
+        var site = LoneRules(alarms: [Self.frost()], controls: [LoneRules.thermostat])
+        site.reload { $0.notifiers[0].policy.readerZone = isForPerson ? .utc : nil }
+        site.run(100, ["air": 19, "bed": 9])
+        site.run(200, ["bed": 9])
+        site.run(100, ["air": 19, "bed": 9])
+        breakProbe(.offline, of: "bed", &site)
+        site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
+        site.run(60, ["air": 19])
+        site.run(200, [:])
+        let messages = texts(&site, for: 100)
+        #expect(messages.count { $0.contains("are out of reach") } == 1, "\(messages)")
+    }
+
     @Test func `a stuck relay is not repaired by the end of its demand`() {
         var site = site(controls: [LoneRules.thermostat])
         site.relayAnswers = false

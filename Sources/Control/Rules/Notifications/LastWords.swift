@@ -55,8 +55,23 @@ struct LastWords: Sendable {
         let own = step.index.sent.filter {
             $0.entry.id.origin == step.run && attempt.notifications.contains(where: $0.content.concernsSame)
         }
-        replace(own, by: Self.lastWords(of: attempt.notifications), &step)
+        let words: [SiteNotification] = Self.lastWords(of: attempt.notifications)
+        let waiting: [SiteNotification] = step.index.pending.filter {
+            $0.content.notifier == notifier && !ids.contains($0.entry.id)
+        }.map(\.content)
+        let headlines: Set<String> = Set((words + waiting).filter(\.saysActive).flatMap(\.faults).map(\.text))
+        replace(own, by: words.filter { !Self.isAbsorbed($0, by: headlines, step.index) }, &step)
         return attempt.notifications
+    }
+
+    /// `true` for the end of a fault that has returned as part of one of these incidents. People get those with the end
+    /// or after it, so it needs no correction.
+    private static func isAbsorbed(_ word: SiteNotification, by headlines: Set<String>, _ index: LedgerIndex) -> Bool {
+        !word.saysActive
+            && index.toldFaults.contains { _, told in
+                told.notifier == word.notifier && headlines.contains(told.fault.text)
+                    && word.faults.contains(where: told.fault.isSame)
+            }
     }
 
     private static func lastWords(of notifications: [SiteNotification]) -> [SiteNotification] {
