@@ -119,6 +119,31 @@ import Testing
         #expect(!cluster.brokers[0].isFinishing && cluster.processed[0].count { $0 % 1000 == 2 } == 12)
     }
 
+    @Test(arguments: [false, true]) func `a gateway that stops waits for a slow answer, but not for long`(answers: Bool)
+    {
+        var cluster = running(2)
+        cluster.receiveStamped([2], at: 0, qos: 0)
+        cluster.isHeld = true
+        if answers { cluster.receiveStamped([2], at: 1, qos: 0) }
+        cluster.step(0, .linkDown)
+        cluster.step(0, .stopping)
+        cluster.run(1000)
+        cluster.isHeld = !answers
+        cluster.run(1000)
+        #expect(!cluster.brokers[0].isFinishing)
+        expectOnce(cluster, upTo: 2)
+    }
+
+    @Test func `an owner whose commit hangs leaves new messages to its peer`() {
+        var cluster = running(2)
+        cluster.hungDisks = [1]
+        for index in 0..<2 { cluster.receiveStamped([2], at: index) }
+        cluster.run(30_000)
+        for index in 0..<2 { cluster.receiveStamped([3], at: index) }
+        cluster.run(10_000)
+        #expect((0..<12).map { cluster.copies[$0 * 1000 + 3] } == Array(repeating: 1, count: 12))
+    }
+
     @Test func `messages that wait behind a hung commit are left out once a peer has stored them`() {
         var cluster = running(2)
         cluster.hungDisks = [0]

@@ -31,7 +31,7 @@ extension SharedBroker {
     package var mayAcknowledge: Bool { stamped.mayAcknowledge }
 
     /// `true` after ``SharedBrokerEvent/stopping`` until all messages that would be lost are durable on a peer or being
-    /// stored here. That takes 6 s at most.
+    /// stored here. That takes 7 s at most.
     package var isFinishing: Bool { stamped.isFinishing }
 
     /// `true` if this gateway knows that the message is durable.

@@ -12,6 +12,7 @@ import Model
 /// |---|---|
 /// | its topic is this gateway's, and no peer works on it | at once |
 /// | the same, but this gateway has just started or hung, or the members have changed | after a request |
+/// | the same, but a commit of this gateway hangs | after that commit, and a request |
 /// | its topic has no owner, or has become this gateway's | after a request |
 /// | a peer reads it on another version of its route (``MessageIdentity``) | after a request |
 /// | a peer was storing it when that peer went | after a request |
@@ -58,8 +59,12 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the
     /// detection of a death.
     static var patience: Duration { .seconds(20) }
-    /// Longest wait for answers of a gateway that stops.
+    /// Longest wait of a gateway that stops for answers. It allows for a slow link, or for one repetition.
+    private static var stopRequestTime: Duration { repetitionInterval + .milliseconds(500) }
+    /// The same for its second request, after a peer has failed to commit.
     private static var lastRequestTime: Duration { .milliseconds(300) }
+    /// A stop follows the end of its own connection within this time.
+    private static var disconnectionTime: Duration { .milliseconds(300) }
     /// Longest wait of a gateway that stops for a peer's commit of messages which the broker will not send again.
     private static var lastCommitTime: Duration { .seconds(5) }
     /// After a longer time without a step, the peers may have taken this gateway for dead.
@@ -102,8 +107,8 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private var steppedAt: MonotonicInstant?
     private var rescuedAt: MonotonicInstant?
     private var disconnectedAt: MonotonicInstant?
-    /// The link has stopped, and requests end at this time.
-    private var stopDeadline: MonotonicInstant?
+    /// When the link has stopped.
+    private var stoppedAt: MonotonicInstant?
     /// The link has stopped, and a peer is storing held messages. From this time on, this gateway stores them itself.
     private var commitDeadline: MonotonicInstant?
 
@@ -126,7 +131,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     var isFull: Bool { held.count >= SharedFeedLimits.messages || heldBytes >= SharedFeedLimits.bytes }
 
     /// `true` while a gateway that stops holds messages which its broker will not send again.
-    var isFinishing: Bool { stopDeadline != nil && held.contains { isLostAtStop($0) } }
+    var isFinishing: Bool { stoppedAt != nil && held.contains { isLostAtStop($0) } }
 
     // MARK: Messages
 
@@ -153,7 +158,9 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         if owner == .thisGateway, needsRequest { owner = .nobody }
         let isBehindOthers =
             heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
-        if owner == .thisGateway, isUpToDate || peers.isEmpty, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
+        // Peers disregard all work of a gateway whose oldest commit takes too long.
+        let isUndisputed: Bool = peers.isEmpty || isUpToDate && !hasHungCommit(now: now)
+        if owner == .thisGateway, isUndisputed, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
             taken.insert(mark)
             return .process
         }
@@ -209,7 +216,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// and need a new request.
     mutating func dequeue(_ id: BatchID, _ messages: [Message], now: MonotonicInstant) -> [Message] {
         let unstored = messages.filter { !($0.mark.map(isStored) ?? false) }
-        guard stopDeadline == nil, !peers.isEmpty, let index = open.firstIndex(where: { $0.id == id && $0.wasHeld }),
+        guard stoppedAt == nil, !peers.isEmpty, let index = open.firstIndex(where: { $0.id == id && $0.wasHeld }),
             open[index].since.duration(to: now) > Self.patience - Self.commitTime
         else { return unstored }
         open[index].marks = StampSet()
@@ -305,7 +312,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     mutating func connected(now: MonotonicInstant) {
         isConnected = true
         disconnectedAt = nil
-        stopDeadline = nil
+        stoppedAt = nil
         commitDeadline = nil
         missing.connected(now: now)
     }
@@ -318,7 +325,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
 
     /// Asks for the held messages that would be lost with the process.
     mutating func stop(now: MonotonicInstant) {
-        stopDeadline = now.advanced(by: Self.lastRequestTime)
+        stoppedAt = now
         commitDeadline = nil
         request = nil
         for index in held.indices { held[index].dueAt = now }
@@ -326,9 +333,9 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     }
 
     private func isLostAtStop(_ entry: Held) -> Bool {
-        guard let stopDeadline else { return false }
+        guard let stoppedAt else { return false }
         // A broker that was lost before the stop may have died with its queue.
-        let wasLost = disconnectedAt.map { $0.duration(to: stopDeadline) > Self.lastRequestTime * 2 } ?? false
+        let wasLost = disconnectedAt.map { $0.duration(to: stoppedAt) > Self.disconnectionTime } ?? false
         return entry.message.messageID == 0 || wasLost
     }
 
@@ -359,12 +366,16 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// One batch at a time, and none while a commit hangs: peers would leave more and more to a gateway that stores
     /// nothing.
     private func mayTakeMore(now: MonotonicInstant) -> Bool {
-        isolation.end == nil && !open.contains { $0.wasHeld || $0.since.duration(to: now) > Self.commitTime }
+        isolation.end == nil && !open.contains { $0.wasHeld } && !hasHungCommit(now: now)
+    }
+
+    private func hasHungCommit(now: MonotonicInstant) -> Bool {
+        open.contains { $0.since.duration(to: now) > Self.commitTime }
     }
 
     private mutating func beginRequest(now: MonotonicInstant) {
         var marks = StampSet()
-        if nextDue.map({ $0 <= now }) ?? false, stopDeadline != nil || mayTakeMore(now: now) {
+        if nextDue.map({ $0 <= now }) ?? false, stoppedAt != nil || mayTakeMore(now: now) {
             marks = dueMarks(now: now)
         }
         guard !marks.isEmpty || !isUpToDate else { return }
@@ -373,17 +384,18 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     }
 
     private func requestDeadline(now: MonotonicInstant) -> MonotonicInstant {
-        guard let stopDeadline else { return now.advanced(by: Self.patience) }
-        return commitDeadline == nil ? stopDeadline : now.advanced(by: Self.lastRequestTime)
+        guard let stoppedAt else { return now.advanced(by: Self.patience) }
+        return commitDeadline == nil
+            ? stoppedAt.advanced(by: Self.stopRequestTime) : now.advanced(by: Self.lastRequestTime)
     }
 
     private mutating func dueMarks(now: MonotonicInstant) -> StampSet {
         var marks = StampSet()
         var count = 0
         for index in held.indices where held[index].dueAt <= now && count < Self.requestLimit {
-            if stopDeadline != nil, !isLostAtStop(held[index]) {
+            if stoppedAt != nil, !isLostAtStop(held[index]) {
                 held[index].dueAt = now.advanced(by: Self.patience)
-            } else if stopDeadline == nil, let end = claimEnd(of: held[index].mark, now: now) {
+            } else if stoppedAt == nil, let end = claimEnd(of: held[index].mark, now: now) {
                 held[index].dueAt = min(end, now.advanced(by: .seconds(1)))
             } else {
                 marks.insert(held[index].mark)
@@ -397,7 +409,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private mutating func isAnswered(_ request: Request, now: MonotonicInstant) -> Bool {
         let awaited = peers.indices.filter { !peers[$0].isSilent && peers[$0].answered != request.number }
         guard now >= request.deadline else { return awaited.isEmpty }
-        if stopDeadline == nil { for index in awaited { peers[index].isSilent = true } }
+        if stoppedAt == nil { for index in awaited { peers[index].isSilent = true } }
         return true
     }
 
@@ -408,17 +420,17 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         var marks = requested.intersection(heldMarks)
         let isCommitOverdue = commitDeadline.map { $0 <= now } ?? false
         // A gateway that stops cannot wait to see whether a peer without an answer is dead.
-        for peer in peers where peer.work.end > now && (stopDeadline == nil || peer.answered == request.number) {
+        for peer in peers where peer.work.end > now && (stoppedAt == nil || peer.answered == request.number) {
             if !isCommitOverdue { marks = marks.subtracting(identity.part(of: marks, in: peer.work.open)) }
             if peer.node > node { marks = marks.subtracting(identity.part(of: marks, in: peer.work.wanted)) }
         }
         for index in peers.indices where !requested.isEmpty { peers[index].isStatementDue = true }
         let taken = removeHeld(marks)
-        let rescued = stopDeadline == nil ? taken.count { $0.overdueAt <= $0.dueAt } : 0
+        let rescued = stoppedAt == nil ? taken.count { $0.overdueAt <= $0.dueAt } : 0
         if rescued > 0 { rescuedAt = now }
         counts.rescued += UInt64(rescued)
         counts.takenOver += UInt64(taken.count - rescued)
-        if stopDeadline != nil { leaveToPeers(requested.intersection(heldMarks), now: now) }
+        if stoppedAt != nil { leaveToPeers(requested.intersection(heldMarks), now: now) }
         return taken
     }
 
@@ -455,7 +467,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         if !peers.isEmpty { next = next.orEarlier(steppedAt.advanced(by: Self.repetitionInterval)) }
         if let request {
             next = next.orEarlier(request.deadline).orEarlier(request.sentAt?.advanced(by: Self.repetitionInterval))
-        } else if stopDeadline != nil || mayTakeMore(now: steppedAt) {
+        } else if stoppedAt != nil || mayTakeMore(now: steppedAt) {
             next = next.orEarlier(nextDue)
         }
         if request == nil, !isUpToDate { next = steppedAt }
