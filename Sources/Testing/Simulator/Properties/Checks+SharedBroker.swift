@@ -98,7 +98,7 @@ extension World {
     // MARK: Losses
 
     private func checkLosses(_ numbers: [Int], stored: Int, _ copies: [[SharedSite.Copy]], _ site: SharedSite) {
-        let required = numbers.filter { mustBeStored($0, site) }
+        let required = numbers.filter { mustBeStored($0, site) && !(copies[$0].isEmpty && site.rejected.contains($0)) }
         let ambiguous =
             numbers.count > 1 ? numbers.count { mayHideRepeat($0, site) } + ambiguousRepeats(numbers, copies, site) : 0
         guard stored < required.count - ambiguous, let missing = required.first(where: { copies[$0].isEmpty }) else {

@@ -37,6 +37,8 @@ final class SharedSite {
 
     static let name = "site"
 
+    /// The messages whose readings a full ring has rejected and counted.
+    var rejected: Set<Int> = []
     var random: SeededRandom
     let queuesQoS0: Bool
     /// The longest time from the broker to a gateway, in milliseconds.

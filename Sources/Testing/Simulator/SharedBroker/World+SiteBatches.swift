@@ -145,7 +145,17 @@ extension World {
         let ticket = Ticket(nextTicket)
         nextTicket += 1
         begin(SiteLink.Commit(ticket: ticket, batch: batch, copies: first..<site.copies.count))
+        let earlier: [UInt64] = rejections(of: entries, at: gateway)
         step(gateway, .submitted(Submission(entries: entries, counts: [], window: .zero, ticket: ticket)))
+        for (index, count) in rejections(of: entries, at: gateway).enumerated() where count > earlier[index] {
+            site.rejected.insert(claims[index].message)
+        }
+    }
+
+    /// For each entry, the number of its device's readings that the full ring has rejected so far.
+    private func rejections(of entries: [Entry], at gateway: SimulatedGateway) -> [UInt64] {
+        let reason: String = GatewayCore.IntakeLoss.ringFull.rawValue
+        return entries.map { gateway.process?.core.ledger[$0.readings[0].series.device].dropped[reason] ?? 0 }
     }
 
     /// Equal messages are matched with their reports only within this time.
