@@ -43,16 +43,38 @@ import Testing
         #expect(!peer.newDirectives().contains(.start(sinkS, fixture.log)))
     }
 
+    @Test func aMissedRefusalIsPublishedAgainAfterItsReadingIsEvicted() throws {
+        var uploader = CoordinatorDriver(fixture.origin)
+        uploader.members([fixture.first])
+        uploader.sinks([fixture.origin, fixture.first])
+        uploader.step(.created(fixture.log))
+        uploader.step(.holds(fixture.log, holding(0, 100)))
+        for start in stride(from: 0, to: 100, by: 2) as StrideTo<UInt64> {
+            uploader.step(.refused(sinkS, fixture.log, span(start, start + 1)))
+            uploader.step(.uploaded(sinkS, fixture.log, span(start + 1, start + 2), digest: nil))
+            uploader.answerDigests()
+        }
+        uploader.step(.holds(fixture.log, holding(50, 100)))
+        uploader.step(.peerHolds(fixture.first, fixture.log, holding(0, 1)))
+        uploader.run(10)
+        let missed = UploadReceipt(range: span(0, 1), digest: digest(span(0, 1)), isRefused: true)
+        #expect(try #require(uploader.claims.last).claim.receipts.contains(missed))
+    }
+
     /// The log's own gateway also claims what it has evicted.
-    @Test(arguments: [false, true]) func onlyTheClaimOfACopyConfirmsARefusal(isByOrigin: Bool) {
+    @Test(arguments: [false, true], [false, true])
+    func aClaimConfirmsARefusalUnlessItMayStandForALoss(isByOrigin: Bool, isEvicted: Bool) {
         var driver = CoordinatorDriver(fixture.first)
         driver.members([fixture.origin, fixture.second])
         driver.sinks([fixture.origin, fixture.first, fixture.second])
         driver.step(.holds(fixture.log, holding(0, 20)))
+        driver.step(.peerHolds(fixture.origin, fixture.log, holding(isEvicted ? 10 : 0, 20)))
         var claim = UploadClaim()
         claim.watermark = Offset(10)
         driver.step(.uploads(of: isByOrigin ? fixture.origin : fixture.second, fixture.key, claim))
         for offset in [Offset(5), Offset(15)] { driver.step(.refusedOnce(sinkS, fixture.log, offset)) }
-        #expect(driver.coordinator.completedRanges(fixture.log) == (isByOrigin ? OffsetRanges() : holding(5, 6)))
+        #expect(
+            driver.coordinator.completedRanges(fixture.log)
+                == (isByOrigin && isEvicted ? OffsetRanges() : holding(5, 6)))
     }
 }

@@ -105,15 +105,16 @@ extension UploadCoordinator {
     }
 
     /// Usually an accepted reading confirms that a refused one is bad. If peers have uploaded all good ones and the
-    /// ring is full, none will come. The claim of a gateway with a copy serves as well: unlike the log's own gateway,
-    /// it never completes lost readings.
+    /// ring is full, none will come. The claim of a peer serves as well. But the log's own gateway also claims the
+    /// readings that it has lost, so it must still hold this one.
     mutating func confirmRefusal(
         _ key: UploadKey, _ offset: Offset, now: MonotonicInstant, _ out: inout [CoordinatorDirective]
     ) {
         let range = offset..<offset.advanced(by: 1)
         guard let slot = slots[key], !assignments[slot].completed.contains(range) else { return }
+        let isAtOrigin: Bool = logs[key.log]?.peers.contains { $0 == key.log.node && $1.contains(range) } ?? false
         let isClaimed = assignments[slot].peers.contains { peer in
-            peer.node != key.log.node && peer.wrongReceipts.isEmpty && peer.ranges.contains(range)
+            (peer.node != key.log.node || isAtOrigin) && peer.wrongReceipts.isEmpty && peer.ranges.contains(range)
         }
         guard isClaimed else { return }
         refuse(key, range, now: now)

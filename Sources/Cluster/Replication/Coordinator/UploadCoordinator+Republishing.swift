@@ -24,10 +24,13 @@ extension UploadCoordinator {
         if isDue {
             let uploaded = missed(assignments[slot].proved, slot)
             let refused = missed(assignments[slot].refused, slot)
+            let evicted: [UploadReceipt] = missedRefusalsOfEvicted(slot)
+            for refusal in evicted { assignments[slot].own.republishFormer(refusal) }
+            if !evicted.isEmpty { scheduleClaim(slot, at: now) }
             for range in uploaded { assignments[slot].own.republish(range) }
             for range in refused { assignments[slot].own.republishRefusal(range) }
             // If there is nothing to publish for the lagging peers, only an event can change that.
-            guard !uploaded.isEmpty || !refused.isEmpty else { return }
+            guard !uploaded.isEmpty || !refused.isEmpty || !evicted.isEmpty else { return }
             assignments[slot].republishCount += 1
             digestQueue.insertSorted(assignments[slot].key)
         }
@@ -50,6 +53,20 @@ extension UploadCoordinator {
             let claimed = assignments[slot].claimed(by: peer) ?? OffsetRanges()
             return !claimed.contains(holds.intersection(proved)) || !claimed.contains(holds.intersection(refused))
         }
+    }
+
+    /// Former refusals that a live holder lacks, and whose digest this gateway can no longer compute.
+    private func missedRefusalsOfEvicted(_ slot: Int) -> [UploadReceipt] {
+        let assignment: LogAssignment = assignments[slot]
+        guard let log = logs[assignment.key.log] else { return [] }
+        let missed: [UploadReceipt] = assignment.own.formerRefusals.filter { refusal in
+            !log.holds.contains(refusal.range)
+                && log.peers.contains { peer, holds in
+                    isAlive(peer) && holds.contains(refusal.range)
+                        && assignment.claimed(by: peer)?.contains(refusal.range) != true
+                }
+        }
+        return Array(missed.prefix(settings.republishedAtOnce))
     }
 
     /// Ranges of `known` that are held here, and whose receipts a live holder lacks. Leaves out those that this

@@ -26,6 +26,9 @@ struct OwnReceipts: Hashable, Sendable {
     private(set) var toRepublish: [Range<Offset>] = []
     /// The same for refused ranges.
     private(set) var refusalsToRepublish: [Range<Offset>] = []
+    /// Refusals that have left the claim, oldest first. Their readings may be evicted before a peer has the receipt, and
+    /// that peer cannot confirm a refusal itself unless it has good readings to upload.
+    private(set) var formerRefusals: [UploadReceipt] = []
     var needsDigests: Bool {
         !withoutDigest.isEmpty || !refusalsWithoutDigest.isEmpty || !toRepublish.isEmpty || !refusalsToRepublish.isEmpty
     }
@@ -34,6 +37,8 @@ struct OwnReceipts: Hashable, Sendable {
 
     /// Accepted ranges that may wait for their digest; more than the chunks that are accepted while one digest is read.
     static let maxWithoutDigest = 64
+    /// They take 8 KiB.
+    private static let maxFormerRefusals: Int = 256
 
     mutating func add(_ range: Range<Offset>) {
         guard !withoutDigest.contains(range) else { return }
@@ -55,6 +60,11 @@ struct OwnReceipts: Hashable, Sendable {
         if !refusalsToRepublish.contains(range), !refusalsWithoutDigest.contains(range) {
             refusalsToRepublish.append(range)
         }
+    }
+
+    /// Puts one of the ``formerRefusals`` into the claim again.
+    mutating func republishFormer(_ refusal: UploadReceipt) {
+        add(refusal.range, refusal.digest, isRefused: true, isNew: false)
     }
 
     /// Creates the receipts for `range` when its digest is computed. `nil`: the range cannot be read. Returns `true` if
@@ -89,6 +99,7 @@ struct OwnReceipts: Hashable, Sendable {
     private mutating func add(_ entry: Entry) {
         guard !entries.contains(where: { $0.receipt == entry.receipt }) else { return }
         entries.append(entry)
+        formerRefusals.removeAll { $0 == entry.receipt }
         let isRefused = entry.receipt.isRefused
         let room = isRefused ? UploadClaim.maxRefusals : UploadClaim.maxReceipts
         if entries.count(where: { $0.receipt.isRefused == isRefused }) > room { makeRoom(isRefused: isRefused) }
@@ -114,7 +125,9 @@ struct OwnReceipts: Hashable, Sendable {
             entries.remove(at: next)
             return
         }
-        if let oldest = entries.firstIndex(where: { $0.receipt.isRefused == isRefused }) { entries.remove(at: oldest) }
+        guard let oldest = entries.firstIndex(where: { $0.receipt.isRefused == isRefused }) else { return }
+        let dropped: UploadReceipt = entries.remove(at: oldest).receipt
+        if isRefused { formerRefusals = formerRefusals.suffix(Self.maxFormerRefusals - 1) + [dropped] }
     }
 
     /// Call this when a claim with all entries is published.
