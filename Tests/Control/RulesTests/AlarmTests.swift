@@ -103,6 +103,19 @@ import Testing
         #expect(rules.log.isEmpty)
     }
 
+    @Test func `a late copy of the last reading does not end a silence`() {
+        var rules = LoneRules(alarms: [rule { ($0.below, $0.silence) = (2, .seconds(9)) }])
+        rules.run(5)
+        let last = rules.reading(0, age: .seconds(4))
+        rules.store(last)
+        rules.run(20)
+        let earlier = rules.log
+        #expect(earlier.last?.contains("is silent") == true)
+        rules.store(last)
+        rules.run(2)
+        #expect(rules.log == earlier)
+    }
+
     @Test func `a restart and a handover send no command, and a peer's series is not silent`() {
         let rule = rule {
             ($0.above, $0.silence, $0.command, $0.clearCommand) = (

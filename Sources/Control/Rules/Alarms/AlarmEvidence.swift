@@ -92,6 +92,12 @@ struct AlarmEvidence: Sendable {
         return !isCopy && heardAt - CurrentValues.tolerance <= reading.time
     }
 
+    /// `true` for an old reading that the site has had before. It comes again from a ring after a restart.
+    func isRecalled(_ reading: Observation, now: Duration) -> Bool {
+        guard now - reading.time > Self.liveTime else { return false }
+        return hasReading ? reading.time <= heardAt + CurrentValues.tolerance : reading.origin != .thisGateway
+    }
+
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
     mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
         if reading.series.unit != source.series.unit { clearWindow() }

@@ -250,9 +250,13 @@ struct AlarmMachine: Sendable {
             }
             // The value of a condition may come later in the same message, so that the next tick decides.
             let decides = owns(index, step) && !rule.hasConditions
+            // A verdict for the time of that reading would end the silence that has followed it.
+            let precedesSilence: Bool =
+                watches[index].alarms[place].evidence.isRecalled(reading, now: step.now)
+                && step.index.alarm(key)?.state(under: rule) == .silent
             watches[index].alarms[place].evidence.observe(
                 reading, by: rule, mayBeMissed: !decides && step.index.alarm(key) == nil, step)
-            if decides { evaluate(place, in: index, at: reading.time, &step) }
+            if decides { evaluate(place, in: index, at: precedesSilence ? step.now : reading.time, &step) }
         }
     }
 
