@@ -26,8 +26,8 @@ struct OwnReceipts: Hashable, Sendable {
     private(set) var toRepublish: [Range<Offset>] = []
     /// The same for refused ranges.
     private(set) var refusalsToRepublish: [Range<Offset>] = []
-    /// Refusals that have left the claim, oldest first. Their readings may be evicted before a peer has the receipt, and
-    /// that peer cannot confirm a refusal itself unless it has good readings to upload.
+    /// Refusals that have left the claim, oldest first. Their readings may be evicted before a peer has the receipt,
+    /// and that peer cannot confirm a refusal itself unless it has good readings to upload.
     private(set) var formerRefusals: [UploadReceipt] = []
     var needsDigests: Bool {
         !withoutDigest.isEmpty || !refusalsWithoutDigest.isEmpty || !toRepublish.isEmpty || !refusalsToRepublish.isEmpty
