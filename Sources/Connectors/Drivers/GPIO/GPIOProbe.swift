@@ -53,8 +53,13 @@ extension GPIOSource {
                 try await Task.sleep(for: limit)
                 return nil
             }
-            defer { group.cancelAll() }
-            return try await group.next() ?? nil
+            let first: Sample? = try await group.next() ?? nil
+            group.cancelAll()
+            // On a busy board, the driver may fail to open its line only after the limit.
+            while let result = await group.nextResult() {
+                if case .failure(let error) = result, !(error is CancellationError) { throw error }
+            }
+            return first
         }
     }
 }
