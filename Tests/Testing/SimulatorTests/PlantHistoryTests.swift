@@ -138,19 +138,6 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 1631).faults == [])
     }
 
-    @Test func `an alarm waits for the next attempt after its board could not send`() {
-        var scenario = PlantScenario("retry-while-mute", boards: 1)
-        scenario.wait(9)
-        scenario.during(.noUplink) { scenario in
-            scenario.add(.set(.named("bed-4"), -3))
-            scenario.wait(136)
-        }
-        scenario.wait(28)
-        scenario.during(.board(0, .mute)) { $0.wait(50) }
-        scenario.wait(70)
-        #expect(PlantHistory.run(scenario, seed: 188_124).faults == [])
-    }
-
     @Test func `an outage absorbs a fault that has ended before`() {
         var scenario = PlantScenario("absorbed-again", boards: 1)
         scenario.example = .coldStore

@@ -42,7 +42,7 @@ struct PhoneCheck: Sendable {
         if plant.isSplit { falseTimes = Dictionary(uniqueKeysWithValues: BedState.allCases.map { ($0, .zero) }) }
         verdicts.limit(
             .lostAlarm, of: bed.name, to: Judge.reactionTime,
-            while: !witnesses.isDisjoint(with: plant.capableBoards) && plant.canNotify, isWrong: true,
+            while: !witnesses.isDisjoint(with: plant.capableBoards) && plant.reachesPhone, isWrong: true,
             "the phone has never got the frost of \(bed.name)")
         let applies = !plant.capableBoards.isEmpty && truth == earlier
         let isWrong = lastNotified != nil && lastNotified != truth
