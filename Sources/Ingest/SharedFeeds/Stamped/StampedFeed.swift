@@ -59,7 +59,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the
     /// detection of a death.
     static var patience: Duration { .seconds(20) }
-    /// Longest wait of a gateway that stops for answers. It allows for a slow link, or for one repetition.
+    /// How long a stopping gateway waits for answers. This allows for a slow link, or for one repetition.
     private static var stopRequestTime: Duration { repetitionInterval + .milliseconds(500) }
     /// The same for its second request, after a peer has failed to commit.
     private static var lastRequestTime: Duration { .milliseconds(300) }
