@@ -75,6 +75,18 @@ import Testing
         #expect(losses(&cluster)[0].missing == 3 * 12)
     }
 
+    @Test(arguments: [false, true])
+    func `a gap is counted although the last process has had only queued messages`(isRenamed: Bool) {
+        let route = isRenamed ? BrokerCluster.pumps : BrokerCluster.plugs
+        var cluster = BrokerCluster(1)
+        cluster.receiveStamped([3], at: 0, isQueued: true)
+        cluster.run(1000)
+        cluster.step(0, .routes([route]))
+        cluster.restart(0, routes: [route])
+        cluster.receiveStamped([6], on: route, at: 0)
+        #expect(losses(&cluster)[0].missing == 2 * 12)
+    }
+
     @Test func `a loss that the plugin states is reported once, and not by a new gateway`() {
         var cluster = BrokerCluster.stamped(1)
         for (time, periods) in [(1000, 0), (2000, 1), (2000, 0)] as [(Int64, UInt64)] {

@@ -103,6 +103,15 @@ struct SharedBrokerGoldenTests {
         #expect(try MissingMessages.Record(record.bytes).bytes == record.bytes)
     }
 
+    @Test func `a first message without a subscription`() throws {
+        let hex = "0000000000000000000000000000000000d00f06010900000001"
+        let record = try MissingMessages.Record(bytes(hex))
+        #expect(record.subscription == nil)
+        #expect(record.countedSince == UnixTime(1000))
+        #expect(record.newRoutes == [9: .replacement])
+        golden(record.bytes, hex)
+    }
+
     @Test func `sessions and losses`() throws {
         let session = "03000000000000000400000000000000e80701d00fb8170105000000000000000600000000000000"
         var reader = ByteReader(try bytes(session))

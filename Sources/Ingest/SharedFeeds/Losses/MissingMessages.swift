@@ -48,9 +48,9 @@ struct MissingMessages: Sendable {
     init(saved: StampUpdate) {
         record = (try? Record(saved.subscription ?? [])) ?? Record()
         mayLackStamps = record.hasHadPeers
-        guard let subscription = record.subscription else { return }
+        guard let since = record.countedSince else { return }
         for (stream, part) in saved.merged.parts
-        where part.hour >= StampSet.hour(of: subscription.time) && record.newRoutes[stream.route] != .addition {
+        where part.hour >= StampSet.hour(of: since) && record.newRoutes[stream.route] != .addition {
             let end = part.numbers.end.rawValue
             spans[stream] = Span(start: end, settledEnd: end, end: end, isStartKnown: true)
         }
@@ -82,7 +82,7 @@ struct MissingMessages: Sendable {
         record.newRoutes = record.newRoutes.filter { new.contains($0.key) }
         let kind: NewRoute = removed.isEmpty ? .addition : .replacement
         for route in added.sorted() { record.newRoutes[route] = kind }
-        if record.subscription != nil { isUnsaved = true }
+        if record.countedSince != nil { isUnsaved = true }
         awaitGrants(of: added, now: now)
     }
 
@@ -100,7 +100,9 @@ struct MissingMessages: Sendable {
     /// Messages so far may be from before the subscriptions, or be stored without their stamps.
     mutating func reset(now: MonotonicInstant) {
         spans = [:]
-        if record.subscription.take() != nil || !record.gaps.isEmpty { isUnsaved = true }
+        if record.countedSince != nil || !record.gaps.isEmpty { isUnsaved = true }
+        record.subscription = nil
+        record.firstMessageTime = nil
         record.gaps = StampSet()
         awaitGrants(of: routes, now: now)
     }
@@ -122,6 +124,10 @@ struct MissingMessages: Sendable {
         if isQueued { backlogAt = now }
         if nextCount == nil { nextCount = now.advanced(by: Self.interval) }
         if !isQueued { confirmSubscription(by: stamp, now: now) }
+        if record.countedSince == nil {
+            record.firstMessageTime = stamp.time
+            isUnsaved = true
+        }
         if var span = spans[mark.stream] ?? beginSpan(stamp, mark, isQueued: isQueued, identity) {
             let isOwnGap = !mayLackStamps || span.lowest < mark.number
             if mark.number > span.end, isOwnGap { saveGap(span.end..<mark.number, of: mark.stream) }
