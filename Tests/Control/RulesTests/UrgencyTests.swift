@@ -132,11 +132,21 @@ import Testing
         }
         site.run(1, ["tank": 0])
         for _ in 0..<10 { schedule.failed(try next(), retryAfter: .seconds(5), now: .zero) }
-        #expect(try !schedule.permits(next(), now: .seconds(59)))
+        #expect(try !schedule.permits(next(), now: .seconds(19)))
         site.run(1, ["air": 0])
         #expect(try !schedule.permits(next(), now: .seconds(4)) && schedule.permits(next(), now: .seconds(5)))
         schedule.failed(try next(), retryAfter: nil, now: .seconds(5))
         #expect(try !schedule.permits(next(), now: .seconds(6)))
+    }
+
+    @Test(arguments: [(1, 20), (1000, 60)])
+    func `the pause after many failures is shorter for a recent alarm`(age: Int, pause: Int) throws {
+        var site = site()
+        var schedule = RetrySchedule()
+        for _ in 0..<age { site.run(1, ["tank": 0]) }
+        let delivery = try #require(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp))
+        for _ in 0..<10 { schedule.failed(delivery, retryAfter: nil, now: .zero) }
+        #expect((0...60).first { schedule.permits(delivery, now: .seconds($0)) } == pause)
     }
 
     @Test func `a message that one recipient lacks is repeated for an hour, or until its alarm has ended`() throws {

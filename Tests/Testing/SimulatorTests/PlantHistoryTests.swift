@@ -138,6 +138,19 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 1631).faults == [])
     }
 
+    @Test func `a waiting alarm arrives soon after its board can send again`() {
+        var scenario = PlantScenario("retry-while-mute", boards: 1)
+        scenario.wait(9)
+        scenario.during(.noUplink) { scenario in
+            scenario.add(.set(.named("bed-4"), -3))
+            scenario.wait(136)
+        }
+        scenario.wait(28)
+        scenario.during(.board(0, .mute)) { $0.wait(50) }
+        scenario.wait(70)
+        #expect(PlantHistory.run(scenario, seed: 188_124).faults == [])
+    }
+
     @Test func `an outage absorbs a fault that has ended before`() {
         var scenario = PlantScenario("absorbed-again", boards: 1)
         scenario.example = .coldStore

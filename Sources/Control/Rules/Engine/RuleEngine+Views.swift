@@ -118,16 +118,18 @@ extension RuleEngine {
     package func nextDelivery(for notifier: DutyID, at stamp: Stamp) -> Delivery? {
         guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
         let time = siteTime(stamp)
+        let isCurrent: Bool = contact.isCurrent(now: stamp.sinceBoot)
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults =
-            !contact.isCurrent(now: stamp.sinceBoot) && LastWords.hasFailedCutOffReport(notifier, ledger.index)
+        let holdsFaults = !isCurrent && LastWords.hasFailedCutOffReport(notifier, ledger.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: ledger.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
             holdsFaults: holdsFaults
         ) {
             ledger.age(of: $0, run: run, siteTime: time, now: stamp.sinceBoot)
         }
-        return queue.next
+        var delivery: Delivery? = queue.next
+        delivery?.needsQuickRetry = isCurrent && queue.hasRecentAlarm
+        return delivery
     }
 
     /// `true` if the notifier has messages that were only answered with a web page.

@@ -9,6 +9,8 @@ package struct Delivery: Sendable {
     package let isCritical: Bool
     let alarms: Set<AlarmKey>
     let faults: [Fault]
+    /// `true` if a recent alarm waits, in this message or behind it, and no peer is likely to have delivered it.
+    var needsQuickRetry: Bool = false
 
     /// It is the same in all attempts.
     package var id: String { members["id"] ?? "" }
@@ -91,6 +93,8 @@ struct NotificationQueue {
     private static let longestHold = Duration.seconds(3600)
     /// ``Outbox`` would drop some soon.
     private static let mostHeld = 200
+    /// Seconds matter to an alarm of this age. Later, they are not worth the traffic of more attempts.
+    private static let recentTime: Duration = .seconds(900)
 
     private let policy: NotifierPolicy
     private let rules: RuleSet
@@ -169,6 +173,12 @@ struct NotificationQueue {
     /// The notifications that would be sent but for the budget.
     var overBudget: Int {
         topics.filter { !isWithinBudget($0.topic, $0.urgency) }.reduce(0) { $0 + $1.topic.items.count }
+    }
+
+    var hasRecentAlarm: Bool {
+        topics.filter(isWithinBudget).flatMap(\.topic.items).contains {
+            $0.content.alarm != nil && !$0.content.isReminder && $0.age < Self.recentTime
+        }
     }
 
     var next: Delivery? {

@@ -4,7 +4,7 @@ import Model
 ///
 /// | after | the next attempt |
 /// |---|---|
-/// | a failure | after 1 s, doubling up to a minute. A new critical alarm does not wait for that |
+/// | a failure | after 1 s, doubling up to a minute, or to 20 s for a recent alarm. A new critical one does not wait |
 /// | a `Retry-After` | not before then, but within an hour |
 /// | a message that only some recipients have got | at once, with the next message |
 ///
@@ -19,6 +19,8 @@ package struct RetrySchedule: Sendable {
     }
 
     private static let longestPause = Duration.seconds(60)
+    /// Nothing tells a gateway that its link is back, so the pause is also the delay of an alarm after an outage.
+    private static let longestQuickPause: Duration = .seconds(20)
     /// A receiver may ask for more, but an alarm cannot wait for that.
     package static let longestWait = Duration.seconds(3600)
 
@@ -26,7 +28,7 @@ package struct RetrySchedule: Sendable {
     private static let mostPartials = 32
 
     private var failures = 0
-    private var pausedUntil = Duration.zero
+    private var failedAt: Duration?
     private var requestedUntil = Duration.zero
     /// The critical alarm that was tried last.
     private var lastCritical: String?
@@ -54,13 +56,16 @@ package struct RetrySchedule: Sendable {
     package func duePartial(now: Duration) -> Delivery? { partials.first { $0.retryAt <= now }?.delivery }
 
     package func permits(_ delivery: Delivery, now: Duration) -> Bool {
-        now >= requestedUntil && (now >= pausedUntil || delivery.isCritical && delivery.id != lastCritical)
+        guard now >= requestedUntil else { return false }
+        guard let failedAt, !delivery.isCritical || delivery.id == lastCritical else { return true }
+        let limit: Duration = delivery.needsQuickRetry ? Self.longestQuickPause : Self.longestPause
+        return now - failedAt >= min(Self.pause(after: failures - 1), limit)
     }
 
     /// Returns the number of earlier messages that it replaces, which are given up.
     package mutating func finished(_ delivery: Delivery) -> Int {
         failures = 0
-        pausedUntil = .zero
+        failedAt = nil
         serverChecks = 0
         serverCheckAt = .zero
         partials.removeAll { $0.delivery.id == delivery.id }
@@ -71,7 +76,7 @@ package struct RetrySchedule: Sendable {
 
     package mutating func failed(_ delivery: Delivery, retryAfter: Duration?, now: Duration) {
         if delivery.isCritical { lastCritical = delivery.id }
-        pausedUntil = now + Self.pause(after: failures)
+        failedAt = now
         requestedUntil = now + min(retryAfter ?? .zero, Self.longestWait)
         failures += 1
     }
