@@ -140,12 +140,12 @@ addFolder(
         module("SQLiteStore", ["CSQLite", "KeyValue", "Model", "Posix", "Threads"], small),
         module("SavedFiles", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "Threads"], small),
         tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
-        tests("RingLogTests", ["Environment", "LogFormat", "Model", "RingLog", "Simulator"]),
-        tests("HistoryTests", ["Environment", "History", "LogFormat", "Model", "RingLog", "Simulator"]),
+        tests("RingLogTests", ["DiskSimulator", "Environment", "LogFormat", "Model", "RingLog"]),
+        tests("HistoryTests", ["DiskSimulator", "Environment", "History", "LogFormat", "Model", "RingLog"]),
         tests(
             "StatisticsTests",
             [
-                "Catalogue", "Environment", "History", "KeyValue", "LogFormat", "Model", "RingLog", "Simulator",
+                "Catalogue", "DiskSimulator", "Environment", "History", "KeyValue", "LogFormat", "Model", "RingLog",
                 "Statistics",
             ]),
         tests("KeyValueTests", ["KeyValue", "TestKit"]),
@@ -372,17 +372,17 @@ addFolder(
         tests(
             "GatewayCoreTests",
             [
-                "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership", "Model",
-                "Replication", "RingLog", "Simulator", "Uploads",
+                "DiskSimulator", "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership",
+                "Model", "Replication", "RingLog", "Simulator", "Uploads",
             ]),
         tests(
             "GatewayTests",
             [
-                "APIDocuments", "Catalogue", "ClusterLink", "ControlAPI", "Decoders", "Devices", "Duties",
-                "Environment", "Gateway", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus", "KeyValue",
-                "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "Rules", "SavedFiles",
-                "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS", "TOMLConfiguration",
-                "TestKit", "Uploads", "covey", logging,
+                "APIDocuments", "Catalogue", "ClusterLink", "ControlAPI", "Decoders", "Devices", "DiskSimulator",
+                "Duties", "Environment", "Gateway", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
+                "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "Rules",
+                "SavedFiles", "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS",
+                "TOMLConfiguration", "TestKit", "Uploads", "covey", logging,
             ]),
     ])
 
@@ -429,13 +429,12 @@ addFolder(
         module(
             "Simulator",
             [
-                "Decoders", "Devices", "Duties", "Environment", "GatewayCore", "GatewaySetup", "GossipState",
-                "HTTPClient",
-                "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model", "OutputService", "Outputs", "Plant",
-                "Replication", "RingLog",
-                "Rules",
-                "Settings", "SharedFeeds", "Sinks", "TOMLConfiguration", "Uploads", heap,
+                "Decoders", "Devices", "DiskSimulator", "Duties", "Environment", "GatewayCore", "GatewaySetup",
+                "GossipState", "HTTPClient", "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model",
+                "OutputService", "Outputs", "Plant", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds",
+                "Sinks", "TOMLConfiguration", "Uploads", heap,
             ], fast),
+        module("DiskSimulator", ["Environment", "LogFormat", "Model", "RingLog"], fast),
         module("Plant", ["Environment", "Model"], fast),
         module("SiteSimulator", ["Duties", "Model", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
@@ -452,7 +451,10 @@ addFolder(
         tests("TestKitTests", ["TestKit"]),
         tests(
             "SimulatorTests",
-            ["Environment", "LogFormat", "Model", "Plant", "RingLog", "Simulator", "SiteSimulator", "covey-sim"]),
+            [
+                "DiskSimulator", "Environment", "LogFormat", "Model", "Plant", "RingLog", "Simulator", "SiteSimulator",
+                "covey-sim",
+            ]),
     ])
 
 addFolder(
@@ -476,7 +478,7 @@ addFolder(
             "CommandLineTests",
             [
                 "APIDocuments", "Backup", "Console", "ControlAPI", "ControlClient", "Environment", "GatewaySetup",
-                "History", "LogFormat", "Model", "Posix", "RingLog", "Simulator", "TestKit", "covey",
+                "History", "LogFormat", "Model", "Posix", "RingLog", "TestKit", "covey",
             ]),
         tests("ControlProcessTests", ["APIDocuments", "Model", "SharedState", "StateSimulator", "TestKit", "covey"]),
         tests(

@@ -1,3 +1,4 @@
+import DiskSimulator
 import GatewayCore
 import Model
 import Simulator

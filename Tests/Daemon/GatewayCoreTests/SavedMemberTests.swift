@@ -1,3 +1,4 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Membership

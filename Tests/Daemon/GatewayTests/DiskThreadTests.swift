@@ -1,3 +1,4 @@
+import DiskSimulator
 import Environment
 import GatewayCore
 import Glibc
@@ -5,7 +6,6 @@ import LogFormat
 import Model
 import Posix
 import RingLog
-import Simulator
 import Synchronization
 import TestKit
 import Testing

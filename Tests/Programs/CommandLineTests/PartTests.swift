@@ -1,7 +1,6 @@
 import APIDocuments
 import ControlClient
 import Model
-import Simulator
 import Testing
 
 @testable import Console

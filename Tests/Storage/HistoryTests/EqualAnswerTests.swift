@@ -1,10 +1,10 @@
+import DiskSimulator
 import Environment
 import History
 import LogFormat
 import Model
 import Synchronization
 import RingLog
-import Simulator
 import Testing
 
 /// A seeded history of a ring. After each event, answers with the index must equal those from the ring's readings.

@@ -1,10 +1,10 @@
+import DiskSimulator
 import Environment
 import History
 import LogFormat
 import Model
 import Synchronization
 import RingLog
-import Simulator
 import Testing
 
 @Suite struct IndexTests {

@@ -1,10 +1,10 @@
+import DiskSimulator
 import Environment
 import History
 import LogFormat
 import Model
 import Synchronization
 import RingLog
-import Simulator
 import Testing
 
 /// A small ring on a simulated disk with its index, and the two ways to answer a query.

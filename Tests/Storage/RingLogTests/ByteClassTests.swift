@@ -1,7 +1,7 @@
+import DiskSimulator
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Testing
 
 /// Damages every kind of byte in a ring. The ring must always open, nothing wrong is read, and the loss stays where the

@@ -1,7 +1,7 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Model
-import Simulator
 import Testing
 
 @testable import RingLog

@@ -1,8 +1,8 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Testing
 
 /// Everything that a start can find damaged: it is reported and left out, and the rest is used.

@@ -1,8 +1,8 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Testing
 
 /// Readings of an own log that were lost to damage, and that a peer restores.

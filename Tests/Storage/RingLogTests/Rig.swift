@@ -1,8 +1,8 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Testing
 
 /// Small rings, so that tests reach all cases: 64 KiB segments with blocks of up to 16 KiB.

@@ -1,8 +1,8 @@
+import DiskSimulator
 import Environment
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Testing
 
 @Suite struct StampTests {

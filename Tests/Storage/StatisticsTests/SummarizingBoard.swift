@@ -1,11 +1,11 @@
 import Catalogue
+import DiskSimulator
 import Environment
 import History
 import KeyValue
 import LogFormat
 import Model
 import RingLog
-import Simulator
 import Statistics
 import Synchronization
 import Testing

@@ -1,3 +1,4 @@
+import DiskSimulator
 import Environment
 
 // The images of a power cut at one moment. `telling` are the pending sectors that differ from the durable contents.

@@ -1,3 +1,4 @@
+import DiskSimulator
 import LogFormat
 
 /// A sector of 512 bytes that was written and not yet synced.

@@ -1,3 +1,4 @@
+package import DiskSimulator
 package import Environment
 package import RingLog
 import Synchronization

@@ -1,3 +1,4 @@
+import DiskSimulator
 import GatewayCore
 import LogFormat
 import Model

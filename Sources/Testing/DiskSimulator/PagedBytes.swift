@@ -1,11 +1,11 @@
 /// Bytes in pages of 4 KiB. Copies share a page until one of them writes to it.
-struct PagedBytes: Sendable {
-    static let pageBytes = 4096
+package struct PagedBytes: Sendable {
+    package static let pageBytes = 4096
 
-    let count: Int
+    package let count: Int
     private(set) var pages: [[UInt8]]
 
-    init(zeros count: Int) {
+    package init(zeros count: Int) {
         self.count = count
         let page = [UInt8](repeating: 0, count: Self.pageBytes)
         pages = Array(repeating: page, count: (count + Self.pageBytes - 1) / Self.pageBytes)
@@ -31,7 +31,7 @@ struct PagedBytes: Sendable {
     }
 
     /// `position + bytes.count` must not exceed `count`.
-    mutating func replace(at position: Int, with bytes: ArraySlice<UInt8>) {
+    package mutating func replace(at position: Int, with bytes: ArraySlice<UInt8>) {
         var position = position
         var rest = bytes
         while !rest.isEmpty {

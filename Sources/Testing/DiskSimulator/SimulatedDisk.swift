@@ -54,10 +54,15 @@ package final class SimulatedDisk: Disk {
         self.init(PagedBytes(contents))
     }
 
+    /// A disk that holds `contents`, all durable, and shares their pages.
+    package convenience init(_ contents: PagedBytes) {
+        self.init(contents, faultsOf: nil)
+    }
+
     /// Records every successful write, and every sync that makes data durable, from this call on.
     package func record(to recorder: DiskRecorder) { state.withLock { $0.recorder = recorder } }
 
-    init(_ contents: PagedBytes, faultsOf old: State? = nil) {
+    private init(_ contents: PagedBytes, faultsOf old: State?) {
         size = contents.count
         var state = State(durable: contents, seen: contents)
         state.flips = old?.flips ?? [:]

@@ -61,7 +61,7 @@ package struct DurableState: Sendable {
     package var marks: [DeliveryMark] = []
     /// `true` if the ring was so nearly full that a start may find it full. Two segments are its reserve, and a start
     /// may have to give up the two that were being written.
-    private(set) var mayBeFull = false
+    package private(set) var mayBeFull = false
 
     package init() {}
 
