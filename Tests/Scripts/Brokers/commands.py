@@ -4,7 +4,8 @@ import concurrent.futures
 import json
 
 from gateways import Gateway, until
-from mosquitto import QUEUES, UPGRADE, Client, Mosquitto
+from mosquitto import QUEUES, UPGRADE, Mosquitto
+from mqtt_client import Client
 
 
 class Pump:

@@ -5,7 +5,8 @@ import re
 import time
 
 from gateways import folder, start, until
-from mosquitto import QUEUES, STAMPS, Client, Meters, Mosquitto
+from mosquitto import QUEUES, STAMPS, Meters, Mosquitto
+from mqtt_client import Client
 
 
 def loss(gateway):

@@ -5,7 +5,8 @@ import subprocess
 
 from devices import device, readings
 from gateways import Gateway, checkout, folder, free_port, start, until
-from mosquitto import QUEUES, STAMPS, Client
+from mosquitto import QUEUES, STAMPS
+from mqtt_client import Client
 
 PASSWORD = "password"
 

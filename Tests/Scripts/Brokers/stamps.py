@@ -7,7 +7,8 @@ import time
 
 from devices import readings
 from gateways import Gateway, folder, free_port, program, start, until
-from mosquitto import QUEUES, STAMPS, Client, Mosquitto
+from mosquitto import QUEUES, STAMPS, Mosquitto
+from mqtt_client import Client
 from stamped_site import Site
 
 METERS = '[[device]]\nid = "meter-{device}"\ndriver = "mqtt"\ntopic = "meters/{device}"\ndecoder = "number"\n'

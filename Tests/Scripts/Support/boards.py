@@ -18,7 +18,7 @@ import threading
 import uuid
 
 from gateways import checkout, folder, program, start, start_gateway, until
-from mosquitto import Client
+from mqtt_client import Client
 
 OUTSIDE, ADDRESS, PASSWORD = "10.80.0.254", "10.80.0.50", "password-of-the-test"
 LOGINS = ["gateway", "sensor", "operator"]

@@ -10,7 +10,8 @@ import threading
 import time
 
 from gateways import Gateway, free_port, program, until
-from mosquitto import STAMPS, Client, Mosquitto
+from mosquitto import STAMPS, Mosquitto
+from mqtt_client import Client
 
 # Those of `covey init --site`.
 SITE_SETTINGS = ["persistence true", "queue_qos0_messages true", "max_queued_messages 100000", "max_inflight_messages 4096", STAMPS]
