@@ -23,11 +23,13 @@ def in_background(function, *arguments):
 
 
 class Link:
-    """Forwards connections to a port. They share `rate`, in bytes per second, on the way there."""
+    """Forwards connections to a port. They share `rate`, in bytes per second, on the way there, and wait while `is_open` is clear."""
 
     def __init__(self, target, host="127.0.0.1"):
         self.target, self.rate, self.is_portal, self.sent, self.connections, self.forgotten = target, None, False, bytearray(), 0, 0
         self.lock = threading.Lock()
+        self.is_open = threading.Event()
+        self.is_open.set()
         self.listener = socket.socket()
         if host == "127.0.0.1":
             # The sender's kernel must notice the progress.
@@ -63,6 +65,7 @@ class Link:
     def carry(self, source, destination, number, is_outward):
         with contextlib.suppress(OSError):
             while data := source.recv(1400):
+                self.is_open.wait()
                 if is_outward and self.rate:
                     with self.lock:
                         time.sleep(len(data) / self.rate)

@@ -14,13 +14,19 @@ uplinks.add("upload", "limited", "http://HOST/limited", LARGE + 'sink = "http"\n
 for link in uplinks.links.values():
     link.rate = 2500
 gateway = Gateway("north", uplinks.toml)
+# On a busy machine, much of the backlog would be gone before the alarm begins.
+HELD = ["http", "influx", "postgres", "mqtt", "thingsboard", "azure", "aws"]
+for name in HELD:
+    uplinks.links[name].is_open.clear()
 for bed in range(100):
     gateway.send(f"bed-{bed}", **{f"m{number}": number for number in range(100)})
 until("all are stored", lambda: gateway.get("/v1/status")["ledger"]["stored"] == 10_000)
 gateway.send("air", t=1)
-# On a busy machine, much of the backlog is gone before the alarm begins.
 until("the alarm is stored", lambda: gateway.get("/v1/status")["ledger"]["stored"] > 10_001)
-waiting = {name: uploads(gateway)[name]["pending"] for name in ["http", "influx", "postgres", "mqtt", "thingsboard", "azure", "aws"]}
+waiting = {name: uploads(gateway)[name]["pending"] for name in HELD}
+assert min(waiting.values()) > 10_000, waiting
+for name in HELD:
+    uplinks.links[name].is_open.set()
 
 
 def all_have_the_alarm():
