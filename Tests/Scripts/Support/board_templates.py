@@ -1,9 +1,10 @@
 """Makes a board use every feature, and keeps its card as a template: once after SIGKILL, and once after a stop.
 
-COVEY_TEMPLATES names a folder in which the templates stay for the next run with the same program.
+COVEY_TEMPLATES names a folder in which the templates stay for the next run with the same program. Scripts may share it.
 """
 
 import base64
+import fcntl
 import json
 import os
 import pathlib
@@ -45,8 +46,11 @@ class Template:
 
 
 def make(builder=program):
-    if not (folder_of("stopped", builder) / "record.json").exists():
-        cases.run({"the templates": lambda: build(builder)})
+    TEMPLATES.mkdir(parents=True, exist_ok=True)
+    with (TEMPLATES / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder_of("stopped", builder) / "record.json").exists():
+            cases.run({"the templates": lambda: build(builder)})
 
 
 def fill_segments(board):
