@@ -116,14 +116,7 @@ endef
 help:
 	@: $(info $(HELP))
 
-# Installs only what is missing, so that a machine without network can build again.
-define apt_install
-	@missing=""; for package in $(1); do \
-	    dpkg-query -W -f='$${Status}' $$package 2>/dev/null | grep -q 'ok installed' || missing="$$missing $$package"; done; \
-	if [ -n "$$missing" ]; then echo "installing$$missing"; \
-	    $(SUDO) apt-get update -qq && $(SUDO) env DEBIAN_FRONTEND=noninteractive \
-	        apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
-endef
+apt_install = @Deploy/install-packages.sh $(1)
 
 setup-build:
 	@command -v $(SWIFT) >/dev/null || { echo "no Swift here: install Swift 6.2 or later (https://swift.org/install)"; exit 1; }
