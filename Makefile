@@ -33,6 +33,9 @@ COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)
 BUILD_PACKAGES := build-essential libmosquitto-dev mosquitto-dev libsqlite3-dev libtomlplusplus-dev zlib1g-dev libavahi-client-dev libssl-dev \
     libcurl4-openssl-dev libpq-dev librdkafka-dev libsystemd-dev libqrencode-dev tzdata python3
 RUN_PACKAGES   := mosquitto
+# The program openssl makes the certificates of unit tests.
+PORTABLE_PACKAGES := $(RUN_PACKAGES) openssl
+LINT_PACKAGES  := cppcheck shellcheck mypy eslint node-typescript python3-venv
 # Depends on libgpiod, which the program loads if it has GPIO devices. The package of the library itself is named differently in each Debian
 # release.
 GPIO_PACKAGES  := libgpiod-dev
@@ -48,12 +51,11 @@ TREE_PACKAGES  := mmdebstrap debian-archive-keyring
 PI_PACKAGES    := $(TREE_PACKAGES) qemu-system-arm qemu-user-static device-tree-compiler kmod cpio xz-utils diod e2fsprogs iproute2 \
     mosquitto mosquitto-clients python3
 CONTAINER_PACKAGES := podman buildah $(TREE_PACKAGES)
-TEST_PACKAGES  := mosquitto mosquitto-clients openssl strace procps zsh fish linux-source-6.1 flex bison bc libelf-dev xz-utils kmod \
+TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish linux-source flex bison bc libelf-dev xz-utils kmod \
     iproute2 nftables faketime avahi-daemon dbus e2fsprogs mount tinyproxy-bin systemd debian-archive-keyring \
     curl postgresql pgbouncer influxdb prometheus victoria-metrics kcat rtl-433 zbar-tools gnumeric socat python3-venv python3-dbus python3-gi \
-    python3-pymodbus python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
-    python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools snmp snmpd \
-    cppcheck shellcheck mypy eslint node-typescript $(GPIO_PACKAGES)
+    python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
+    python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools snmp snmpd $(GPIO_PACKAGES)
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
@@ -158,7 +160,8 @@ lint:
 	@for suite in $$(find Tests -mindepth 1 -type d -name '*Tests' -printf '%f '); do grep -q "\"$$suite\"" Package.swift || \
 	    { echo "Package.swift does not name $$suite: its tests would never run"; exit 1; }; done
 
-lint-scripts: setup-test
+lint-scripts:
+	$(call apt_install,$(LINT_PACKAGES))
 	Tests/Lab/install-python.sh "$(CACHE)/lint" Tests/Lint/requirements.txt
 	"$(CACHE)/lint/bin/python" -B Tests/Lint/lint.py "$(CACHE)/lint/bin/ruff"
 
@@ -251,7 +254,8 @@ drill: lab-python
 build-benchmarks: setup-build
 	$(COMPILE) $(WHOLE) $(QUIETLY)
 
-BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml-board/linux" COVEY_BOARD_CACHE="$(CACHE)/board"
+BOARDS = $(SUDO) env COVEY_LAB_KERNEL="$(CACHE)/uml-board/linux" COVEY_BOARD_CACHE="$(CACHE)/board" \
+    COVEY_LAB_PYTHON="$(CACHE)/python/bin/python"
 
 board-kernel: setup-test
 	$(call apt_install,$(TREE_PACKAGES))
@@ -266,7 +270,7 @@ test-boards: test-program board-kernel
 PACKAGE ?=
 EARLIER ?=
 CUTS    ?= 20
-board: board-kernel $(if $(PACKAGE),,deb)
+board: board-kernel lab-python $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
 	        first-reading three-commands own-broker power-cut outputs sandbox drivers adapters clock-1970 full-disk cluster site relays \
@@ -461,8 +465,8 @@ bench-footprint:
 bench-stamps: setup-run
 	python3 -B Benchmarks/Stamps/stamps.py $(MEASURED) $(OPTIONS)
 
-bench-modbus: setup-test
-	/usr/bin/python3 -B Benchmarks/Modbus/block_read.py $(MEASURED)
+bench-modbus: lab-python
+	"$(CACHE)/python/bin/python" -B Benchmarks/Modbus/block_read.py $(MEASURED)
 
 bench-traffic: setup-test
 	$(SUDO) python3 -B Benchmarks/Traffic/traffic.py $(MEASURED) $(OPTIONS)

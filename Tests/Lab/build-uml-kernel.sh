@@ -4,7 +4,7 @@
 #   build-uml-kernel.sh [CACHE-FOLDER [MORE-OPTIONS-FILE]]        (default: ~/.cache/covey/uml)
 #
 # Debian's kernels have no gpio-sim. This one has it, and little else (kernel.config). It is built once: later runs check the cached
-# kernel and end at once. Needs these Debian packages, and installs none: linux-source-6.1 gcc make flex bison bc libelf-dev xz-utils.
+# kernel and end at once. Needs these Debian packages, and installs none: linux-source gcc make flex bison bc libelf-dev xz-utils.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd -P)
@@ -34,9 +34,9 @@ if is_good "$kernel"; then
     exit 0
 fi
 
-[ "$(uname -m)" = x86_64 ] || fail "user-mode Linux 6.1 exists for x86 only; this machine is $(uname -m)"
-archive=/usr/src/linux-source-6.1.tar.xz
-[ -r "$archive" ] || fail "$archive is missing; install the Debian package linux-source-6.1"
+[ "$(uname -m)" = x86_64 ] || fail "user-mode Linux exists for x86 only; this machine is $(uname -m)"
+archive=$(printf '%s\n' /usr/src/linux-source-*.tar.xz | sort -V | tail -n 1)
+[ -r "$archive" ] || fail "$archive is missing; install the Debian package linux-source"
 for tool in gcc make flex bison bc xz tar; do
     command -v "$tool" >/dev/null || fail "$tool is missing; install gcc make flex bison bc libelf-dev xz-utils"
 done

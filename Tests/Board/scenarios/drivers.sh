@@ -1,7 +1,7 @@
 # Local drivers in the sandbox of covey.service: those that it blocks work after `covey init --drivers`.
 
-/usr/bin/python3 "$here/../Counterparts/modbus.py" 10 tcp 10.80.0.254 502 2>/dev/null &
-/usr/bin/python3 "$here/../Counterparts/modbus.py" 20 rtu-over-tcp 10.80.0.254 503 2>/dev/null &
+"$COVEY_LAB_PYTHON" "$here/../Counterparts/modbus.py" 10 tcp 10.80.0.254 502 2>/dev/null &
+"$COVEY_LAB_PYTHON" "$here/../Counterparts/modbus.py" 20 rtu-over-tcp 10.80.0.254 503 2>/dev/null &
 start north
 on north 'mkdir -m 755 /home/pi && printf "#!/bin/sh\necho 7\n" >/home/pi/sensor && chmod 755 /home/pi/sensor
     mknod -m 660 /dev/sensor c 1 11 && chgrp dialout /dev/sensor
