@@ -27,6 +27,8 @@ export PYTHONPATH := $(CURDIR)/Tests/Scripts/Support
 # For `covey version`.
 export COVEY_COMMIT := $(or $(COVEY_COMMIT),$(shell git describe --always --dirty --abbrev=8 --exclude='*' 2>/dev/null))
 JOBS      := $(shell nproc)
+# Package.swift explains COVEY_STRICT.
+WERROR    := $(if $(filter 1,$(COVEY_STRICT)),-Werror)
 # Huge pages save the compiler a twentieth of its time (glibc 2.35 and later).
 COMPILE   := GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(SWIFT) build -j $(JOBS)
 
@@ -131,7 +133,7 @@ setup-test: setup-build
 	$(call apt_install,$(TEST_PACKAGES))
 
 # $(call plugin,FOLDER[,COMPILER]) builds the plugin for mosquitto. Tests, demonstration and packages find it beside the program.
-plugin = mkdir -p "$(1)" && $(or $(2),$(CC)) -O2 -Wall -Wextra -Werror -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIC -shared -s \
+plugin = mkdir -p "$(1)" && $(or $(2),$(CC)) -O2 -Wall -Wextra $(WERROR) -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIC -shared -s \
     -Wl,-z,relro,-z,now -o "$(1)/stamps.so.new" Sources/C/MosquittoPlugin/*.c && mv "$(1)/stamps.so.new" "$(1)/stamps.so"
 
 build: setup-build

@@ -3,16 +3,19 @@ import PackageDescription
 
 // SwiftPM 6.2 and later accepts these unsafe flags in dependencies, too.
 
-/// Every target is built the same way: warnings are errors, imports are explicit.
-let strict: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .treatAllWarnings(as: .error),
-    // Overrides the `-Osize` that `make release` gives to all packages. The frontend's last option wins.
-    .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
-]
+/// `.ci/run` makes warnings errors. For users they stay warnings, as a newer compiler may add some.
+let warnings: [SwiftSetting] = Context.environment["COVEY_STRICT"] == "1" ? [.treatAllWarnings(as: .error)] : []
+
+/// Every target is built the same way, and its imports are explicit.
+let strict: [SwiftSetting] =
+    warnings + [
+        .swiftLanguageMode(.v6),
+        .enableUpcomingFeature("ExistentialAny"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+        .enableUpcomingFeature("InternalImportsByDefault"),
+        // Overrides the `-Osize` that `make release` gives to all packages. The frontend's last option wins.
+        .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
+    ]
 
 /// In release builds, other modules may inline their small functions.
 let inlinable: [SwiftSetting] = [.unsafeFlags(["-enable-default-cmo"], .when(configuration: .release))]
