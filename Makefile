@@ -61,6 +61,7 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
+.PHONY: test-system setup-portable record-times
 .PHONY: test-pi test-arm64 bench-footprint bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
 .PHONY: test-upgrade bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
@@ -68,7 +69,8 @@ define HELP
 Everyday:
   make run               the main job on this machine: three gateways, one of them killed, a table (Ctrl-C ends it)
   make build             a debug build of all programs
-  make test              what every change must pass: linters, unit tests, short simulations, the real program with its counterparts
+  make test              unit tests, short simulations, and a failover of the real program; needs no privileges
+  make test-system       the real program with databases, a browser, networks, failing disks and a GPIO chip (Debian, x86-64, root)
   make test-only         builds and runs only some targets, suites or scripts: ONLY='RulesTests Alarms.frost'
   make format            formats all Swift sources
   make lint              checks the format of Swift; make lint-scripts checks scripts and C
@@ -128,6 +130,9 @@ setup-build:
 
 setup-run: setup-build
 	$(call apt_install,$(RUN_PACKAGES))
+
+setup-portable: setup-build
+	$(call apt_install,$(PORTABLE_PACKAGES))
 
 setup-test: setup-build
 	$(call apt_install,$(TEST_PACKAGES))
@@ -190,28 +195,42 @@ PHASES := $(BUILD)/phases
 phase/%:
 	@$(MAKE) --no-print-directory $*; code=$$?; printf '%5d s  %s\n' $$SECONDS $* | tee -a $(PHASES); exit $$code
 
-# The other preparations run beside the build, which leaves processors idle at times.
-test:
+RUNNER := python3 -B Tests/Runner/run.py
+
+test: setup-portable
+	COVEY_TARGETS=portable $(COMPILE_TESTS)
+	@$(RUNNER) "$(TESTED)" $(BUILD)/portable-logs portable
+	@echo "make test-system adds databases, a browser, networks, failing disks and a GPIO chip. It needs Debian on x86-64, and root."
+
+# It continues the build of `make test`, beside the other preparations.
+test-system:
+	@Tests/Lab/check-requirements.sh
 	@mkdir -p $(BUILD) && rm -f $(PHASES)
 	@$(MAKE) --no-print-directory phase/setup-test && \
-	    $(MAKE) --no-print-directory -j 2 $(addprefix phase/,test-program lint lint-scripts lab-python lab-adapters lab-kernel) && \
-	    $(MAKE) --no-print-directory -j 1 phase/test-gpiod2 phase/test-jobs; \
-	    code=$$?; printf '\nThe phases (linters and lab run beside test-program):\n'; cat $(PHASES); printf '%5d s  in all\n' $$SECONDS; exit $$code
+	    $(SUDO) Tests/Runner/isolate.sh true && \
+	    $(MAKE) --no-print-directory -j 2 $(addprefix phase/,lab-kernel test-program lab-python lab-adapters) && \
+	    $(MAKE) --no-print-directory -j 2 --keep-going phase/test-gpiod2 phase/test-jobs; \
+	    code=$$?; printf '\nThe phases, two at a time:\n'; cat $(PHASES); printf '%5d s  in all\n' $$SECONDS; exit $$code
+
+# The runner schedules the jobs by these times.
+record-times:
+	for set in portable system; do cp $(BUILD)/$$set-logs/times.txt Tests/Runner/times/$$set.txt || exit 1; done
 
 # These two use what `make test-program lab` has built.
 test-gpiod2:
 	$(LAB) Tests/Lab/check-gpiod2.sh "$(TESTED)/coveyPackageTests.xctest" "$(CACHE)/gpiod2"
 
 test-jobs:
-	$(SUDO) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/test-logs
+	$(SUDO) $(LAB) $(RUNNER) "$(TESTED)" $(BUILD)/system-logs system
 
 test-only: setup-build
-	@setup=$$(Tests/Runner/run.py --setup $(or $(ONLY),$(error name the tests: make test-only ONLY=RulesTests))) && \
+	@setup=$$($(RUNNER) --setup $(or $(ONLY),$(error name the tests: make test-only ONLY=RulesTests))) && \
 	    $(MAKE) --silent $$setup
-	@COVEY_TARGETS="$$(Tests/Runner/run.py --targets $(ONLY))" $(COMPILE_TESTS)
-	@$(AS_ROOT) $(LAB) Tests/Runner/run.py "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),test,test-only)-logs $(ONLY)
+	@COVEY_TARGETS="$$($(RUNNER) --targets $(ONLY))" $(COMPILE_TESTS)
+	@$(AS_ROOT) $(LAB) $(RUNNER) "$(TESTED)" $(BUILD)/$(if $(AS_ROOT),root,test-only)-logs $(ONLY)
 
-MORE_TESTS := test-unit test-long fuzz sim power-loss drill test-boards check-example docs build-benchmarks test-deb test-container board
+MORE_TESTS := test-system lint lint-scripts test-unit test-long fuzz sim power-loss drill test-boards \
+    check-example docs build-benchmarks test-deb test-container board
 test-all: test
 	@$(MAKE) --no-print-directory -j 1 --keep-going $(addprefix phase/,$(MORE_TESTS)); code=$$?; cat $(PHASES); exit $$code
 

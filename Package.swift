@@ -536,22 +536,29 @@ func withDependencies(_ names: [String]) -> Set<String> {
 
 // SwiftPM builds all targets for any test, so the Makefile selects them with COVEY_TARGETS:
 // - Without a value: all except the long simulations, and the tests that need root or other programs.
-// - `gate`, for `make test`: all except the long simulations and the benchmarks.
+// - `gate`, for `make test-system`: all except the long simulations and the benchmarks.
+// - `portable`, for `make test`: `gate` without `systemTests`. It keeps the folders `System`, so that `gate` compiles
+//   no target again.
 // - A list of names: these, and what they need.
 
-/// These need root or other programs.
+/// These need root, other programs or features of the kernel.
 let systemTests = [
     "BadInputTests", "ControlProcessTests", "CoveyNetworkTests", "CoveyProcessTests", "FieldCaseTests", "GPIOChipTests",
     "IntegrationTests", "SiteProcessTests",
 ]
 /// These keep such tests in a folder `System`.
-let mixedTests = ["CommandLineTests", "GatewayTests", "HTTPClientTests", "MQTTLinkTests", "SQLiteStoreTests"]
+let mixedTests = [
+    "ClusterLinkTests", "CommandLineTests", "GatewayTests", "HTTPClientTests", "MQTTLinkTests", "SQLiteStoreTests",
+]
 
 let products = Set(package.products.map(\.name))
 switch Context.environment["COVEY_TARGETS"]?.split(separator: " ").map(String.init) ?? [] {
 case []:
     package.targets.removeAll { systemTests.contains($0.name) || $0.name == "LongSimulationTests" }
     for name in mixedTests { targetsByName[name]?.exclude = ["System"] }
+case ["portable"]:
+    package.targets.removeAll { systemTests.contains($0.name) }
+    fallthrough
 case ["gate"]:
     package.targets.removeAll { $0.path?.hasPrefix("Benchmarks/") == true || $0.name == "LongSimulationTests" }
 case let names:

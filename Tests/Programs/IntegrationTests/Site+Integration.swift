@@ -8,7 +8,7 @@ let checkout = URL(fileURLWithPath: #filePath + "/../../../..").standardized.pat
 
 /// Starts a script of `Tests/Counterparts` with the Python of `make lab`.
 func counterpart(_ name: String, _ arguments: String...) throws -> ChildProcess {
-    let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test sets it")
+    let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test-system sets it")
     return try background([python, "-u", "\(checkout)/Tests/Counterparts/\(name).py"] + arguments)
 }
 

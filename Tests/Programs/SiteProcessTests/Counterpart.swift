@@ -9,7 +9,7 @@ enum Counterpart {
 
     /// The words that run a script.
     static func command(_ name: String) throws -> [String] {
-        let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test sets it")
+        let python = try #require(ProcessInfo.processInfo.environment["COVEY_LAB_PYTHON"], "make test-system sets it")
         return [python, "-u", path(name + ".py")]
     }
 }
