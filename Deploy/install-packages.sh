@@ -76,7 +76,8 @@ install_as_root() {
     # One repository that fails need not be the one with these packages.
     apt-get update -qq || :
     # Without Pattern-Only, apt takes an unknown name for a regular expression, and installs other packages.
-    apt-get install -y -qq --no-install-recommends --no-remove -o APT::Cmd::Pattern-Only=true -o DPkg::Path="$work:$PATH" "$@" >/dev/null
+    apt-get install -y -qq --no-install-recommends --no-remove -o APT::Cmd::Pattern-Only=true -o DPkg::Path="$work:$PATH" "$@" >"$work/log" ||
+        { tail -n 40 "$work/log" >&2 && exit 1; }
 }
 
 fail() {
