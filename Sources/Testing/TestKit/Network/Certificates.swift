@@ -21,28 +21,18 @@ package struct Certificates: Sendable {
         try MosquittoBroker.write("subjectAltName=DNS:localhost,IP:127.0.0.1\n", to: "\(directory)/names")
         try await made.makeAuthority("ca")
         try await made.makeAuthority("other")
-        try await made.sign("server", days: 10, names: true)
-        try await made.sign("client", days: 10, names: false)
-        // It expired yesterday.
-        try await made.sign("expired", days: -1, names: true)
+        try await made.sign("server", names: true)
+        try await made.sign("client", names: false)
+        try await made.signExpired("expired")
         return made
     }
 
     /// Revokes a certificate: appends the authority's revocation list to its file.
     package func revoke(_ name: String) async throws {
-        let configuration = "\(directory)/revocation.cnf"
-        try MosquittoBroker.write(
-            "[ca]\ndefault_ca = own\n[own]\ndatabase = \(directory)/index\ndefault_md = sha256\ndefault_crl_days = 1\n",
-            to: configuration)
-        try MosquittoBroker.write("", to: "\(directory)/index")
-        let authority = ["ca", "-config", configuration, "-cert", authority, "-keyfile", key("ca")]
-        try await Self.openssl(authority + ["-revoke", certificate(name)])
-        try await Self.openssl(authority + ["-gencrl", "-out", "\(directory)/revoked"])
+        try await runAuthority(["-revoke", certificate(name)], ["-gencrl", "-out", "\(directory)/revoked"])
         let texts = try [self.authority, "\(directory)/revoked"].map { try String(contentsOfFile: $0, encoding: .utf8) }
         try MosquittoBroker.write(texts.joined(), to: self.authority)
-        for file in ["revocation.cnf", "index", "index.old", "index.attr", "index.attr.old", "revoked"] {
-            _ = unlink("\(directory)/\(file)")
-        }
+        _ = unlink("\(directory)/revoked")
     }
 
     package func remove() {
@@ -60,18 +50,57 @@ package struct Certificates: Sendable {
             ])
     }
 
-    private func sign(_ name: String, days: Int, names: Bool) async throws {
+    /// Creates a key, and returns the file with the request for its certificate.
+    private func makeRequest(_ name: String) async throws -> String {
         let request = "\(directory)/\(name).csr"
         try await Self.openssl(
             [
                 "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=\(name)",
                 "-keyout", key(name), "-out", request,
             ])
+        return request
+    }
+
+    private func sign(_ name: String, names: Bool) async throws {
+        let request = try await makeRequest(name)
         try await Self.openssl(
             [
-                "x509", "-req", "-in", request, "-CA", authority, "-CAkey", key("ca"), "-CAcreateserial", "-days",
-                "\(days)", "-out", certificate(name),
+                "x509", "-req", "-in", request, "-CA", authority, "-CAkey", key("ca"), "-CAcreateserial", "-days", "10",
+                "-out", certificate(name),
             ] + (names ? ["-extfile", "\(directory)/names"] : []))
+    }
+
+    /// Only `openssl ca` accepts past dates both in OpenSSL 3.0 and in 3.5.
+    private func signExpired(_ name: String) async throws {
+        let request = try await makeRequest(name)
+        try await runAuthority([
+            "-batch", "-notext", "-rand_serial", "-in", request, "-out", certificate(name), "-extfile",
+            "\(directory)/names", "-startdate", "20200101000000Z", "-enddate", "20200201000000Z",
+        ])
+    }
+
+    /// Runs `openssl ca` with each list of arguments. The runs share a new database, which is removed afterwards.
+    private func runAuthority(_ runs: [String]...) async throws {
+        let folder = "\(directory)/database"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let configuration = """
+            [ca]
+            default_ca = own
+            [own]
+            database = \(folder)/index
+            new_certs_dir = \(folder)
+            default_md = sha256
+            default_crl_days = 1
+            policy = any
+            [any]
+            commonName = supplied
+
+            """
+        try MosquittoBroker.write(configuration, to: "\(folder)/ca.cnf")
+        try MosquittoBroker.write("", to: "\(folder)/index")
+        let command = ["ca", "-config", "\(folder)/ca.cnf", "-cert", authority, "-keyfile", key("ca")]
+        for arguments in runs { try await Self.openssl(command + arguments) }
     }
 
     private static func openssl(_ arguments: [String]) async throws {
