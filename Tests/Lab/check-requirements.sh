@@ -17,7 +17,7 @@ check_privileges() {
         has_capability "${capability%:*}" || lacks "the capability CAP_${capability#*:}; a container must be privileged"
     done
     unshare --net --mount true 2>/dev/null || lacks "network and mount namespaces, as each job has its own"
-    losetup --find >/dev/null 2>&1 || lacks "loop devices, for the disks of the jobs"
+    [ -c /dev/loop-control ] || lacks "loop devices, for the disks of the jobs"
 }
 
 if [ "$(id -u)" != 0 ] && command -v sudo >/dev/null && sudo true; then
