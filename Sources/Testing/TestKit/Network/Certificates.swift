@@ -74,7 +74,7 @@ package struct Certificates: Sendable {
     private func signExpired(_ name: String) async throws {
         let request = try await makeRequest(name)
         try await runAuthority([
-            "-batch", "-notext", "-rand_serial", "-in", request, "-out", certificate(name), "-extfile",
+            "-batch", "-notext", "-in", request, "-out", certificate(name), "-extfile",
             "\(directory)/names", "-startdate", "20200101000000Z", "-enddate", "20200201000000Z",
         ])
     }
@@ -92,6 +92,7 @@ package struct Certificates: Sendable {
             new_certs_dir = \(folder)
             default_md = sha256
             default_crl_days = 1
+            rand_serial = yes
             policy = any
             [any]
             commonName = supplied
