@@ -52,7 +52,7 @@ class Board(Endpoint):
         self.card.mkdir()
         keeper = start("unshare", "--net", "--mount", "sh", "-c", "echo; exec sleep infinity", stdout=subprocess.PIPE)
         keeper.stdout.readline()
-        self.enter = ["nsenter", "--net", "--mount", f"--target={keeper.pid}"]
+        self.enter = ["nsenter", "--net", "--mount", "--root", "--wdns=/", f"--target={keeper.pid}"]
         self.root = pathlib.Path(f"/proc/{keeper.pid}/root")
         shell(f"ip link add {self.name} up master boards type veth peer name eth0 netns {keeper.pid}")
         self.install()
