@@ -12,9 +12,9 @@ settings = folder / f"{broker.name}.conf"
 settings.write_text("per_listener_settings true\n" + settings.read_text())
 broker.start()
 meters = Meters(broker)
-meters.gateway.stop()
-# Later versions queue with this setting only for a session from their database.
+# Later versions queue with this setting only for a session from their database, which was connected when they saved it.
 broker.stop()
+meters.gateway.stop()
 broker.start()
 before = time.time()
 meters.send([1])
