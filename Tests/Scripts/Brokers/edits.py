@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 
 from gateways import folder, program, until
 from stamped_site import Site
@@ -63,6 +64,7 @@ def queue_that_comes_again(site, replacements):
     site.send(24)
     site.broker.client.publish("radio", json.dumps({"id": "a", "name": "a", "n": site.counter}), qos=1)
     site.sent["a", site.counter] += 1
+    queued_at = time.monotonic()
     site.broker.stop()
     saved = database.read_bytes()
     site.broker.start()
@@ -74,6 +76,8 @@ def queue_that_comes_again(site, replacements):
     site.broker.start()
     site.send(12)
     edit(gateway, replacements)
+    # A message that is younger than a second counts as live, and an added device gets all live messages.
+    until("the saved messages count as queued", lambda: time.monotonic() > queued_at + 1.5)
     start(gateway, program)
     expect_each_once(site)
 
