@@ -65,9 +65,14 @@ struct OutageCaseTests {
         try await site.start()
         let other = try site.clone()
         defer { other.send(SIGKILL) }
+        // mosquitto 2.0.21 says why it ends the connection. With 2.0.11 the gateway must conclude it.
+        let causes = [
+            "another client has connected with this client id", "another client probably uses the client id covey-site",
+        ]
         for gateway in [other, try #require(site.gateway)] {
-            let isNamed = await gateway.waitForLog(containing: "another client probably uses the client id covey-site")
-            try #require(isNamed, "\(gateway.log.suffix(5))")
+            _ = await gateway.waitForLog(containing: "give each gateway a name of its own")
+            try #require(
+                gateway.log.contains { line in causes.contains { line.contains($0) } }, "\(gateway.log.suffix(5))")
         }
         await other.kill()
         await site.end()
