@@ -81,6 +81,9 @@ class Board(Endpoint):
             ip link set lo up""")
         for source in [checkout / "Deploy/install-stamps", pathlib.Path(program).with_name("stamps.so")]:
             shutil.copy(source, self.root / "usr/local/lib/covey")
+        # keepalived 2.3 does not start without this file of its package.
+        for source in pathlib.Path("/etc/keepalived").glob("keepalived.config-opts"):
+            shutil.copy(source, self.root / "etc/keepalived")
         (self.root / "etc/mosquitto/mosquitto.conf").write_text(DEBIAN_SETTINGS)
         for login in LOGINS:
             (self.root / f"etc/covey/broker-{login}.password").write_text(PASSWORD + "\n")
