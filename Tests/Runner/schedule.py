@@ -10,7 +10,7 @@ import pathlib
 
 RECORDS = pathlib.Path(__file__).with_name("times")
 # The share of the processors from which no further job starts.
-FULL = 0.9
+FULL = 0.8
 # A job that mostly waits still has busy moments, such as the start of its gateways.
 SMALLEST_SHARE = 0.15
 # Some jobs need several hundred MiB for their disks, browsers and databases.
