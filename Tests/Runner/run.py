@@ -73,6 +73,7 @@ def prepare_environment(logs):
     """Keeps the user's settings from the jobs. A proxy would get their requests, and the socket is that of a real gateway."""
     for name in [name for name in os.environ if name.lower().endswith("_proxy") or name == "COVEY_SOCKET"]:
         del os.environ[name]
+    os.environ["TZ"] = "UTC"
     os.umask(0o022)
     os.chdir(TESTS.parent)
     # The scripts of Storage share their templates. These end with the logs, so they never are those of an older program.

@@ -52,7 +52,10 @@ import Testing
             #"[{"id":"greenhouse-a-soil-moisture-bed-14","driver":"simulated","state":"quarantined","last_t":0,"stored":99999,"rejected":{"malformed":12345},"dropped":{"quota":54321}}]"#
         let lines = ListText.devices(try [DeviceDocument](parsing: device.utf8), now: Self.now)
             .lines(Terminal(width: 80, hasColour: false))
-        for word in ["greenhouse-a-so…", "quarantined", "1970-01-01", "99999", "12345", "54321"] {
+        // The date is local, and `swift test` runs in the machine's time zone.
+        var epoch: time_t = 0
+        let date = localtime(&epoch).pointee.tm_year == 70 ? "1970-01-01" : "1969-12-31"
+        for word in ["greenhouse-a-so…", "quarantined", date, "99999", "12345", "54321"] {
             #expect(lines[1].contains(word), "\(lines)")
         }
     }
