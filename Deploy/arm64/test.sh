@@ -4,7 +4,7 @@
 #   test.sh CACHE-FOLDER [FILTER]
 #
 # They check the exact bytes and the properties of every format, which the sign of char, alignment or a hardware path of
-# arm64 could change. Tests that start programs run only natively, in `make test`.
+# arm64 could change. Tests that start programs run only natively, in `make test` and `make test-system`.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd -P)
