@@ -41,6 +41,7 @@ struct PlantCommand: AsyncParsableCommand {
     func run() async throws {
         var exemptions = Exemptions()
         var chances = Chances()
+        var allowances: Allowances = Allowances()
         var failures: [(seed: UInt64, history: PlantHistory)] = []
         let start = ContinuousClock.now
         await seeds.run(jobs: trace ? 1 : jobs) { seed in
@@ -48,6 +49,7 @@ struct PlantCommand: AsyncParsableCommand {
         } report: { seed, history in
             exemptions.add(history.judge.exemptions)
             chances.add(history.judge.chances)
+            allowances.add(history.judge.allowances)
             if !history.faults.isEmpty {
                 failures.append((seed, history))
                 printFailure(history, seed: seed)
@@ -60,6 +62,7 @@ struct PlantCommand: AsyncParsableCommand {
             return .proceed
         }
         print("How often each check could have failed:\n\(chances)")
+        print("What the checks have allowed:\n\(allowances)")
         print("\(seeds.count) histories, \(failures.count) failed. Exempted: \(exemptions)")
         let idle = everyCheck ? chances.idleChecks : []
         if !idle.isEmpty { print("Idle checks: " + idle.map(\.rawValue).joined(separator: "; ")) }

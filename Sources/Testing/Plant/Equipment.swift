@@ -37,6 +37,16 @@ package enum PlantDevice: String, Hashable, Sendable {
 
 /// A sensor. Those on MQTT are slow, as fast sensors hide most faults of a gateway.
 package struct Sensor: Hashable, Sendable {
+    /// When a sensor sends, besides the changes of ``Sensor/step``.
+    enum Habit: Hashable, Sendable {
+        case periodic
+        case onChange
+        /// It wakes once in each interval, sends a reading, and disconnects after this time.
+        case sleeping(awakeTime: Duration)
+        /// It is periodic by day, and offline at night. Both are short, so that a history has several.
+        case dayOnly(day: Duration, night: Duration)
+    }
+
     /// `DEVICE/METRIC`, or only the device if the metric is `value`.
     package let name: String
     /// The longest time between two readings.
@@ -44,16 +54,32 @@ package struct Sensor: Hashable, Sendable {
     /// A change of this size is sent at once.
     let step: Double
     package let qos: Int
+    let habit: Habit
 
-    init(_ name: String, interval: Duration, step: Double = .infinity, qos: Int = 0) {
+    init(_ name: String, interval: Duration, step: Double = .infinity, qos: Int = 0, habit: Habit = .periodic) {
         self.name = name
         self.interval = interval
         self.step = step
         self.qos = qos
+        self.habit = habit
+    }
+
+    /// `DEVICE/METRIC`.
+    var series: String { name.contains("/") ? name : name + "/value" }
+    var device: String { String(name.prefix { $0 != "/" }) }
+
+    /// `false` while its habit keeps it off the network.
+    func isAwake(at time: Duration) -> Bool {
+        let seconds: Int64 = time.components.seconds
+        switch habit {
+        case .periodic, .onChange: return true
+        case .sleeping(let awakeTime): return seconds % interval.components.seconds < awakeTime.components.seconds
+        case .dayOnly(let day, let night): return seconds % (day + night).components.seconds < day.components.seconds
+        }
     }
 
     package static func named(_ name: String) -> Sensor {
-        let all = Plant.sensors + [Plant.sump.sensor] + ExampleSite.allCases.flatMap(\.sensors)
+        let all = Plant.sensors + [Plant.sump.sensor] + Yard.sensors + ExampleSite.allCases.flatMap(\.sensors)
         guard let sensor = all.first(where: { $0.name == name }) else { preconditionFailure("no plant has \(name)") }
         return sensor
     }

@@ -10,6 +10,8 @@ package struct Plant: Sendable {
     /// What the devices do by themselves in one step.
     package struct Output: Sendable {
         package var readings: [(sensor: Sensor, value: Double)] = []
+        /// These have gone offline by their habit, which ends their values.
+        package var departures: [Sensor] = []
         package var tripped: [PlantDevice] = []
         /// These have started again after a trip.
         package var retried: [PlantDevice] = []
@@ -40,6 +42,7 @@ package struct Plant: Sendable {
 
     package let boards: Int
     package let example: ExampleSite?
+    let yard: Yard?
     /// It has the sump only if its first board has GPIO lines.
     package let allLoops: [Loop]
     package private(set) var now = Duration.zero
@@ -73,6 +76,7 @@ package struct Plant: Sendable {
     init(_ scenario: PlantScenario, hasSump: Bool = false) {
         boards = scenario.boards
         example = scenario.example
+        yard = scenario.yard
         startTime = scenario.startTime
         capableBoards = Array(0..<boards)
         capableTimes = Array(repeating: Judge.reactionTime, count: boards)
@@ -80,10 +84,11 @@ package struct Plant: Sendable {
             switches[relay] = PlantRelay(relay.link, hasFactorySettings: scenario.hasFactorySettings)
         }
         allLoops = example == nil ? Self.loops + (hasSump ? [Self.sump] : []) : []
-        let initial =
+        var initial =
             example?.initialValues
             ?? allLoops.map { ($0.sensor, ($0.limits.lowerBound + $0.limits.upperBound) / 2) }
             + Self.beds.map { ($0, 10) }
+        if yard != nil { initial += Yard.sensors.map { ($0, 0) } }
         allSensors = initial.map(\.sensor)
         values = Dictionary(uniqueKeysWithValues: initial.map { ($0.sensor.name, $0.value) })
     }
@@ -162,6 +167,9 @@ package struct Plant: Sendable {
 
     /// `true` if no notification has a reason to wait.
     var canNotify: Bool { reachesPhone && unservedAt.map { now - $0 > Self.retryTime } != false }
+
+    /// `true` if gateways have had the time to learn what is wrong, and can tell the phone.
+    var owesMessages: Bool { canNotify && capableTimes.contains { $0 >= Judge.reactionTime } }
 
     func isOverridden(_ relay: PlantDevice) -> Bool { overrides[relay] != nil }
 
@@ -268,6 +276,11 @@ package struct Plant: Sendable {
         let readings = allSensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
         for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
         var output = Output(readings: readings)
+        if let yard {
+            output.departures = Yard.sensors.filter { sensor in
+                sensor.isAwake(at: now - elapsed) && !sensor.isAwake(at: now) && yard.losesValue(of: sensor)
+            }
+        }
         for relay in networkDevices {
             switch switches[relay]?.advance(by: elapsed, isOverloaded: faults.contains(.overloaded(relay)), now: now) {
             case .trip: output.tripped.append(relay)
@@ -280,8 +293,13 @@ package struct Plant: Sendable {
     }
 
     private func isDue(_ sensor: Sensor) -> Bool {
-        guard !isDead(sensor), !faults.contains(.blackout) else { return false }
+        guard !isDead(sensor), !faults.contains(.blackout), sensor.isAwake(at: now) else { return false }
         guard let last = lastSent[sensor.name] else { return true }
-        return now - last.at >= sensor.interval || abs(value(of: sensor) - last.value) >= sensor.step
+        if abs(value(of: sensor) - last.value) >= sensor.step { return true }
+        switch sensor.habit {
+        case .onChange: return false
+        case .sleeping(let awakeTime): return now - last.at > awakeTime
+        case .periodic, .dayOnly: return now - last.at >= sensor.interval
+        }
     }
 }

@@ -6,18 +6,19 @@ extension PlantScenario {
     /// seed gives one scenario.
     ///
     /// - Parameter isSimulated: `true` adds what the drill cannot do: outages of the uplink, slow cards, times of
-    ///   turmoil, and gateways without a site.
+    ///   turmoil, gateways without a site, and the ``Yard``.
     package static func random(
         seed: UInt64, boards: Int, length: Duration, example: ExampleSite? = nil, isSimulated: Bool = false
     ) -> PlantScenario {
         var scenario = PlantScenario("\(example?.rawValue ?? "random")-\(boards)", boards: boards)
         scenario.example = example
+        scenario.limitsMessages = false
         var dice = Dice(generator: SeededRandom(seed: seed), scenario: scenario, isSimulated: isSimulated)
         scenario.drawSettings(length: length, &dice)
         // Each sensor has reported before the first fault.
         scenario.wait(5)
         while scenario.length < length {
-            switch dice.roll(0...21) {
+            switch dice.roll(0...24) {
             case 0 where isSimulated && boards > 1: scenario.addTurmoil(&dice)
             case 1 where example != nil: scenario.withoutBoards { $0.passTime(100...180, &dice) }
             case 2: scenario.addMaintenance(&dice)
@@ -29,6 +30,8 @@ extension PlantScenario {
             case 5, 6, 7: scenario.addLongFaults(dice.faultOfEquipment(), &dice)
             case 8, 9: scenario.addLongFaults([dice.fault()], &dice)
             case 10: scenario.addLongFaults((0..<boards).map { .board($0, .noClock) }, &dice)
+            case 11, 12: scenario.addFailingDevices(&dice)
+            case 13: scenario.addRestartDuringHold(&dice)
             default: scenario.addFault(&dice)
             }
             scenario.passTime(20...100, &dice)
@@ -40,6 +43,7 @@ extension PlantScenario {
 
     private mutating func drawSettings(length: Duration, _ dice: inout Dice) {
         hasSite = boards > 1 || !dice.isSimulated || dice.roll(0...1) == 0
+        if dice.isSimulated { yard = dice.pick([.withSleeps, .withSleeps, .withoutSleeps]) }
         hasFactorySettings = dice.roll(0...1) == 0
         relayDelay = dice.pick([5, 300, 1000])
         timeZone = dice.pick(["UTC", "Europe/Berlin", "America/New_York", "Asia/Kathmandu", "Australia/Sydney"])
@@ -77,6 +81,44 @@ extension PlantScenario {
         }
         add(faults[...], to: &self)
         for case .overloaded(let relay) in faults { self.add(dice.order(.reset(relay))) }
+    }
+
+    /// Up to three devices fail one after the other, while the hatch is open.
+    private mutating func addFailingDevices(_ dice: inout Dice) {
+        var candidates: [PlantFault] = (example?.sensors ?? Plant.sensors).map { .deadProbe($0.name) }
+        candidates += relays.map(PlantFault.deviceOff)
+        var faults: [PlantFault] = []
+        openHatch(&dice)
+        for _ in 0...dice.roll(0...2) {
+            let fault: PlantFault = candidates.remove(at: dice.roll(0...candidates.count - 1))
+            faults.append(fault)
+            add(.begin(fault))
+            wait(dice.pick([0, dice.roll(1...120)]))
+        }
+        wait(dice.roll(200...350))
+        for fault in faults {
+            add(.end(fault))
+            wait(dice.pick([0, dice.roll(1...120)]))
+        }
+    }
+
+    /// All gateways stop or lose their power while the hatch is open.
+    private mutating func addRestartDuringHold(_ dice: inout Dice) {
+        let faults: [PlantFault] = (0..<boards).map { .board($0, dice.pick([.stopped, .powerCut])) }
+        openHatch(&dice)
+        for fault in faults { add(.begin(fault)) }
+        wait(dice.roll(1...60))
+        for fault in faults { add(.end(fault)) }
+        wait(dice.roll(150...300))
+    }
+
+    /// The hatch is used, and then left open.
+    private mutating func openHatch(_ dice: inout Dice) {
+        guard yard != nil else { return }
+        for value in [0.0, 1, 0, 1, 0, 1] {
+            add(.set(Yard.hatch, value))
+            wait(dice.roll(5...20))
+        }
     }
 
     /// The owner works on the plant while its equipment is needed, and may hold a relay off for that.
@@ -155,6 +197,7 @@ extension PlantScenario {
         } else {
             changeExample(&dice)
         }
+        if yard != nil { add(.set(dice.pick(Yard.sensors), dice.pick([0, 1]))) }
         if dice.roll(0...3) == 0 { add(dice.anyOrder()) }
         wait(seconds - before)
     }

@@ -10,7 +10,7 @@ extension PlantScenario {
     ]
     /// With those that need what only the simulator has.
     package static let all =
-        scripted + examples + withOwner + singleEvents + regressions + [
+        scripted + examples + withOwner + singleEvents + regressions + unrelatedEvents + [
             deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip,
         ]
 

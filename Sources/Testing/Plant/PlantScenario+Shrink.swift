@@ -33,6 +33,8 @@ extension PlantScenario {
             while attempt({ $0.halveWait(before: place) }) {}
         }
         let plain = PlantScenario(name, boards: boards)
+        attempt { $0.yard = plain.yard }
+        attempt { $0.limitsMessages = plain.limitsMessages }
         attempt { $0.hasSite = plain.hasSite }
         attempt { $0.hasFactorySettings = plain.hasFactorySettings }
         attempt { $0.relayDelay = plain.relayDelay }

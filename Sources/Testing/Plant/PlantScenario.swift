@@ -14,6 +14,10 @@ package struct PlantScenario: Sendable {
     /// `nil` for the equipment of ``PlantRules``.
     package var example: ExampleSite?
     package var alarmFile = AlarmFile.site
+    /// Further sensors and alarms. Only the simulator has them.
+    package var yard: Yard?
+    /// `false` if the messages about faults are only counted. Overlapping faults need any number of true messages.
+    package var limitsMessages: Bool = true
     /// Only a single board can be without `[site]`.
     package var hasSite = true
     /// `false` if the relays are set to be off when their power returns, as the guide asks.

@@ -13,6 +13,8 @@ struct IdealGateway {
         case silenceOfAbsentBoardNotified
         case alwaysOK
         case powerCutCountsAsRun
+        case holdPausedByDeadRelay
+        case secondFailureNotNotified
     }
 
     private(set) var judge: Judge
@@ -20,6 +22,10 @@ struct IdealGateway {
     private var readings: [String: (value: Double, at: Duration)] = [:]
     private var wanted: [PlantDevice: Bool] = [:]
     private var phone: [String: BedState] = [:]
+    private var violatedSince: [String: Duration] = [:]
+    private var activeAlarms: Set<String> = []
+    private var failedDevices: Set<String> = []
+    private let alarms: [PlantAlarm]
     private var servedSince = Duration.zero
     private var runSeconds = 0
     private var restsUntil = Duration.zero
@@ -31,6 +37,7 @@ struct IdealGateway {
     init(_ scenario: PlantScenario, mistake: Mistake? = nil) {
         judge = Judge(scenario)
         self.mistake = mistake
+        alarms = PlantAlarm.all(in: scenario)
         var events = scenario.events[...]
         while plant.now < scenario.length {
             while let (time, event) = events.first, time <= plant.now {
@@ -60,6 +67,8 @@ struct IdealGateway {
         }
         for loop in Plant.loops { control(loop) }
         for bed in Plant.beds { watch(bed) }
+        for alarm in alarms { watch(alarm) }
+        reportFailures()
         countEnergy()
         for board in 0..<plant.boards { judge.see(.missing(boards: [board], isTrue: !plant.hasPower(board: board))) }
         let isWell = Plant.loops.allSatisfy { !isSilent($0.sensor) && plant.hasPower($0.relay) }
@@ -94,6 +103,33 @@ struct IdealGateway {
         let isFrozen = value < PlantRules.frost.lowerBound
         if isFrozen, phone[bed.name] == .silent, mistake == .frostAfterSilenceNotNotified { return }
         notify(bed, isFrozen ? .frozen : .normal)
+    }
+
+    private mutating func watch(_ alarm: PlantAlarm) {
+        guard let value = readings[alarm.sensor.name]?.value else { return }
+        let subject = "\(alarm.name): \(alarm.sensor.series)"
+        guard alarm.isViolated(by: value) else {
+            violatedSince[subject] = nil
+            if activeAlarms.remove(subject) != nil { judge.see(.message("cleared \(subject) is \(value)")) }
+            return
+        }
+        let isPaused = mistake == .holdPausedByDeadRelay && !plant.hasPower(.pump)
+        let since = (violatedSince[subject] ?? plant.now) + .seconds(isPaused ? 1 : 0)
+        violatedSince[subject] = since
+        if plant.now - since >= alarm.hold, activeAlarms.insert(subject).inserted {
+            judge.see(.message("ALARM \(subject) is \(value)"))
+        }
+    }
+
+    private mutating func reportFailures() {
+        let failed = Set(
+            Plant.loops.map(\.sensor).filter(isSilent).map(\.device)
+                + Plant.loops.map(\.relay).filter { !plant.hasPower($0) }.map(\.rawValue))
+        if mistake != .secondFailureNotNotified || failedDevices.isEmpty {
+            for device in failed.subtracting(failedDevices) { judge.see(.message("FAULT: \(device)")) }
+        }
+        for device in failedDevices.subtracting(failed) { judge.see(.message("fault ended: \(device)")) }
+        failedDevices = failed
     }
 
     private mutating func notify(_ bed: Sensor, _ state: BedState) {

@@ -32,6 +32,8 @@ import Testing
             case .silenceOfAbsentBoardNotified: (.idleLoad, .phoneIsRight)
             case .powerCutCountsAsRun: (.longBlackout, .noHarm)
             case .alwaysOK: (Self.lasting(deadProbe), .noFalseOK)
+            case .holdPausedByDeadRelay: (.openHatch, .phoneIsRight)
+            case .secondFailureNotNotified: (.thirdFailure, .phoneIsRight)
             }
         #expect(IdealGateway(scenario).judge.violations.isEmpty)
         #expect(Set(IdealGateway(scenario, mistake: mistake).judge.violations.map(\.property)) == [property])
@@ -47,6 +49,28 @@ import Testing
         _ = judge.apply(.end(.noNetwork))
         for text in ["FAULT: of g0", "FAULT: of g1", "fault ended: of both"] { judge.see(.message(text)) }
         #expect(judge.violations.contains { $0.property == .fewMessages } == isTooMuch)
+    }
+
+    @Test func `a second trip needs a message of its own`() {
+        var judge = Judge(PlantScenario("two-trips", .coldStore, boards: 1))
+        func countMissedTrips(messages: [String]) -> Int {
+            judge.apply(.order(.reset(.compressor), board: 0))
+            judge.see(.message("fault ended: relay compressor has tripped"))
+            for _ in 0..<40 { _ = judge.advance(by: .seconds(1)) }
+            judge.see(.switched(.compressor, isOn: true))
+            for text in messages { judge.see(.message(text)) }
+            for _ in 0..<200 { _ = judge.advance(by: .seconds(1)) }
+            return judge.violations.count { $0.check == .missedTrip }
+        }
+        judge.apply(.begin(.overloaded(.compressor)))
+        #expect(countMissedTrips(messages: ["FAULT: relay compressor has tripped"]) == 0)
+        #expect(countMissedTrips(messages: []) == 1)
+    }
+
+    @Test func `each check reports what it has allowed`() {
+        let report = IdealGateway(.openHatch).judge.allowances.description
+        #expect(report.contains("the phone lacks a due alarm: 30 s; it applies for"))
+        #expect(report.hasSuffix("1 faults have caused 2 messages, besides alarms."))
     }
 
     @Test func `a relay without power is exempt from harm, but not from being reported`() {

@@ -20,6 +20,10 @@ struct BudgetCheck: Sendable {
         PlantRules.faultDelay * 5 + .seconds(5)...PlantRules.faultDelay * 5 + .seconds(30)
 
     private var accounts: [Account] = []
+    /// `false` if the messages are only counted.
+    private let isLimited: Bool
+
+    init(isLimited: Bool) { self.isLimited = isLimited }
 
     /// - Parameter plant: Before the event.
     mutating func apply(_ event: PlantEvent, in plant: Plant) {
@@ -69,10 +73,13 @@ struct BudgetCheck: Sendable {
     }
 
     mutating func notified(_ text: String, in plant: Plant, _ verdicts: inout Verdicts) {
+        guard text.contains("FAULT: ") || text.contains("fault ended: ") else { return }
+        verdicts.countMessage()
+        guard isLimited else { return }
         // Separated gateways all notify. A run that is too long comes from the weather.
-        guard text.contains("FAULT: ") || text.contains("fault ended: "), !plant.wasSplit,
-            !text.contains("without reaching its limit")
-        else { return }
+        guard !plant.wasSplit, !text.contains("without reaching its limit") else {
+            return verdicts.excuse(.tooManyMessages, "gateways are separated, or a run is too long")
+        }
         let place = accounts.indices.filter { accounts[$0].messages > 0 }.min {
             accounts[$0].validity < accounts[$1].validity
         }

@@ -20,9 +20,9 @@ package struct Chances: Sendable, CustomStringConvertible {
 
     package subscript(check: PlantCheck) -> Int { all[check, default: 0] }
 
-    /// The checks that could never have failed, or only in a plant without faults.
+    /// The checks of random scenarios that could never have failed, or only in a plant without faults.
     package var idleChecks: [PlantCheck] {
-        PlantCheck.allCases.filter { ($0.followsRepair ? all : duringFaults)[$0] == nil }
+        PlantCheck.allCases.filter { $0 != .tooManyMessages && ($0.followsRepair ? all : duringFaults)[$0] == nil }
     }
 
     /// A line for each check.

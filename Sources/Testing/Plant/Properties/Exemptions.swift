@@ -1,6 +1,7 @@
 // Pure.
 
-/// The times in which a property asks for less. Each is a state of the plant, and none depends on what a gateway does.
+/// The main states of the plant in which a property asks for less. None depends on what a gateway does. ``Allowances``
+/// has what each check has granted.
 package struct Exemptions: Sendable, CustomStringConvertible {
     /// Raw values are the words of reports. A moment counts for the first that applies.
     private enum Kind: String, CaseIterable {
@@ -26,6 +27,8 @@ package struct Exemptions: Sendable, CustomStringConvertible {
         case noTime = "no gateway has the time"
         /// A power cut may cost the energy of that time, and the end of an alarm that has begun in it.
         case noCard = "no gateway has a card"
+        /// No hold is counted, and no alarm, failure or death is due.
+        case noSteadyGateway = "gateways have just returned"
 
         func applies(to plant: Plant) -> Bool {
             switch self {
@@ -42,9 +45,13 @@ package struct Exemptions: Sendable, CustomStringConvertible {
             case .deadProbe: (plant.example?.sensors ?? Plant.loops.map(\.sensor)).contains(where: plant.isDead)
             case .noTime: !plant.hasTime
             case .noCard: !plant.hasCard
+            case .noSteadyGateway: !plant.owesMessages
             }
         }
     }
+
+    /// The reason with which checks excuse an event.
+    static let separation: String = Kind.split.rawValue
 
     private var times: [Kind: Duration] = [:]
     private var total = Duration.zero

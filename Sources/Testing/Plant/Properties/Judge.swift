@@ -15,8 +15,10 @@ package struct Judge: Sendable {
     private var loops: [LoopCheck]
     private var boards: [MissingBoardCheck]
     private var beds: [PhoneCheck]
+    private var alarms: [AlarmCheck]
+    private var failures: [FailureCheck]
     private var messages: [MessageCheck]
-    private var budget = BudgetCheck()
+    private var budget: BudgetCheck
     private var switching: SwitchingCheck
     private var total = TotalCheck()
     private var protections: [ProtectionCheck]
@@ -27,6 +29,7 @@ package struct Judge: Sendable {
     /// The first violation of each check for each relay, bed or total.
     package var violations: [Violation] { verdicts.violations }
     package var chances: Chances { verdicts.chances }
+    package var allowances: Allowances { verdicts.allowances }
 
     /// - Parameters:
     ///   - gateways: The name of each board in messages.
@@ -35,13 +38,19 @@ package struct Judge: Sendable {
         let example = scenario.example
         plant = Plant(scenario, hasSump: hasSump)
         loops = plant.allLoops.map(LoopCheck.init)
-        boards = example == nil ? (0..<scenario.boards).map(MissingBoardCheck.init) : []
+        boards = (0..<scenario.boards).map { MissingBoardCheck($0, gateway: gateways.dropFirst($0).first) }
+        alarms = PlantAlarm.all(in: scenario).map(AlarmCheck.init)
+        failures = FailureCheck.all(in: scenario)
+        budget = BudgetCheck(isLimited: scenario.limitsMessages)
         beds = example == nil ? Plant.beds.map(PhoneCheck.init) : []
         var subjects: [MessageCheck.Subject] = zip(0..<scenario.boards, gateways).map { .board($0, name: $1) }
         subjects += (example?.sensors ?? Plant.sensors).map { .sensor($0) }
         subjects += scenario.relays.map { .relay($0) }
         subjects += scenario.relays.compactMap { relay in
             ExampleSite.needs(of: relay).interlock.map { .interlock(relay, partner: $0) }
+        }
+        if let yard = scenario.yard {
+            subjects += Yard.sensors.filter { yard == .withSleeps || $0 != Yard.orchard }.map { .quietSensor($0) }
         }
         messages = (subjects + [.meter, .network, .leak]).map(MessageCheck.init)
         switching = SwitchingCheck(hasSump: hasSump)
@@ -58,6 +67,7 @@ package struct Judge: Sendable {
         for index in orders.indices { orders[index].apply(event, in: plant, &verdicts) }
         for index in trips.indices { trips[index].apply(event) }
         for index in protections.indices { protections[index].apply(event) }
+        if case .begin = event { verdicts.countFault() }
         budget.apply(event, in: plant)
         plant.apply(event)
         switching.apply(event)
@@ -83,6 +93,8 @@ package struct Judge: Sendable {
         verdicts.follow(plant)
         for index in loops.indices { loops[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in beds.indices { beds[index].advance(by: elapsed, in: plant, &verdicts) }
+        for index in alarms.indices { alarms[index].advance(by: elapsed, in: plant, &verdicts) }
+        for failure in failures { failure.check(plant, &verdicts) }
         for index in messages.indices { messages[index].advance(by: elapsed, in: plant) }
         budget.advance(by: elapsed, in: plant)
         for board in boards { board.check(plant, &verdicts) }
@@ -98,6 +110,11 @@ package struct Judge: Sendable {
             switching.delivered(value, of: sensor, at: plant.now)
             for index in protections.indices { protections[index].delivered(value, of: sensor, at: plant.now) }
             for index in beds.indices where beds[index].bed.name == sensor { beds[index].delivered(in: plant) }
+            for index in alarms.indices where alarms[index].alarm.sensor.name == sensor {
+                alarms[index].delivered(value, in: plant)
+            }
+        case .offline(let sensor):
+            for index in alarms.indices where alarms[index].alarm.sensor.name == sensor { alarms[index].valueEnded() }
         case .switched(let relay, let isOn): switched(relay, isOn: isOn)
         case .expired(let relay):
             plant.switchRelay(relay, isOn: false)
@@ -105,12 +122,8 @@ package struct Judge: Sendable {
         case .accepted(let order, let board):
             plant.accepted(order)
             for index in orders.indices { orders[index].accepted(order, by: board, in: plant) }
-        case .message(let text):
-            for index in messages.indices { messages[index].notified(text, &verdicts) }
-            budget.notified(text, in: plant, &verdicts)
-            for index in protections.indices { protections[index].notified(text) }
-            for index in trips.indices { trips[index].notified(text) }
-        case .notified where plant.example != nil: break
+        case .message(let text): notified(text)
+        case .notified where plant.example != nil, .missing where plant.example != nil: break
         case .notified(let bed, let state):
             guard let index = beds.firstIndex(where: { $0.bed.name == bed }) else {
                 return verdicts.fail(.falseAlarm, of: bed, "the phone has got an alarm of \"\(bed)\", which is no bed")
@@ -126,6 +139,17 @@ package struct Judge: Sendable {
             }
         case .total(let energy): total.reported(energy, in: plant, &verdicts)
         }
+    }
+
+    private mutating func notified(_ text: String) {
+        let parts: MessageParts = MessageParts(text)
+        for index in alarms.indices { alarms[index].notified(text, &verdicts) }
+        for index in failures.indices { failures[index].notified(parts, in: plant) }
+        for index in boards.indices { boards[index].notified(parts, in: plant) }
+        for index in messages.indices { messages[index].notified(text, &verdicts) }
+        budget.notified(text, in: plant, &verdicts)
+        for index in protections.indices { protections[index].notified(parts, in: plant) }
+        for index in trips.indices { trips[index].notified(parts) }
     }
 
     private mutating func switched(_ relay: PlantDevice, isOn: Bool) {

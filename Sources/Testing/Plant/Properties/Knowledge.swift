@@ -27,6 +27,8 @@ struct Knowledge: Sendable {
         for board in steady where cardTimes[board] == nil { cardTimes[board] = .zero }
     }
 
+    func isShared(byOneOf boards: [Int]) -> Bool { boards.contains { cardTimes[$0] != nil } }
+
     /// `true` if every running gateway must know it.
     func isCommon(in plant: Plant) -> Bool {
         cardTimes.indices.allSatisfy { cardTimes[$0] != nil || !plant.runs(board: $0) }

@@ -13,6 +13,8 @@ struct MessageCheck: Sendable {
         case network
         /// The pump house has none, so only a dead flow sensor excuses its alarm.
         case leak
+        /// A sensor of the ``Yard`` that is only quiet, or has `sleeps`.
+        case quietSensor(Sensor)
     }
 
     /// Devices reconnect and report within this time, so a message may cross the repair.
@@ -43,6 +45,9 @@ struct MessageCheck: Sendable {
         case .meter: return (["device meter can be read", "meter/power is silent"], "meter/power was silent")
         case .network: return (["devices are out of reach"], "devices were out of reach")
         case .leak: return (["ALARM stray-flow"], nil)
+        case .quietSensor(let sensor):
+            let name: String = sensor.device
+            return (["sensor \(name)", "(\(name)", ", \(name)", "and \(name))"], nil)
         }
     }
 
@@ -52,7 +57,7 @@ struct MessageCheck: Sendable {
 
     /// The part of a message that tells of new faults, without what another check judges.
     private func accusations(in text: String) -> Substring {
-        let present = text.split(separator: "fault ended: ", omittingEmptySubsequences: false)[0]
+        let present: Substring = MessageParts(text).news
         guard case .relay(let relay) = subject, let partner = ExampleSite.needs(of: relay).interlock else {
             return present
         }
@@ -68,6 +73,7 @@ struct MessageCheck: Sendable {
         case .meter: !plant.hasPower(.meter)
         case .network: plant.faults.contains(.noWiFi)
         case .leak: plant.isDead(ExampleSite.flow)
+        case .quietSensor: false
         }
     }
 
@@ -77,8 +83,10 @@ struct MessageCheck: Sendable {
         case .board: plant.isSplit
         case .sensor, .meter, .interlock: plant.capableBoards.isEmpty
         case .relay(let relay): plant.capableBoards.isEmpty || plant.mayBePaused(relay)
-        case .network: plant.capableBoards.isEmpty || plant.faults.count(where: \.isOfDevice) > 1
-        case .leak: false
+        case .network:
+            plant.capableBoards.isEmpty
+                || plant.faults.count(where: \.isOfDevice) > (plant.yard == .withoutSleeps ? 0 : 1)
+        case .leak, .quietSensor: false
         }
     }
 
@@ -96,9 +104,12 @@ struct MessageCheck: Sendable {
         if beginnings.contains(where: accusations(in: text).contains) {
             let isFalse = soundTime.map { $0 > Self.crossingTime } ?? true
             verdicts.forbid(.falseMessage, of: beginnings[0], isWrong: isFalse, "\"\(text)\" is not true")
+            if !isFalse, brokenTime == .zero {
+                verdicts.excuse(.falseMessage, "the equipment has seemed broken within the last minute")
+            }
             isTold = brokenTime > Judge.reactionTime
             if isTold, end != nil { verdicts.countChance(of: .earlyEnd) }
-        } else if isTold, let end, text.contains(end) {
+        } else if isTold, let end, MessageParts(text).ends.contains(end) {
             verdicts.fail(.earlyEnd, of: end, "\"\(text)\" has come before the repair")
         }
     }

@@ -33,6 +33,7 @@ struct OwnerCheck: Sendable {
         case .order(.override(relay, let isOn, let seconds), _):
             // Either of two orders may win if their boards have not heard each other.
             let hasRival = plant.isOverridden(relay) && !(plant.isWhole && plant.isCalm)
+            if hasRival { verdicts.excuse(.overrideIgnored, "an earlier override may win") }
             let length = Duration.seconds(seconds)
             override =
                 hasRival

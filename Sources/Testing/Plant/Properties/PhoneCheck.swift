@@ -36,7 +36,9 @@ struct PhoneCheck: Sendable {
         falseTimes[truth] = .zero
         unheardTime += elapsed
         if plant.hasCard { isSaved = true }
-        if plant.capableBoards.isEmpty, !isSaved { lastNotified = nil }
+        if plant.capableBoards.isEmpty, !isSaved, lastNotified.take() != nil {
+            verdicts.excuse(.missedAlarm, "no gateway has had a card to remember the last message")
+        }
         // No connected gateway knows that silence to be false.
         if unheardTime >= PlantRules.silence - Self.timeTolerance { falseTimes[.silent] = .zero }
         if plant.isSplit { falseTimes = Dictionary(uniqueKeysWithValues: BedState.allCases.map { ($0, .zero) }) }

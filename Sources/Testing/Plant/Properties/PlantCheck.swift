@@ -10,15 +10,17 @@ package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
     case noNeedlessSwitching = "no needless switching"
     /// The energy total differs from the plant's only by the time in which nobody could read the meter.
     case trueTotals = "true totals"
-    /// Every lasting frost or silence is notified and cleared, and no other one. So is the death of a board.
+    /// Every alarm that the delivered readings make due reaches the phone in time, whatever else fails. Every lasting
+    /// frost or silence is notified and cleared, and no other one. So is the death of a board, and the failure of a
+    /// device that a control needs.
     case phoneIsRight = "the phone is right"
     /// No message accuses a board, a sensor or a relay that has worked for a minute, or reports a leak that does not
     /// exist.
     case noFalseMessage = "no false message"
     case noEarlyEnd = "no end before the repair"
-    /// An event costs at most two messages besides its alarms, and a reboot none. A failure that keeps a relay off
-    /// after its repair may cost one more for that relay. Edits and commands count as events. Overruns, and the
-    /// messages of separated gateways, are not counted.
+    /// In a scripted scenario, an event costs at most two messages besides its alarms, and a reboot none. A failure
+    /// that keeps a relay off after its repair may cost one more for that relay. Edits and commands count as events.
+    /// Overruns, and the messages of separated gateways, are not counted.
     case fewMessages = "two messages for an event"
     /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
     case noFalseOK = "no false ok"
@@ -51,6 +53,8 @@ package enum PlantCheck: String, Hashable, Sendable, CaseIterable {
     case wrongTotal = "wrong total"
 
     case missedAlarm = "the phone lacks an alarm or its end"
+    case lateAlarm = "the phone lacks a due alarm"
+    case missedDevice = "the phone lacks a failed device"
     case lostAlarm = "an outage loses an alarm"
     case falseAlarm = "false alarm"
     case missedDeath = "the phone lacks a board's death"
@@ -88,7 +92,8 @@ package enum PlantCheck: String, Hashable, Sendable, CaseIterable {
             .noHarm
         case .startAgainstReading, .tooManyStarts, .needlessStop, .timerRunsOut: .noNeedlessSwitching
         case .wrongTotal: .trueTotals
-        case .missedAlarm, .lostAlarm, .falseAlarm, .missedDeath, .missedReturn, .missedFailure, .missedTrip:
+        case .missedAlarm, .lateAlarm, .missedDevice, .lostAlarm, .falseAlarm, .missedDeath, .missedReturn,
+            .missedFailure, .missedTrip:
             .phoneIsRight
         case .falseMessage: .noFalseMessage
         case .earlyEnd: .noEarlyEnd

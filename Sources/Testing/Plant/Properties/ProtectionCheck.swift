@@ -116,13 +116,20 @@ struct ProtectionCheck: Sendable {
         if sensor == needs.source?.name { reportedDryAt = value <= ExampleSite.dryLevel ? reportedDryAt ?? time : nil }
     }
 
-    mutating func notified(_ text: String) { if text.contains("\(name) was stopped") { isFailureNotified = true } }
+    /// The fault lasts until the phone gets its end, and the next failure after that needs a message of its own.
+    mutating func notified(_ message: MessageParts, in plant: Plant) {
+        if message.ends.contains("\(name) was stopped") {
+            isFailureNotified = false
+            if !plant.faults.contains(.brokenPump(relay)) { hasFailedProof = false }
+        }
+        if message.news.contains("\(name) was stopped") || message.countsFaults { isFailureNotified = true }
+    }
 
     /// Call it when a gateway has changed the relay.
     mutating func switched(in plant: Plant, _ verdicts: inout Verdicts) {
         let time = exchange(&changedAt, with: plant.now).map { plant.now - $0 + Self.tolerance }
         wasOn = plant.isOn(relay)
-        guard !plant.wasSplit else { return }
+        guard !plant.wasSplit else { return verdicts.excuse(wasOn ? .earlyStart : .earlyStop, Exemptions.separation) }
         if wasOn { started(after: time, in: plant, &verdicts) } else { stopped(after: time, in: plant, &verdicts) }
     }
 
@@ -132,10 +139,15 @@ struct ProtectionCheck: Sendable {
             verdicts.forbid(
                 .earlyStart, of: name, isWrong: time < needs.minimumOff,
                 "\(name) starts after \(time.components.seconds) s")
+        } else if time != nil, needs.minimumOff > .zero {
+            verdicts.excuse(.earlyStart, "the start has crossed the report of a trip")
         }
         if let partner = needs.partner {
             // Only an interlock sees a start that is not reported yet.
             let isOn = needs.isInterlocked ? plant.isOn(partner) : plant.timeOn(partner) > Judge.crossingTime
+            if isOn, plant.hasJustResumed(partner) {
+                verdicts.excuse(.startBesidePartner, "the partner has just started by itself")
+            }
             verdicts.forbid(
                 .startBesidePartner, of: name, isWrong: isOn && !plant.hasJustResumed(partner),
                 "\(name) starts while \(partner.rawValue) is on")
@@ -154,8 +166,10 @@ struct ProtectionCheck: Sendable {
         {
             hasFailedProof = true
         }
-        guard let time, needs.minimumOn > .zero, endangeredAt.map({ plant.now - $0 > Judge.reactionTime * 2 }) ?? true
-        else { return }
+        guard let time, needs.minimumOn > .zero else { return }
+        guard endangeredAt.map({ plant.now - $0 > Judge.reactionTime * 2 }) ?? true else {
+            return verdicts.excuse(.earlyStop, "a protection may have had a cause within the last minute")
+        }
         verdicts.forbid(
             .earlyStop, of: name, isWrong: time < needs.minimumOn, "\(name) stops after \(time.components.seconds) s")
     }

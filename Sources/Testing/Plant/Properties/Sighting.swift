@@ -4,6 +4,8 @@
 package enum Sighting: Sendable {
     /// A broker has passed the reading on to its subscribers.
     case delivered(sensor: String, value: Double)
+    /// A broker has passed on that the sensor is offline, which ends its value.
+    case offline(sensor: String)
     case switched(PlantDevice, isOn: Bool)
     /// The dead man's timer of the relay has switched it off.
     case expired(PlantDevice)

@@ -97,7 +97,10 @@ struct SupplyCheck: Sendable {
 
     /// Call it when a gateway has stopped a relay.
     func stopped(_ relay: PlantDevice, in plant: Plant, _ verdicts: inout Verdicts) {
-        guard supply.relays.contains(relay), mustContinue(in: plant) else { return }
+        guard supply.relays.contains(relay) else { return }
+        guard mustContinue(in: plant) else {
+            return verdicts.excuse(.needlessStop, "a limit was reached, or a fault or an order is recent")
+        }
         let value = plant.value(of: supply.probes[0])
         verdicts.fail(
             .needlessStop, of: name, "\(relay.rawValue) stops, although \(supply.probes[0].name) is \(value.text)")

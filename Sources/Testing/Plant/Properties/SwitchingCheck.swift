@@ -38,9 +38,11 @@ struct SwitchingCheck: Sendable {
     }
 
     mutating func started(_ relay: PlantDevice, in plant: Plant, _ verdicts: inout Verdicts) {
-        guard !plant.wasSplit, !plant.isOverridden(relay),
-            let sensor = twin.allLoops.first(where: { $0.relay == relay })?.sensor.name
-        else { return }
+        guard let sensor = twin.allLoops.first(where: { $0.relay == relay })?.sensor.name else { return }
+        guard !plant.wasSplit else { return verdicts.excuse(.startAgainstReading, Exemptions.separation) }
+        guard !plant.isOverridden(relay) else {
+            return verdicts.excuse(.startAgainstReading, "a person holds the relay")
+        }
         let name = relay.rawValue
         let high = highReadings[sensor]
         verdicts.forbid(
@@ -50,6 +52,9 @@ struct SwitchingCheck: Sendable {
         starts[relay] = count
         // The twin may be a cycle behind, and the rhythm of the readings changes the length of a cycle by a quarter.
         let normal = twinStarts[relay, default: 0]
+        if count > normal {
+            verdicts.excuse(.tooManyStarts, "a quarter more starts, and one for each fault, are allowed")
+        }
         verdicts.forbid(
             .tooManyStarts, of: name, isWrong: count > normal + normal / 4 + 1 + faults,
             "the \(name) has started \(count) times with \(faults) faults, and \(normal) times without them")

@@ -52,6 +52,9 @@ struct TotalCheck: Sendable {
         if !reports.isEmpty { verdicts.countChance(of: .wrongTotal) }
         let error = total - plant.energy
         let basis = reports.first { abs(error - $0.error) > tolerance - $0.tolerance + Self.energy(of: Self.delay) }
+        if basis == nil, reports.contains(where: { abs(error - $0.error) > Self.energy(of: Self.delay) }) {
+            verdicts.excuse(.wrongTotal, "the meter may have been unread, or its energy unsaved")
+        }
         reports.removeAll { plant.now - $0.time > Self.window }
         if calmTime > Self.takeoverTime { reports.append(Report(time: plant.now, error: error, tolerance: tolerance)) }
         guard let basis else { return }

@@ -37,7 +37,11 @@ struct TripCheck: Sendable {
         knowledge = Knowledge(of: plant.steadyBoards, in: plant)
     }
 
-    mutating func notified(_ text: String) { if text.contains("\(name) has tripped") { isNotified = true } }
+    /// The fault lasts until the phone gets its end, and the next trip after that needs a message of its own.
+    mutating func notified(_ message: MessageParts) {
+        if message.ends.contains("\(name) has tripped") { isNotified = false }
+        if message.news.contains("\(name) has tripped") || message.countsFaults { isNotified = true }
+    }
 
     mutating func advance(by elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
         knowledge?.advance(by: elapsed, in: plant)

@@ -20,13 +20,17 @@ struct Verdicts: Sendable {
     /// The first of each check for each subject.
     private(set) var violations: [Violation] = []
     private(set) var chances = Chances()
+    private(set) var allowances: Allowances = Allowances()
     private var now = Duration.zero
+    /// The length of the present step.
+    private var elapsed: Duration = .zero
     private var isDuringFault = false
     private var wrongSince: [Key: Duration] = [:]
     /// As ``wrongSince``, but as if no gateway had reacted.
     private var dueSince: [Key: Duration] = [:]
 
     mutating func follow(_ plant: Plant) {
+        elapsed = plant.now - now
         now = plant.now
         isDuringFault = !plant.faults.isEmpty
     }
@@ -51,6 +55,13 @@ struct Verdicts: Sendable {
         if let since, now - since > allowance { fail(check, of: subject, text()) }
     }
 
+    /// Records an event that a check leaves out, or accepts only for this reason.
+    mutating func excuse(_ check: PlantCheck, _ reason: String) { allowances.excuse(check, reason) }
+
+    mutating func countFault() { allowances.countFault() }
+
+    mutating func countMessage() { allowances.countMessage() }
+
     // MARK: For checks that keep their own time
 
     mutating func countChance(of check: PlantCheck) { chances.count(check, isDuringFault: isDuringFault) }
@@ -59,6 +70,7 @@ struct Verdicts: Sendable {
     mutating func countChance(
         of check: PlantCheck, _ subject: String, after allowance: Duration, while applies: Bool, isDue: Bool
     ) {
+        allowances.grant(allowance, to: check, applies: applies, for: elapsed)
         let key = Key(check: check, subject: subject)
         guard applies else { return dueSince[key] = nil }
         if let since = dueSince[key] {

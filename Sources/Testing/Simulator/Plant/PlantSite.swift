@@ -127,7 +127,7 @@ final class PlantSite {
     func configuration(of board: Int) -> GatewayConfiguration {
         let edition = boards[board].edition
         if let known = configurations[edition]?[board] { return known }
-        var tables = rules(of: board).replacing(
+        var tables = (rules(of: board) + (scenario.yard?.rules ?? "")).replacing(
             "\nschedule ", with: "\ntime_zone = \"\(scenario.timeZone)\"\nschedule "
         )
         .split(separator: "\n\n")

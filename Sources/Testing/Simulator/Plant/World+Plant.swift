@@ -16,6 +16,7 @@ extension World {
     func advance(_ site: PlantSite) {
         schedule(Self.plantStep, .plant)
         var readings: [(sensor: Sensor, value: Double)] = []
+        var departures: [Sensor] = []
         let known = site.judge.violations.count
         if time >= PlantSite.setUpTime {
             while let (moment, event) = site.events.first, moment <= site.plant.now {
@@ -31,6 +32,7 @@ extension World {
             }
             let output = site.judge.advance(by: .nanoseconds(Self.plantStep))
             readings = output.readings
+            departures = output.departures
             reportProtections(output, site)
         }
         let holder = site.broker()
@@ -44,6 +46,7 @@ extension World {
             site.isFloatUp = value < Plant.sump.limits.lowerBound
         }
         publish(readings.filter { $0.sensor != Plant.sump.sensor }, site)
+        for sensor in departures { publishDeparture(of: sensor, site) }
         for violation in site.judge.violations.dropFirst(known) { site.note("VIOLATED \(violation)") }
     }
 
@@ -194,6 +197,14 @@ extension World {
             let takeover = ranked[..<rank].map { site.boards[$0.index].readAt + Self.standbyTime }.max() ?? time
             schedule(takeover - time, ranked[rank], .rules(.message(sensor, value, isQueued: false, arrival: time)))
         }
+    }
+
+    /// A last will from a broker's queue ends no value, so only a gateway that is connected gets it.
+    private func publishDeparture(of sensor: Sensor, _ site: PlantSite) {
+        guard let broker: Int = site.sensors.broker, let reader = withoutOutsiders(readers(of: broker, site)).first
+        else { return }
+        site.see(.offline(sensor: sensor.name))
+        schedule(0, reader, .rules(.departure(sensor)))
     }
 
     /// Gateways go on processing the topics of one that they have given up, until it is a member again.

@@ -22,6 +22,8 @@ final class RuleProcess {
         case reload(deadline: Int64)
         /// An MQTT message of a sensor, and when it has reached the gateway.
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
+        /// The last will of a sensor, or its third failed poll.
+        case departure(Sensor)
         case saved([UInt8], revision: UInt64)
     }
 
@@ -116,6 +118,10 @@ extension World {
             submit(
                 [Reading(series: series, stamp: stamp, value: .number(value), quality: isQueued ? .stale : .good)],
                 at: gateway)
+        case .departure(let sensor):
+            let device: DeviceID = DeviceID(String(sensor.name.prefix { $0 != "/" }))
+            let will: RuleInput = .ended(ValueEnd(of: device, at: stamp(gateway)))
+            step(gateway, rules: .inputs([sensor == Yard.inverter ? .unreachable(device, stamp(gateway)) : will]))
         case .observed(let readings):
             step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
             guard let total = readings.last(where: { $0.series.description == "derived/energy" }) else { break }

@@ -26,7 +26,7 @@ struct DrillTests {
         }
         let drill = try await Drill(Self.scenario(named: name), program: program, earlier: earlier)
         let judge = try await drill.run()
-        print("\(name): \(judge.violations.count) violations. Exempted: \(judge.exemptions)")
+        print("\(name): \(judge.violations.count) violations. Exempted: \(judge.exemptions)\n\(judge.allowances)")
         for violation in judge.violations { Issue.record("\(name): \(violation)") }
     }
 
