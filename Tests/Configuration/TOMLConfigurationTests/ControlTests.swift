@@ -48,6 +48,16 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
         #expect(notes.contains { $0.message.contains("is satisfied") } == warns)
     }
 
+    @Test(arguments: [("p/t", "", true), ("p/t", "max_age = '2 min'", false), ("p/corner", "", false)])
+    func `an alarm that outlasts the control of its relay gets a warning`(series: String, key: String, warns: Bool)
+        throws
+    {
+        let control = "[[control]]\nname = 'c'\ndevice = 'p'\nseries = 'p/t'\non_below = 16\noff_above = 18\n"
+        let alarm = "[[alarm]]\nname = 'a'\nseries = '\(series)'\nbelow = 2\ncommand = ['p', 'on']\n\(key)\n"
+        let notes = try loaded("\(relay)commands = 'tasmota'\n\(control)max_age = '2 min'\n\(alarm)").notes
+        #expect(notes.contains { $0.message.contains("gives up after 2 min") } == warns)
+    }
+
     @Test func `the timer of a Zigbee relay needs its endpoint, and has a limit`() throws {
         let device =
             "\(relay)commands = 'zigbee2mqtt'\ncommand_topic = 'z/p/set'\nendpoint = 'l2'\ndead_man_timer = '2 h'\n"

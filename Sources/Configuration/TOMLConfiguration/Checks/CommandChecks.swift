@@ -1,5 +1,6 @@
 import ConnectorKit
 import Drivers
+import Model
 import Outputs
 import Rules
 import Settings
@@ -95,6 +96,7 @@ struct CommandChecks {
         guard let device = rule.command.first, rule.command == [device, "on"],
             configuration.relayElements.first(where: { $0.id == device })?.source.safeRelayLevel != true
         else { return }
+        checkMaximumAge(of: alarm, switching: device)
         let rival = configuration.monitoring.controls.first {
             $0.devices.contains(device) && $0.mayBeSatisfied(during: rule)
         }
@@ -103,6 +105,22 @@ struct CommandChecks {
             at: alarm.position,
             "alarm \(quoted(rule.name)) cannot switch \(quoted(device)) on while control \(quoted(rival.name)) is satisfied",
             suggestion: "let the control read the value that matters, such as a [[derived]] `min` of all probes")
+    }
+
+    /// A control that has lost its sensor yields to an alarm for as long as that takes the last value for current.
+    private func checkMaximumAge(of alarm: Located<AlarmRule>, switching device: String) {
+        let rule: AlarmRule = alarm.value
+        let stricter: ControlRule? = configuration.monitoring.controls.first { control in
+            control.devices.contains(device) && control.maximumAge < rule.maximumAge
+                && control.series.map(rule.series.matches) == true
+        }
+        guard let stricter else { return }
+        findings.note(
+            at: alarm.position,
+            "if \(quoted(stricter.series ?? "")) fails, alarm \(quoted(rule.name)) keeps \(quoted(device)) on for "
+                + "\(rule.maximumAge.text), although control \(quoted(stricter.name)) gives up after "
+                + stricter.maximumAge.text,
+            suggestion: "give the alarm max_age = \"\(stricter.maximumAge.text)\"")
     }
 
     func run(alarms: [Located<AlarmRule>]) {
