@@ -71,7 +71,7 @@ import Testing
         #expect(site.states() == ["active"])
         for round in 0..<300 { site.run(1, at: round % 2 == 0 ? 5 : 0) }
         let messages = site.messages()
-        #expect(messages.count == 257 && messages.last?["alarm"] == "warm" && site.machine.lostNotifications == 43)
+        #expect(messages.count == 258 && messages.last?["alarm"] == "warm" && site.machine.lostNotifications == 42)
     }
 
     @Test func `an order that matches nothing is refused`() {

@@ -83,6 +83,43 @@ import Testing
         #expect(texts(&site, "boss").isEmpty)
     }
 
+    @Test(arguments: [("air", false), ("tank", true), ("tank", false)])
+    func `a new beginning cancels the waiting end, and goes at once if critical or acknowledged`(
+        alarm: String, isAcknowledged: Bool
+    ) {
+        var site = site()
+        func send(_ value: Double, thenWait seconds: Int) -> [String?] {
+            site.store(site.reading(value, of: alarm))
+            site.run(seconds)
+            return site.messages().map { $0["state"] }
+        }
+        for value in [0.0, 5, 0, 5, 0] { _ = send(value, thenWait: 5) }
+        if isAcknowledged { site.order(.acknowledge(alarm)) }
+        #expect(send(5, thenWait: 240).isEmpty)
+        let isUrgent = alarm == "air" || isAcknowledged
+        #expect(send(0, thenWait: 1) == (isUrgent ? ["active"] : []))
+        #expect(send(0, thenWait: 400) == (isUrgent ? [] : ["active"]))
+    }
+
+    @Test(arguments: [false, true])
+    func `a full queue keeps the critical alarm, and people get the number of the others`(
+        forPeople: Bool
+    ) {
+        var quiet = AlarmRule(name: "quiet", series: "bed-*/t")
+        (quiet.silence, quiet.severity, quiet.notify) = (.seconds(5), .info, ["phone", "boss"])
+        var site = LoneRules(alarms: [Self.alarm("air", .critical), quiet])
+        site.reload { rules in
+            for index in rules.notifiers.indices { rules.notifiers[index].policy.readerZone = forPeople ? .utc : nil }
+        }
+        site.store(site.reading(0))
+        site.step(.inputs((0..<600).map { .stored(site.reading(9, of: "bed-\($0)")) }))
+        site.run(8)
+        #expect(site.machine.nextDelivery(for: LoneRules.duty("phone"), at: site.stamp)?.isCritical == true)
+        #expect(site.machine.lostNotifications == (forPeople ? 0 : 1201 - 1024))
+        guard forPeople else { return }
+        #expect(texts(&site, "boss") == ["north: ALARM quiet: bed-0/t, bed-1/t, bed-2/t and 597 more are silent"])
+    }
+
     @Test func `the reserve of a budget is for critical alarms, also after a restart`() {
         var budget = NotifierPolicy.Budget(messages: 3, period: .seconds(3600))
         budget.reserve = 1

@@ -73,6 +73,8 @@ struct AlarmAnnouncer: Sendable {
                 && (step.duties.isOffered(former) || step.rules.notifiers.contains { $0.duty == former })
         }
         let wasNotified = step.index.mark(.withheld, of: key) == nil
+        var notes: [String: String] = change.notes
+        if step.index.mark(.acknowledged, of: key) != nil { notes[SiteNotification.acknowledgedKey] = "true" }
         if [nil, step.name].contains(key.owner) {
             endAlarmsOfAbsentOwners(key, &step)
             store(change.metric, isActive: false, &step)
@@ -96,7 +98,7 @@ struct AlarmAnnouncer: Sendable {
         }
         let members = change.members(now: step.now, wall: step.wall)
         step.record(members)
-        if wasNotified { Outbox.notify(notifiers, members, about: key, notes: change.notes, &step) }
+        if wasNotified { Outbox.notify(notifiers, members, about: key, notes: notes, &step) }
     }
 
     mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {

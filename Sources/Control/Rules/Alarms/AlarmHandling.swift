@@ -1,3 +1,4 @@
+import Catalogue
 import Duties
 import Model
 
@@ -5,6 +6,8 @@ import Model
 enum AlarmHandling {
     /// `covey query '(alarms)'` has the earlier ones.
     static let historyLimit = 100
+    /// What a reminder says of its alarm.
+    static let reminder: String = "still active and not acknowledged"
     private static let silenceLimit = 64
 
     // MARK: Orders
@@ -54,23 +57,33 @@ enum AlarmHandling {
         for (key, marks) in step.index.marks where step.index.alarm(key) == nil { step.remove(marks.map(\.entry)) }
         guard !step.index.alarms.isEmpty else { return }
         let known = Dictionary(step.rules.alarms.map { ($0.duty, $0.rule) }) { first, _ in first }
-        for (entry, alarm) in step.index.alarms {
-            let key = alarm.key
-            guard let rule = known[key.duty],
-                key.owner.map({ step.isPresent($0) }) ?? false ? key.owner == step.name : step.decides(key.duty),
-                !step.index.isSilenced(alarm), step.index.mark(.acknowledged, of: key) == nil
-            else { continue }
-            tend(alarm, entry, by: rule, &step)
+        let open: [LedgerIndex.Item<ActiveAlarm>] = step.index.alarms.filter { _, alarm in
+            let key: AlarmKey = alarm.key
+            let isOwn: Bool = key.owner.map(step.isPresent) == true ? key.owner == step.name : step.decides(key.duty)
+            return isOwn && !step.index.isSilenced(alarm) && step.index.mark(.acknowledged, of: key) == nil
+        }
+        let due: [ActiveAlarm] = open.filter { entry, alarm in
+            guard let interval: Duration = known[alarm.key.duty]?.repeatInterval else { return false }
+            return step.age(of: step.index.mark(.reminded, of: alarm.key) ?? entry) >= interval
+        }.map(\.content)
+        let dueKeys: Set<AlarmKey> = Set(due.map(\.key))
+        // The silent sensors of one rule are repeated together, so that people get one message.
+        let silentRules: Set<DutyID> = Set(due.filter(\.isSilence).map(\.key.duty))
+        for (entry, alarm) in open {
+            guard let rule: AlarmRule = known[alarm.key.duty] else { continue }
+            let isDue: Bool = dueKeys.contains(alarm.key) || alarm.isSilence && silentRules.contains(alarm.key.duty)
+            tend(alarm, entry, by: rule, isReminderDue: isDue, &step)
         }
     }
 
-    private static func tend(_ alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, _ step: inout Step) {
+    private static func tend(
+        _ alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, isReminderDue: Bool, _ step: inout Step
+    ) {
         let key = alarm.key
-        let reminded = step.index.mark(.reminded, of: key)
         let withheld = step.index.mark(.withheld, of: key)
         var recipients: [DutyID] = []
         let wasEscalated = step.index.mark(.escalated, of: key) != nil
-        if withheld != nil || rule.repeatInterval.map({ step.age(of: reminded ?? entry) >= $0 }) ?? false {
+        if withheld != nil || isReminderDue {
             step.remove(
                 (step.index.marks[key] ?? []).filter { $0.content == .reminded || $0.content == .withheld }.map(\.entry)
             )
@@ -94,8 +107,14 @@ enum AlarmHandling {
         var members = alarm.members
         members["since"] = entry.time.iso8601
         let time = step.age(of: entry).wholeUnits.text
-        members["text"] = "\(alarm.members["text"] ?? "") (\(time) ago; still active and not acknowledged)"
-        Outbox.notify(recipients, members, about: key, &step)
+        members["text"] = "\(alarm.members["text"] ?? "") (\(time) ago; \(reminder))"
+        var notes: [String: String] = [:]
+        if alarm.isSilence, let source: SiteSeries = alarm.source {
+            notes[SiteNotification.gatherKey] = "0"
+            notes[SiteNotification.sensorKey] =
+                step.rules.catalogue.title(of: source.series, on: source.board) ?? key.subject
+        }
+        Outbox.notify(recipients, members, about: key, notes: notes, &step)
     }
 
     /// Those that an edit has given to an active alarm. The history records that they have got it.

@@ -80,8 +80,14 @@ package struct SiteNotification: Hashable, Sendable {
     static let gatherKey = "gather"
     /// What people call the sensor of such a notification.
     static let sensorKey = "sensor"
+    /// The number of further sensors that such a notification stands for.
+    static let othersKey: String = "others"
+    /// Marks the end of an alarm that somebody had acknowledged.
+    static let acknowledgedKey: String = "acknowledged"
     /// No receiver gets these members.
-    static let internalKeys = [flappingKey, lastedKey, guessKey, gatherKey, sensorKey]
+    static let internalKeys: [String] = [
+        flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, acknowledgedKey,
+    ]
 
     var saysActive: Bool { members["state"] == "active" }
     var isFlapping: Bool { members[Self.flappingKey] != nil }
@@ -90,6 +96,8 @@ package struct SiteNotification: Hashable, Sendable {
     var isGuess: Bool { members[Self.guessKey] != nil }
     var lasted: Duration? { seconds(in: Self.lastedKey) }
     var gatherTime: Duration? { seconds(in: Self.gatherKey) }
+    var otherSensors: Int { members[Self.othersKey].flatMap { UInt16($0) }.map(Int.init) ?? 0 }
+    var wasAcknowledged: Bool { members[Self.acknowledgedKey] != nil }
 
     private func seconds(in key: String) -> Duration? { members[key].flatMap { UInt32($0) }.map { .seconds($0) } }
 

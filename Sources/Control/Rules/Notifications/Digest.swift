@@ -55,9 +55,13 @@ struct Digest {
         let items = topics.flatMap(\.items)
         let last = topics[0].last
         var members = last.content.members
-        let sensors = FaultText.list(topics.compactMap { $0.last.content.members[SiteNotification.sensorKey] })
+        let sensors: String = FaultText.list(
+            topics.compactMap { $0.last.content.members[SiteNotification.sensorKey] },
+            unnamed: topics.reduce(0) { $0 + $1.last.content.otherSensors })
         let (word, state) = last.content.saysActive ? ("ALARM", "are silent") : ("cleared", "send again")
-        let remark = remark(about: topics[0], isDated: false).map { " (\($0))" } ?? ""
+        let isReminder: Bool = items.allSatisfy(\.content.isReminder)
+        let note: String? = isReminder ? AlarmHandling.reminder : remark(about: topics[0], isDated: false)
+        let remark: String = note.map { " (\($0))" } ?? ""
         members["text"] = "\(Self.prefix(of: last))\(word) \(members["alarm"] ?? ""): \(sensors) \(state)" + remark
         members["id"] = "\(members["id"] ?? "")-\(items.count)"
         return (items, members)

@@ -84,7 +84,7 @@ struct LastWords: Sendable {
     private func replace(
         _ records: [LedgerIndex.Item<SiteNotification>], by words: [SiteNotification], _ step: inout Step
     ) {
-        step.remove((records + step.index.sent.dropLast(Outbox.totalLimit)).map(\.entry))
+        step.remove((records + step.index.sent.dropLast(QueueLimit.total)).map(\.entry))
         for word in words { step.add(.sent(word)) }
     }
 

@@ -33,7 +33,7 @@ package struct Delivery: Sendable {
 ///
 /// | they wait | until |
 /// |---|---|
-/// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile |
+/// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile. A new beginning of a critical or acknowledged alarm does not wait |
 /// | for people, a silence or its end | other sensors that have vanished with it have followed |
 /// | for people, faults whose cause has just ended | their end can be told in the same sentence |
 /// | faults, after a failed attempt to report that this board is cut off | something has answered, or for an hour |
@@ -75,17 +75,21 @@ struct NotificationQueue {
         }
 
         fileprivate var urgency: Urgency {
-            guard let item = current.first else { return .past }
-            switch AlarmRule(members: item.content.members).severity {
-            case .critical: return .critical
-            case .warning: return .warning
-            case .info: return .info
-            }
+            current.first.map { Urgency(ofActive: $0.content) } ?? .past
         }
     }
 
-    fileprivate enum Urgency: Comparable {
+    /// The most urgent is first.
+    enum Urgency: Comparable {
         case critical, warning, info, past
+
+        init(ofActive notification: SiteNotification) {
+            switch AlarmRule(members: notification.members).severity {
+            case .critical: self = .critical
+            case .warning: self = .warning
+            case .info: self = .info
+            }
+        }
     }
 
     /// The end of a flapping alarm waits for this time without a change, so that people get fewer messages.
@@ -162,6 +166,9 @@ struct NotificationQueue {
         guard topic.first.content.isFlapping, !topic.first.content.saysActive, topic.items.count < mostHeld else {
             return topic.first.age >= delay
         }
+        // Whoever has acknowledged an alarm no longer expects anything of it.
+        let wasAcknowledged: Bool = topic.urgency != .past && topic.items.contains(where: \.content.wasAcknowledged)
+        if topic.urgency == .critical || wasAcknowledged { return topic.last.age >= delay }
         return topic.last.age >= calmTime + delay || topic.first.age >= longestHold + delay
     }
 
@@ -193,8 +200,9 @@ struct NotificationQueue {
             let together = silences.filter {
                 $0.silentRule == topic.silentRule && $0.last.content.saysActive == topic.last.content.saysActive
             }
+            let areSeveral: Bool = together.count > 1 || together.first?.last.content.otherSensors ?? 0 > 0
             (items, members) =
-                together.count > 1 ? digest.message(aboutSilences: together) : digest.message(about: covered)
+                areSeveral ? digest.message(aboutSilences: together) : digest.message(about: covered)
         }
         for key in SiteNotification.internalKeys { members[key] = nil }
         return Delivery(

@@ -4,12 +4,8 @@ import Model
 /// The notifications that wait for their delivery. They are in the ledger, so that any gateway with the notifier can
 /// send them.
 ///
-/// Invariant: after ``review(_:)``, the gateway that is responsible for them keeps at most ``totalLimit``.
+/// Invariant: after ``review(_:)``, the gateway that is responsible for them keeps at most ``QueueLimit/total``.
 struct Outbox: Sendable {
-    /// For each notifier. Of older ones, only the last word about each alarm stays.
-    private static let notificationLimit = 256
-    /// Of those that wait for any notifier, and of those that were sent, so that the ledger fits a message.
-    static let totalLimit = 1024
     /// An alarm flaps if it has begun so often within that time.
     static let flappingCount = 3
     static let flappingTime = Duration.seconds(1800)
@@ -123,23 +119,18 @@ struct Outbox: Sendable {
             !step.rules.notifiers.contains { $0.duty == item.content.notifier }
                 && step.isAbandoned(item.content.notifier, of: item.entry.author)
         }
-        var counts: [DutyID: Int] = [:]
-        var subjects: [DutyID: Set<AlarmKey>] = [:]
+        QueueLimit.joinSilences(&step)
+        let surplus: Set<RuleLedger.EntryID> = Set(QueueLimit.surplus(among: step.index.pending).map(\.entry.id))
         var moved: [SiteNotification] = []
-        for (place, item) in step.index.pending.reversed().enumerated() {
+        for item in step.index.pending.reversed() {
             let (entry, notification) = item
-            counts[notification.notifier, default: 0] += 1
-            let isLastWord =
-                notification.alarm.map { subjects[notification.notifier, default: []].insert($0).inserted } ?? false
-            let isSurplus =
-                counts[notification.notifier] ?? 0 > Self.notificationLimit && !isLastWord || place >= Self.totalLimit
             if isGone(item), let successor = Self.successor(for: notification, step) {
                 // Its faults are left out: the successor is told of those that last as of new ones.
                 moved.append(
                     SiteNotification(
                         notifier: successor.duty, notifierName: successor.name, alarm: notification.alarm,
                         members: notification.members))
-            } else if isGone(item) || isSurplus && step.isResponsible(for: entry.author) {
+            } else if isGone(item) || surplus.contains(entry.id) && step.isResponsible(for: entry.author) {
                 lost += 1
             } else {
                 continue
