@@ -432,7 +432,8 @@ addFolder(
         module(
             "Simulator",
             [
-                "Decoders", "Devices", "DiskSimulator", "Duties", "Environment", "GatewayCore", "GatewaySetup",
+                "Catalogue", "Decoders", "Devices", "DiskSimulator", "Duties", "Environment", "GatewayCore",
+                "GatewaySetup",
                 "GossipState", "HTTPClient", "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model",
                 "OutputService", "Outputs", "Plant", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds",
                 "Sinks", "TOMLConfiguration", "Uploads", heap,

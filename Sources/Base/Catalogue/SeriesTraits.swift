@@ -29,6 +29,14 @@ package enum SeriesRole: String, Hashable, Sendable, CaseIterable {
     case diagnostic
 }
 
+/// Why a sound sensor may be quiet for any time. Raw values are saved, and sent to peers.
+package enum SeriesHabit: String, Hashable, Sendable {
+    /// Its device has `sleeps`, and so is offline at times by design.
+    case sleeps
+    /// Its rule has `on_change`.
+    case onChange = "on-change"
+}
+
 /// What one source says about a series: a rule, a decoder, a template, an announcement or a guess. Each member may be
 /// unknown.
 package struct SeriesTraits: Hashable, Sendable {
@@ -46,6 +54,8 @@ package struct SeriesTraits: Hashable, Sendable {
     /// The value at which a counter returns to zero.
     package var rollover: Double?
     package var isSentOnChange: Bool?
+    /// What the owner has written about its pauses. Decoders and `deadband` do not set it.
+    package var habit: SeriesHabit?
 
     package static let nameBytes = 128
 
@@ -67,6 +77,7 @@ package struct SeriesTraits: Hashable, Sendable {
         traits.longestHold = longestHold ?? weaker.longestHold
         traits.rollover = rollover ?? weaker.rollover
         traits.isSentOnChange = isSentOnChange ?? weaker.isSentOnChange
+        traits.habit = habit ?? weaker.habit
         return traits
     }
 
@@ -78,6 +89,7 @@ package struct SeriesTraits: Hashable, Sendable {
             "kind": kind?.rawValue, "quantity": quantity, "unit": unit, "implied_unit": impliedUnit, "name": name,
             "role": role?.rawValue, "max_hold": longestHold.map { "\($0.nanoseconds / 1_000_000)" },
             "rollover": rollover.map { "\($0)" }, "on_change": isSentOnChange.map { "\($0)" },
+            "habit": habit?.rawValue,
         ]
         return members.compactMap { key, value in value.map { "\(key)=\($0)" } }
     }
@@ -95,6 +107,7 @@ package struct SeriesTraits: Hashable, Sendable {
         longestHold = members["max_hold"].flatMap { UInt64($0) }.map { .milliseconds(min($0, 1 << 40)) }
         rollover = members["rollover"].flatMap { Double($0) }.flatMap { $0.isFinite && $0 > 0 ? $0 : nil }
         isSentOnChange = members["on_change"].flatMap { Bool($0) }
+        habit = members["habit"].flatMap(SeriesHabit.init)
     }
 }
 

@@ -1,5 +1,7 @@
 // Pure.
 import ConnectorKit
+import Decoders
+import Devices
 import Drivers
 package import MQTTLink
 package import Model
@@ -135,6 +137,18 @@ extension GatewayConfiguration {
     }
 }
 
+extension GatewayConfiguration {
+    /// Returns the element with this id, or else all patterns that a device with this id fits.
+    package func elements(of id: String) -> [DeviceConfiguration] {
+        if let own = device(configuredAs: id) { return [own] }
+        return devices.filter { element in
+            let parts =
+                element.isPattern ? element.id.split(separator: "{device}", omittingEmptySubsequences: false) : []
+            return parts.count == 2 && id.hasPrefix(parts[0]) && id.hasSuffix(parts[1])
+        }
+    }
+}
+
 extension DeviceConfiguration {
     /// `true` if the element creates a device for each name in its topic or payload.
     package var isPattern: Bool { id.contains("{device}") }
@@ -144,6 +158,14 @@ extension DeviceConfiguration {
         let parts = id.split(separator: "{device}", omittingEmptySubsequences: false)
         guard let name = parts.count == 1 ? id : name, !name.isEmpty, !name.contains("{device}") else { return nil }
         return DeviceID(validating: parts.joined(separator: name))
+    }
+
+    /// The device whose `state` says whether zigbee2mqtt is online; `nil` unless the element reads that.
+    package var bridge: DeviceID? {
+        guard isPattern, let mqtt, mqtt.decoder == .zigbee2mqtt || mqtt.discovery?.format == .zigbee2mqtt else {
+            return nil
+        }
+        return deviceID(named: Zigbee2MQTTTopic.bridgeState.device)
     }
 
     /// `true` if a driver reads the device, and not a broker connection.

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 import Rules
 import Testing
@@ -53,7 +54,7 @@ import Testing
         site.run(5, ["air": 9])
         breakProbe(breakage, &site)
         let state = breakage == .offline ? "is silent" : "has no usable value"
-        #expect(texts(&site, for: 100) == ["FAULT: sensor air/t \(state). That stops alarm frost"])
+        #expect(texts(&site, for: 100) == ["FAULT: sensor air/t \(state). The state of alarm frost is unknown"])
         site.restart()
         #expect(texts(&site, for: 200).isEmpty && site.conditions == ["alarm-unable"])
         #expect(texts(&site, for: 100, ["air": 9]).map { $0.hasPrefix("fault ended: sensor air/t") } == [true])
@@ -83,14 +84,19 @@ import Testing
         var site = site(alarms: [Self.frost()])
         send(after: [1, 300, 301, 299, 300, 300], to: &site)
         #expect(texts(&site, for: 890, ["soil": 9]).isEmpty && site.conditions.isEmpty)
-        #expect(texts(&site, for: 100, ["soil": 9]) == ["FAULT: sensor air/t is silent. That stops alarm frost"])
+        #expect(
+            texts(&site, for: 100, ["soil": 9]) == [
+                "FAULT: sensor air/t is silent. The state of alarm frost is unknown. "
+                    + "If such a pause is normal, set `silent` in alarm frost"
+            ])
         site.restart()
         #expect(texts(&site, for: 200).isEmpty && site.conditions == ["alarm-unable"])
         #expect(texts(&site, for: 100, ["air": 9]) == ["fault ended: sensor air/t was silent"])
     }
 
     enum Pause: CaseIterable {
-        case afterChanges, afterEvents, afterBurst, asLongAsBefore, withinSilent, afterRenaming
+        case afterChanges, afterEvents, afterBurst, asLongAsBefore, withinSilent, afterRenaming, withSleeps,
+            withOnChange
     }
 
     @Test(arguments: Pause.allCases) func `a pause that may be normal is no fault`(pause: Pause) {
@@ -105,6 +111,9 @@ import Testing
         case .afterBurst: send(after: Array(repeating: 2, count: 15), to: &site)
         case .asLongAsBefore: send(after: [1, 1000] + minutes, to: &site)
         case .withinSilent: send(after: minutes, to: &site)
+        case .withSleeps, .withOnChange:
+            site.declare(pause == .withSleeps ? .sleeps : .onChange)
+            send(after: minutes, to: &site)
         case .afterRenaming:
             send(after: minutes, to: &site)
             site.run(60)
@@ -131,7 +140,7 @@ import Testing
             breakProbe(.rejected, of: name, &site)
             #expect(
                 texts(&site, for: 300, ["air": 9]) == [
-                    "FAULT: sensor \(name)/t has no usable value. That stops alarm frost"
+                    "FAULT: sensor \(name)/t has no usable value. The state of alarm frost is unknown"
                 ])
         }
     }
@@ -216,6 +225,176 @@ import Testing
         #expect(site.log == ["\(second) ALARM frost: air/t is 0 °C, below 2"])
     }
 
+    @Test func `the failure of another device pauses no hold`() {
+        var site = site(
+            alarms: [Self.frost { ($0.series, $0.hold) = (Glob("door/t"), .seconds(300)) }],
+            controls: [LoneRules.thermostat])
+        for value in [0.0, 9, 0, 9, 0] {
+            site.run(10, ["air": 10])
+            site.store(site.reading(value, of: "door"))
+        }
+        site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
+        #expect(
+            texts(&site, for: 310, ["air": 10]) == [
+                "FAULT: relay heater on north does not answer. That stops control heating",
+                "ALARM frost: door/t is 0 °C, below 2",
+            ])
+        #expect(site.log == ["350 ALARM frost: door/t is 0 °C, below 2"])
+    }
+
+    @Test func `a relay that returns stuck is announced again`() {
+        var site = site(controls: [LoneRules.thermostat])
+        site.run(5, ["air": 10])
+        site.deadRelays = ["heater"]
+        site.step(.relay("heater", .presenceChanged))
+        #expect(texts(&site, for: 200, ["air": 25]).count == 1)
+        (site.deadRelays, site.relayAnswers) = ([], false)
+        let all = (0..<200).flatMap { _ in
+            site.answer("heater", isOn: true)
+            return texts(&site, for: 1, ["air": 25])
+        }
+        let stuck = "relay heater should be off, but it reports on"
+        #expect(
+            all == [
+                "fault ended: relay heater on north did not answer. Still wrong: \(stuck)",
+                "FAULT: \(stuck). That stops control heating",
+            ])
+    }
+
+    @Test func `a device that fails after the message of an outage gets its own, and an end names it`() {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["barn": 9, "shed": 9, "hut": 9])
+        for name in ["barn", "shed"] { breakProbe(.offline, of: name, &site) }
+        #expect(texts(&site, for: 100).map { $0.contains("2 devices are out of reach (barn and shed)") } == [true])
+        breakProbe(.offline, of: "hut", &site)
+        #expect(texts(&site, for: 100) == ["FAULT: sensor hut/t is silent. The state of alarm frost is unknown"])
+        #expect(
+            texts(&site, for: 700, ["barn": 9, "shed": 9]) == [
+                "fault ended: 2 devices were out of reach (barn and shed). Still wrong: sensor hut/t is silent"
+            ])
+        #expect(texts(&site, for: 100, ["hut": 9]) == ["fault ended: sensor hut/t was silent"])
+    }
+
+    @Test func `slow sensors that return one after the other end in one message`() {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["barn": 9, "shed": 9])
+        breakProbe(.offline, of: "barn", &site)
+        site.run(50, [:])
+        breakProbe(.offline, of: "shed", &site)
+        #expect(texts(&site, for: 200).count == 1)
+        #expect(texts(&site, for: 290, ["barn": 9]).isEmpty)
+        #expect(texts(&site, for: 100, ["shed": 9]) == ["fault ended: 2 devices were out of reach (barn and shed)"])
+    }
+
+    @Test func `a control that stops long after its broker was lost is announced`() {
+        var control = LoneRules.thermostat
+        control.maximumAge = .seconds(600)
+        var site = site(controls: [control])
+        site.run(5, ["air": 10])
+        let all = (0..<700).flatMap { _ in
+            site.run(
+                1,
+                conditions: [Condition(.brokerUnavailable, "local", "broker local is lost")] + site.machine.conditions)
+            return site.messages().compactMap { $0["text"] }
+        }
+        #expect(all.count == 2 && all[1].contains("sensor air/t is silent. That stops control heating"))
+    }
+
+    @Test func `a sensor that is online again has time for its next value`() {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["air": 9])
+        breakProbe(.offline, &site)
+        site.run(20, [:])
+        site.step(.inputs([.online(DeviceID("air"), site.stamp)]))
+        #expect(texts(&site, for: 600).isEmpty)
+        #expect(texts(&site, for: 100).count == 1)
+    }
+
+    @Test(arguments: [(Breakage.offline, 0), (.rejected, 1)]) func `with sleeps, only being offline is no fault`(
+        breakage: Breakage, messages: Int
+    ) {
+        var site = site(alarms: [Self.frost()])
+        site.declare(.sleeps)
+        site.run(400, ["air": 9])
+        breakProbe(breakage, &site)
+        #expect(texts(&site, for: 1000).count == messages && site.conditions.count == messages)
+    }
+
+    @Test func `a sensor that goes offline again before its next value has failed at once`() {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["air": 9])
+        breakProbe(.offline, &site)
+        site.step(.inputs([.online(DeviceID("air"), site.stamp)]))
+        #expect(texts(&site, for: 100).isEmpty)
+        breakProbe(.offline, &site)
+        #expect(texts(&site, for: 70).count == 1)
+    }
+
+    @Test(arguments: [("*/battery", 0), ("porch/battery", 1)])
+    func `a battery level gets an estimate only from an alarm that names it`(series: String, messages: Int) {
+        var rule = AlarmRule(name: "low", series: series)
+        rule.below = 15
+        var site = site(alarms: [rule])
+        for _ in 0..<7 {
+            site.run(60)
+            site.store(
+                Reading(
+                    series: Series(device: DeviceID("porch"), metric: "battery"), stamp: site.stamp, value: .number(90))
+            )
+        }
+        #expect(texts(&site, for: 1000).count == messages)
+    }
+
+    @Test(arguments: [ConditionKind.bridgeOffline, .brokerUnavailable])
+    func `the sensors behind a dead bridge or broker add no estimates`(kind: ConditionKind) {
+        var site = site(alarms: [Self.frost()])
+        site.reload { ($0.bridge, $0.route) = ({ _ in "z" }, { _ in .broker("z") }) }
+        send(after: Array(repeating: 60, count: 8), to: &site)
+        site.run(2000, conditions: [Condition(kind, "z", "it is gone")])
+        #expect(site.messages().map { $0["series"] } == ["\(kind.code) z"])
+        #expect(texts(&site, for: 500).count == 1)
+        #expect(texts(&site, for: 200).map { $0.hasPrefix("FAULT: sensor air/t is silent") } == [true])
+    }
+
+    @Test func `hundreds of standing faults hide no further one`() {
+        var site = site(alarms: [
+            Self.frost { $0.series = Glob("bed-*/t") }, Self.frost { ($0.name, $0.series) = ("cold", Glob("air/t")) },
+        ])
+        for bed in 0..<300 { site.step(.inputs([.rejected(DeviceID("bed-\(bed)"), metric: "t", site.stamp)])) }
+        let others = (0..<40).map { Condition(.loopFailed, "loop-\($0)", "loop \($0) has failed") }
+        func run() -> [String] {
+            for _ in 0..<32 {
+                site.freeze(for: 2)
+                site.run(1, conditions: others + site.machine.conditions)
+            }
+            return site.messages().compactMap { $0["text"] }
+        }
+        _ = run()
+        #expect(site.conditions.contains("notifications-lost"))
+        site.step(.inputs([.rejected(DeviceID("air"), metric: "t", site.stamp)]))
+        #expect(run().map { $0.contains("sensor air/t has no usable value") } == [true])
+    }
+
+    @Test(arguments: [ConditionKind.configurationRefused, .subscriptionRefused, .notificationsLost])
+    func `a refusal or a loss is notified, without the text of the file`(kind: ConditionKind) {
+        var site = site()
+        site.run(100, conditions: [Condition(kind, "", "the secret")])
+        #expect(site.messages().map { $0["text"]?.contains("secret") } == [kind != .configurationRefused])
+    }
+
+    @Test func `the reminders of silent sensors share a message`() {
+        var site = site(alarms: [Self.frost { ($0.silence, $0.repeatInterval) = (.seconds(120), .seconds(120)) }])
+        for name in ["a", "b", "c"] {
+            site.store(site.reading(9, of: name))
+            site.run(20)
+        }
+        let reminder = "ALARM frost: a/t, b/t and c/t are silent (still active and not acknowledged)"
+        #expect(
+            texts(&site, for: 450) == ["ALARM frost: a/t, b/t and c/t are silent"]
+                + Array(repeating: reminder, count: 3))
+    }
+
     @Test func `an active alarm reaches an added notifier, and goes on under a new name`() {
         var rule = Self.frost { $0.hold = .seconds(20) }
         var site = site(alarms: [rule])
@@ -244,14 +423,14 @@ import Testing
         #expect(site.log.isEmpty)
     }
 
-    @Test func `an outage absorbs its consequences, but no frost, and names what stays broken`() {
+    @Test func `an outage is one message, hides no frost, and its end names what stays broken`() {
         var site = site(alarms: [Self.frost()], controls: [LoneRules.thermostat])
         site.run(100, ["air": 19, "bed": 9])
         site.deadRelays = ["heater"]
         site.step(.relay("heater", .presenceChanged))
         #expect(
             texts(&site, for: 300) == [
-                "FAULT: 3 devices are out of reach (heater, air and bed): their network or power may be down. That stops control heating"
+                "FAULT: 2 devices are out of reach (heater and air): their network or power may be down. That stops control heating"
             ])
         let groups = site.machine.diagnosis(at: site.stamp).explained(site.machine.conditions, wall: site.stamp.wall)
             .groups
@@ -260,7 +439,7 @@ import Testing
         site.deadRelays = []
         #expect(
             texts(&site, for: 300, ["bed": 9]) == [
-                "FAULT: sensor air/t is silent. That stops control heating; fault ended: relay heater on north did not answer"
+                "fault ended: relay heater on north did not answer. Still wrong: sensor air/t is silent"
             ])
     }
 

@@ -1,7 +1,9 @@
+import Catalogue
 import Duties
 import Model
-import Rules
 import Testing
+
+@testable import Rules
 
 /// The rules of one gateway, with the notifiers `phone` and `boss`, a relay `heater`, and a ring.
 struct LoneRules {
@@ -125,6 +127,17 @@ struct LoneRules {
 
     mutating func offer(_ names: [String], relays: [String] = []) {
         _ = duties.step(.offer(names.map { Duty($0) } + relays.map { .relay($0) }), now: now)
+    }
+
+    /// The owner has declared this of all series.
+    mutating func declare(_ habit: SeriesHabit) {
+        var catalogue = Catalogue(gateway: name)
+        catalogue.configured = { _ in
+            var traits = SeriesTraits()
+            traits.habit = habit
+            return traits
+        }
+        reload { $0.adopt(catalogue) }
     }
 
     mutating func giveUpDuties() { _ = duties.step(.offer([]), now: now) }

@@ -90,6 +90,23 @@ private struct WatchedDevice {
         #expect(device.reports("tele/d/LWT", "Offline") == [expected])
     }
 
+    @Test(arguments: [false, true]) func `a device that is online says so, also by a retained message`(isRetained: Bool)
+    {
+        var device = WatchedDevice(.tasmota)
+        #expect(device.reports("tele/d/LWT", "Online", retained: isRetained) == [.online(DeviceID("d"), stamp(1000))])
+    }
+
+    @Test(arguments: [false, true]) func `failed polls end the values, and with sleeps they are no fault`(sleeps: Bool)
+    {
+        struct Failing: Decoder {
+            func decode(_ message: Message) -> Decoded { Decoded(rejections: [Rejection(.readFailed, "no answer")]) }
+        }
+        var state = DeviceState(id: DeviceID("d"), policy: DevicePolicy(sleeps: sleeps), createdAt: start)
+        let polls = (0..<3).map { RoutedMessage(message: message("", topic: ""), decoder: Failing(), stamp: stamp($0)) }
+        #expect(state.process(polls, now: start).sourceReports.compactMap(\.end).count == 1)
+        #expect(state.health.isUnreadable == !sleeps && (state.health.lastRejection == nil) == sleeps)
+    }
+
     @Test(arguments: ["---", "--.-", "n/a"]) func `a placeholder ends a value that is declared a number`(text: String) {
         var device = WatchedDevice(.number)
         #expect(device.ends("a", text) == ["value"])

@@ -36,7 +36,7 @@ def send(values):
 
 def texts(state):
     messages = [json.loads(payload) for topic, payload in broker.messages if topic == "site/alarms"]
-    return " ".join(message["text"] for message in messages if message["state"] == state)
+    return " ".join(message["text"].split("Still wrong")[0] for message in messages if message["state"] == state)
 
 
 def status_in_terminal():

@@ -63,6 +63,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let subscriptionRefused = ConditionKind(
         "subscription-refused", .degraded, "A broker refuses a subscription.",
         remedy: "allow the gateway's user to read this topic at the broker")
+    package static let bridgeOffline = ConditionKind(
+        "bridge-offline", .degraded, "The last word of zigbee2mqtt on `bridge/state` is that it is offline.",
+        remedy: "start zigbee2mqtt, and check its adapter: its sensors are not read meanwhile")
     package static let brokerSilent = ConditionKind(
         "broker-silent", .degraded, "A broker has sent nothing for `silent_alarm`.",
         remedy: "check the sensors and their topics, or raise silent_alarm")
@@ -346,7 +349,8 @@ package struct ConditionKind: Hashable, Sendable {
         "adjustment-ignored", .degraded, "A change from the web UI no longer passes the checks of the configuration.",
         remedy: "adjust the rule again or undo the change, in the web UI or with covey site undo")
     package static let notificationsLost = ConditionKind(
-        "notifications-lost", .degraded, "Notifications were discarded recently.",
+        "notifications-lost", .degraded,
+        "Notifications were discarded recently, or too many devices have failed to notify each.",
         remedy: "check the service, and its [[notify]] in the configuration")
     package static let rulesOverrun = ConditionKind(
         "rules-overrun", .warning, "Readings came too fast for the alarms recently, and were not checked.",
@@ -355,7 +359,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let all: [ConditionKind] = [
         diskNotWritable, dataInOverlay, diskHung, segmentRetired, saveFailing, dataLost, gatewayCrashing,
         statisticsFailing,
-        brokerUnavailable, subscriptionRefused,
+        brokerUnavailable, subscriptionRefused, bridgeOffline,
         brokerSilent,
         messagesDoubled, messagesLost, deviceUnreadable, loopFailed, sinkUnavailable, backlogGrowing, uploadBudgetLow,
         uploadNotBegun, topicsCollide, readingsRefused,
@@ -396,13 +400,13 @@ extension ConditionKind {
             .site: [
                 peerMissing, sinkUnavailable, brokerUnavailable, siteAddressUnheld, notifierFailing, deviceUnreadable,
                 alarmUnable, inputMissing, messageSetAside, backlogGrowing, certificateExpiring, notifierBudgetUsed,
-                loopFailed, messagesLost,
+                loopFailed, messagesLost, bridgeOffline, subscriptionRefused,
             ],
             .gateway: [
                 readingsRefused, readingsEvicted, readingsDamaged, readingsDropped, diskNotWritable, diskHung,
                 dataInOverlay, segmentRetired, saveFailing, dataLost, ringDamaged, partQuarantined, siteFileRefused,
                 siteAddressUnguarded, clocksDisagree, protectionMissing, gatewayCrashing, siteSetupNeeded,
-                uploadBudgetLow,
+                uploadBudgetLow, configurationRefused, notificationsLost,
             ],
             .relay: [
                 relayNotFollowing, relayConflict, controlUnable, controlOverrun, relayUnproven, requirementUnknown,

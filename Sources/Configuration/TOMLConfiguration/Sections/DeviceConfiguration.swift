@@ -34,7 +34,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
                 "The device becomes `stale` if it sends nothing for longer than this.")
             sleeps = table.value(
                 "sleeps", .flag, default: false, inSite: true,
-                "Set this for a device that disconnects between readings. Its last will then does not mark its readings stale."
+                "Set this for a device that disconnects between readings, or is off at night. Being offline is then no fault, and its last will does not mark its readings stale."
             )
             priority = table.value(
                 "priority", .integer(0...9), default: 5, inSite: true,

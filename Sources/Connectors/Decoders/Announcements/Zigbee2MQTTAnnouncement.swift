@@ -4,6 +4,9 @@ import Model
 extension AnnouncedValues {
     /// Reads `BASE/bridge/devices`. The decoder finds the values itself, so only topics and units are kept.
     mutating func add(zigbee2mqtt devices: JSONValue, base: String) {
+        add(
+            Entity(
+                device: Zigbee2MQTTTopic.bridgeState.device, metric: "", source: .init(topic: base + "/bridge/state")))
         for device in devices.elements where device.text("type") != "Coordinator" && device["disabled"] != .flag(true) {
             let name = device.text("friendly_name")
             guard admits(shared: name) else { continue }

@@ -54,6 +54,8 @@ package struct RuleSet: Sendable {
     /// Returns `true` for a device of this gateway whose series belong to the site, and not to this board.
     package var isOfSite: @Sendable (DeviceID) -> Bool = { _ in true }
     package var route: @Sendable (_ device: String) -> Route = { _ in .unknown }
+    /// Returns the id of the zigbee2mqtt bridge that forwards the messages of a device; `nil` if there is none.
+    package var bridge: @Sendable (_ device: String) -> String? = { _ in nil }
     private(set) var catalogue = Catalogue(gateway: "")
 
     package init() {}
@@ -65,6 +67,8 @@ package struct RuleSet: Sendable {
             alarms[place].rule.retirements = catalogue.retirements
         }
     }
+
+    func traits(of source: SiteSeries) -> SeriesTraits { catalogue.traits(of: source.series, on: source.board) }
 
     func meaning(of source: SiteSeries) -> SeriesMeaning {
         catalogue.meaning(of: source.series, on: source.board).meaning

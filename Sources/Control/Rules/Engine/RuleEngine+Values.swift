@@ -63,9 +63,18 @@ extension RuleEngine {
                 relays.receive(.presenceChanged, of: device.rawValue, &step)
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 endValues(by: ValueEnd(of: device, at: stamp), mayBeOutage: true, &step)
+            case .online(let device, let stamp):
+                let returns: [Observation] = entries(of: device, step).filter { $0.health.loss != nil }
+                    .compactMap(\.newest).map { Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot) }
+                noteOnline(returns)
+                sendToSite(.returns, returns, &step)
             }
         }
         observeAndForward(observations, &step)
+    }
+
+    private mutating func noteOnline(_ returns: [Observation]) {
+        for news in returns { values.noteOnline(news.source, at: news.time) }
     }
 
     private func entries(of device: DeviceID, _ step: Step) -> [CurrentValues.Entry] {
@@ -136,7 +145,9 @@ extension RuleEngine {
         let concerned = entries(of: end.device, step).filter {
             $0.newest.map { end.concerns($0.series.metric) } ?? false
         }
-        let ends = concerned.compactMap(\.newest).filter { $0.kind != .ended }.map {
+        // A further will is news if the device was online in between.
+        let changed = concerned.filter { $0.newest?.kind != .ended || $0.health.loss?.isOnline == true }
+        let ends = changed.compactMap(\.newest).map {
             Observation(source: $0.source, value: $0.value, time: end.stamp.sinceBoot, kind: .ended)
         }
         observeAndForward(ends, &step)
@@ -254,6 +265,7 @@ extension RuleEngine {
             }
             derivation.inputWillChange(at: step.now, for: match.duties, values)
             values.observe(observation, named: match.name)
+            values.noteUnheard(observation.source, at: step.now)
             if observation.hasKnownAge { values.keep(observation, of: observation.source) }
         }
     }
@@ -287,6 +299,7 @@ extension RuleEngine {
         case .guessedSleeps(let sleeps): noteGuessed(sleeps)
         case .doubts(let readings): for reading in readings { values.doubt(reading.source, until: reading.time) }
         case .rejections(let rejections): noteRejected(rejections)
+        case .returns(let returns): noteOnline(returns)
         }
     }
 

@@ -74,6 +74,12 @@ extension RuleEngine {
             let text = "so many alarms are active that the other gateways no longer learn of them"
             conditions.append(Condition(.alarmLimit, "state", text))
         }
+        if faults.recorder.isOverLimit {
+            let text: String =
+                "more than \(FaultRecorder.faultLimit) sensors and relays have failed; further ones are not notified"
+            conditions.append(
+                Condition(.notificationsLost, "faults", text, remedy: "repair or retire the failed devices"))
+        }
         if alarms.isOverLimit {
             let text = "alarms match more than \(AlarmRule.alarmLimit) series, and ignore the others"
             conditions.append(Condition(.alarmLimit, "", text))

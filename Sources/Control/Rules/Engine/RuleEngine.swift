@@ -219,6 +219,7 @@ package struct RuleEngine: Sendable {
         alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
         faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
         alarms.pauseHolds(where: faults.recorder.unreachableSeries(step), now: step.now)
+        values.noteUnheard(at: step.now, where: faults.recorder.unheardSeries(step))
     }
 
     private mutating func tick(_ step: inout Step) {

@@ -9,9 +9,8 @@ extension Diagnosis {
             let age = Duration.milliseconds(wall.rawValue &- (condition.since ?? wall).rawValue)
             return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.initialDuration ?? age) }
         }
-        let hasAbsence = symptoms.contains { $0.fault.failure?.isAbsence == true }
         var groups: [(incidents: [Incident], places: [Int])] = []
-        for incident in Incident.all(among: symptoms, absent: hasAbsence ? absentDevices : [], rules) {
+        for incident in Incident.all(among: symptoms, rules) {
             let places = incident.symptoms.map(\.fault).flatMap { fault in
                 faults.indices.filter { faults[$0].hasSameCondition(as: fault) && faults[$0].text == fault.text }
             }
@@ -53,8 +52,10 @@ extension EquipmentFailure {
     fileprivate var remedy: String? {
         switch kind {
         case _ where isInOutage: "check the access point, the cables and the power of these devices"
+        case _ where isEstimate: "check the sensor; if such a pause is normal, set `silent` in the [[alarm]]"
         case .silent:
-            "check the sensor's power and connection; covey devices retire is for one that is gone permanently"
+            "check the sensor's power and connection; set `sleeps = true` if it is offline by design, "
+                + "or run covey devices retire if it is gone permanently"
         case .valueless, .erratic: "check the sensor and its wires: covey devices shows its last error"
         case .unanswered, .stuckOff, .stuckOn, .cutOff: nil
         }

@@ -6,8 +6,8 @@ import Model
 package struct Diagnosis: Sendable {
     private typealias Need = (series: String, maximumAge: Duration)
 
-    /// Of one condition.
-    private static let failureLimit = 64
+    /// The most failures behind one condition. One more than fit into the ledger shows that some are left out.
+    private static let failureLimit: Int = FaultRecorder.faultLimit + 1
     /// Of derived series that are inputs of each other.
     private static let depthLimit = 8
 
@@ -65,24 +65,47 @@ package struct Diagnosis: Sendable {
 
     private func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
         lost.flatMap { entry -> [EquipmentFailure] in
-            guard let source = entry.newest?.source, watches(rule, source),
-                entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
-                    || isOverdue(entry, of: source, for: rule)
+            guard let source = entry.newest?.source, watches(rule, source), hasFailed(entry, of: source, for: rule)
             else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
-            return failures(of: (source.series.description, rule.maximumAge), in: [entry])
+            return failures(of: (source.series.description, rule.maximumAge), in: [entry]).map { found in
+                var failure: EquipmentFailure = found
+                failure.isEstimate = entry.health.loss == nil
+                return failure
+            }
         }
     }
 
-    /// `true` if a periodic value has stopped, and the alarm has no limit for that in `silent`. A later value of the
-    /// device that also fits the pattern may be the same probe under a new name.
-    private func isOverdue(_ entry: CurrentValues.Entry, of source: SiteSeries, for rule: AlarmRule) -> Bool {
-        guard rule.silence == nil, entry.health.hasStopped(now: now), let last = entry.health.usableAt else {
-            return false
+    private func hasFailed(_ entry: CurrentValues.Entry, of source: SiteSeries, for rule: AlarmRule) -> Bool {
+        guard let loss: SeriesHealth.Loss = entry.health.loss else {
+            return entry.health.hasStopped(forAtLeast: rule.maximumAge, now: now) && mayEstimate(entry, for: rule)
         }
-        return !values.entries(of: source.series.device, on: source.board).compactMap(\.newest).contains {
-            rule.matches($0.series) && $0.time > last + CurrentValues.tolerance
+        if loss.rejectedAt == nil, rules.traits(of: source).habit == .sleeps { return false }
+        return entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
+    }
+
+    /// Returns the series that have been quiet for too long for an alarm, and whose ``Rhythm`` only their stored
+    /// readings can show.
+    func quietSeries(among armed: [AlarmRule]) -> [SiteSeries] {
+        guard let shortestAge: Duration = armed.filter({ $0.silence == nil }).map(\.maximumAge).min() else { return [] }
+        return values.all { $0.health.needsStoredRhythm(after: shortestAge, now: now) }.compactMap { entry in
+            guard let source: SiteSeries = entry.newest?.source else { return nil }
+            return armed.contains { watches($0, source) && mayEstimate(entry, for: $0) } ? source : nil
+        }
+    }
+
+    /// `true` if nothing is declared about the pauses of the series, so that its ``Rhythm`` may report it.
+    private func mayEstimate(_ entry: CurrentValues.Entry, for rule: AlarmRule) -> Bool {
+        guard rule.silence == nil, let last: Observation = entry.newest else { return false }
+        guard rules.traits(of: last.source).habit == nil else { return false }
+        // A battery level comes along with every change of another value, so its repetition proves no timer. An
+        // alarm that names one series may watch the monitor of a battery bank, though.
+        let isNamed: Bool = rule.series.pattern == last.series.description
+        guard isNamed || rules.meaning(of: last.source).role != .diagnostic else { return false }
+        // A later value of the device that also fits the pattern may be the same probe under a new name.
+        return !values.entries(of: last.series.device, on: last.source.board).compactMap(\.newest).contains {
+            rule.matches($0.series) && $0.time > last.time + CurrentValues.tolerance
         }
     }
 
@@ -111,12 +134,7 @@ package struct Diagnosis: Sendable {
         case ConditionKind.requirementUnknown.code:
             return protections.requirements.map { ($0.series, protections.maximumAge) }
         case ConditionKind.deviceUnreadable.code: return rules.energyInputs(of: name)
-        // A proof fails by the last value of a dead sensor, long before that is too old.
-        case ConditionKind.relayUnproven.code:
-            return protections.proof.map { proof in
-                let pause = values[proof.series].first?.health.longestPause ?? protections.maximumAge
-                return (proof.series, min(pause, protections.maximumAge))
-            }
+        case ConditionKind.relayUnproven.code: return protections.proof.map { ($0.series, protections.maximumAge) }
         default: return []
         }
     }
@@ -151,7 +169,7 @@ package struct Diagnosis: Sendable {
         return EquipmentFailure(
             kind: isSilent ? .silent : lossKind, name: need.series, board: entry?.newest?.source.board,
             initialDuration: now - (health.loss?.since ?? health.usableAt ?? startedAt),
-            reportTime: isSilent ? min(health.longestPause ?? need.maximumAge, need.maximumAge) : .zero)
+            reportTime: isSilent ? need.maximumAge : .zero)
     }
 
     private func absence(of drive: RelayDrive) -> EquipmentFailure? {
@@ -180,27 +198,6 @@ package struct Diagnosis: Sendable {
         rules.derived.first { "\(DeviceID.derived)/\($0.rule.name)" == series }?.rule
     }
 
-    // MARK: Outages
-
-    /// One failure for each device that is offline, or has missed its usual readings. No rule may miss it yet.
-    var absentDevices: [EquipmentFailure] {
-        var absent = drives.filter { $0.answers.last != nil }.compactMap(absence)
-        var named = Set(drives.map(\.relay.device))
-        let isAbsent = { (entry: CurrentValues.Entry) in
-            entry.health.loss.map { $0.rejectedAt == nil } ?? entry.health.isOverdue(now: now)
-        }
-        for entry in values.all(where: isAbsent) {
-            guard let source = entry.newest?.source, source.series.device != .derived,
-                source.series.metric != RelaySeries.metric,
-                named.insert(source.series.device.rawValue).inserted
-            else { continue }
-            let found = failure(of: (source.series.description, entry.health.longestPause ?? .zero), entry)
-            let times = values.entries(of: source.series.device, on: source.board).compactMap(\.health.usableAt)
-            if times.allSatisfy({ now - $0 >= found.initialDuration / 2 }) { absent.append(found) }
-        }
-        return absent
-    }
-
     // MARK: Repairs
 
     /// `true` if the equipment has done what it had failed to do.
@@ -222,6 +219,11 @@ package struct Diagnosis: Sendable {
             case .cutOff: nil
             }
         return evidence.map { $0 > middle } ?? false
+    }
+
+    /// `true` if the sensor has connected again after its last will, and may not have sent a value yet.
+    func isBackOnline(_ failure: EquipmentFailure) -> Bool {
+        failure.kind == .silent && values[failure.name].contains { $0.health.loss?.isOnline == true }
     }
 
     /// `true` if a rule of this gateway still depends on the equipment, so that its repair would be noticed here.

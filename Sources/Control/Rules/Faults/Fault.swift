@@ -7,6 +7,7 @@ struct Fault: Hashable, Sendable {
         let subject: String
         let gateway: String?
         let equipment: String?
+        let kind: EquipmentFailure.Kind?
     }
 
     let code: String
@@ -18,7 +19,12 @@ struct Fault: Hashable, Sendable {
     /// `nil` unless it was traced to a piece of equipment.
     var failure: EquipmentFailure?
 
-    var id: ID { ID(code: code, subject: subject, gateway: gateway, equipment: failure?.name) }
+    var id: ID {
+        ID(code: code, subject: subject, gateway: gateway, equipment: failure?.name, kind: failure?.announcedKind)
+    }
+
+    /// Identifies its condition, which all of its devices have in common.
+    var conditionID: ID { ID(code: code, subject: subject, gateway: gateway, equipment: nil, kind: nil) }
 
     func isSame(as other: Fault) -> Bool { id == other.id }
 
@@ -67,10 +73,15 @@ struct EquipmentFailure: Hashable, Sendable {
     var board: String?
     /// How long it had lasted when it was found, or when its entry was added.
     var initialDuration: Duration
-    /// After an outage, a sound device has reported within this time.
+    /// After an outage, a sound sensor has reported within this time. It is the `max_age` of the rule.
     var reportTime = Duration.zero
     /// `true` if it was told as one of several devices that have vanished together.
     var isInOutage = false
+    /// `true` if only the sensor's ``Rhythm`` suggests the failure.
+    var isEstimate: Bool = false
+
+    /// Each of these kinds gets a message of its own. A loose contact is one failure, whichever way it shows.
+    var announcedKind: Kind { kind == .erratic ? .valueless : kind }
 
     var isOfSensor: Bool { [.silent, .valueless, .erratic].contains(kind) }
     var isAbsence: Bool { kind == .silent || kind == .unanswered }

@@ -6,12 +6,17 @@ import Model
 ///
 /// | situation | message |
 /// |---|---|
-/// | a fault has lasted for `fault_delay` | one, for all incidents that are due or nearly due |
-/// | a told incident explains a new fault | none |
-/// | all faults of an incident are over | one, for all incidents that end together |
-/// | a cause is over, and its consequences have had their time to follow | the end of the cause, and the others as new |
+/// | a fault has lasted for `fault_delay` | one, which also has the faults that are still within that delay |
+/// | a message has named the device and the kind of a new fault, and what it stops | none |
+/// | a fault is over, and the faults of the same event have had their time to follow | one, for all that are over. It names the others |
 struct FaultMachine: Sendable {
     private typealias Told = (entry: RuleLedger.Entry, symptom: Symptom)
+    /// The faults of one incident, by their state. A fault that is in neither list is over, but needs no message yet.
+    private struct Progress {
+        let all: [Told]
+        let lasting: [Told]
+        var over: [Told]
+    }
     /// `wait` is the time until it is due.
     private typealias Unnotified = (symptom: Symptom, wait: Duration)
 
@@ -21,7 +26,7 @@ struct FaultMachine: Sendable {
     private static let listedCodes = 32
     /// The next holder of a duty has found its fault within this time.
     private static let handOverTime = RelayDrive.patience + .seconds(20)
-    /// Faults that will be due within this time go with one that is. So do their ends.
+    /// The end of a fault waits at least this long for the faults that have begun with it.
     private static let gatherTime = Duration.seconds(30)
     /// Uplinks often fail for some minutes, and nothing is lost by that.
     private static let uploadFactor = 10
@@ -31,8 +36,8 @@ struct FaultMachine: Sendable {
     private static let lossTime = Duration.seconds(86_400)
 
     var recorder = FaultRecorder()
-    /// For each notifier and headline, since when the cause of an incident is over.
-    private(set) var recoveries: [DutyID: [String: Duration]] = [:]
+    /// For each notifier, since when each told fault is over.
+    private(set) var recoveries: [DutyID: [Fault.ID: Duration]] = [:]
     /// The holder of each shared relay, and since when it is that one.
     private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]
     private var peers: [String] = []
@@ -62,9 +67,8 @@ struct FaultMachine: Sendable {
                     && step.isAbandoned(told.notifier, of: entry.author)
             }.map(\.entry))
         for notifier in step.rules.notifiers where step.decides(notifier.duty) {
-            let outlasting = endIncidents(of: notifier, current, since: earlier[notifier.duty] ?? [:], diagnosis, &step)
-            step.ledger.commit()
-            beginIncidents(of: notifier, unnotified(among: current, by: notifier, step), outlasting, &step)
+            endIncidents(of: notifier, current, since: earlier[notifier.duty] ?? [:], diagnosis, &step)
+            beginIncidents(of: notifier, unnotified(among: current, by: notifier, step), &step)
         }
     }
 
@@ -158,45 +162,54 @@ struct FaultMachine: Sendable {
             }
     }
 
-    private func beginIncidents(
-        of notifier: RuleSet.Notifier, _ unnotified: [Unnotified], _ outlasting: [Symptom], _ step: inout Step
-    ) {
-        guard let delay = notifier.faultDelay, !unnotified.isEmpty || !outlasting.isEmpty else { return }
-        let open = Self.told(to: notifier, step).map {
-            Incident(headline: $0[0].symptom.fault.text, symptoms: $0.map(\.symptom))
-        }
-        let gatherTime = min(Self.gatherTime, delay)
+    private func beginIncidents(of notifier: RuleSet.Notifier, _ unnotified: [Unnotified], _ step: inout Step) {
+        guard let delay = notifier.faultDelay, !unnotified.isEmpty else { return }
+        let told: [Symptom] = Self.told(to: notifier, step).joined().map(\.symptom)
         var waiting: [Unnotified] = []
-        for (symptom, wait) in (outlasting.map { ($0, Duration.zero) } + unnotified).distinct(by: \.0.fault.id) {
-            // An upload that takes its time to resume must not delay the end of a short outage.
-            if symptom.fault.isOfUplink, wait > gatherTime { continue }
-            if let incident = open.first(where: { $0.absorbs(symptom, step.rules) }) {
-                Self.markNotified(symptom, as: incident.headline, to: notifier, &step)
-                // ``LastWords`` would correct the end of its last occurrence.
-                let ends = step.index.sent.filter {
-                    $0.content.notifier == notifier.duty && $0.content.faults.map(\.id) == [symptom.fault.id]
-                }
-                step.remove(ends.map(\.entry))
-                step.ledger.commit()
-            } else {
-                waiting.append((symptom, wait))
+        for (symptom, wait) in unnotified {
+            guard let headline: String = Self.headline(announcing: symptom, among: told, step.rules) else {
+                if wait <= delay { waiting.append((symptom, wait)) }
+                continue
             }
+            Self.markNotified(symptom, as: headline, to: notifier, &step)
+            // ``LastWords`` would correct the end of its last occurrence.
+            let ends = step.index.sent.filter {
+                $0.content.notifier == notifier.duty && $0.content.faults.map(\.id) == [symptom.fault.id]
+            }
+            step.remove(ends.map(\.entry))
         }
+        step.ledger.commit()
         guard waiting.contains(where: { $0.wait <= .zero }) else { return }
-        let known = Set(open.flatMap(\.symptoms).compactMap(\.fault.failure?.device))
-        let absent = recorder.absentDevices(now: step.now).filter { !known.contains($0.device) }
-        var incidents = Incident.all(
-            among: waiting.filter { $0.wait <= gatherTime }.map(\.symptom), absent: absent, step.rules)
-        for (symptom, wait) in waiting where wait > gatherTime {
-            guard let place = incidents.firstIndex(where: { $0.absorbs(symptom, step.rules) }) else { continue }
-            incidents[place].symptoms.append(symptom)
-        }
+        let incidents: [Incident] = Incident.all(among: waiting.map(\.symptom), step.rules)
         let begun = incidents.flatMap { incident in
             incident.symptoms.map { Self.markNotified($0, as: incident.headline, to: notifier, &step) }
         }
         let isGuess = recorder.isCutOff || step.contact.doubts(valueOf: .zero)
         Self.send(
-            begun, isActive: true, lasted: incidents.map(\.cause.lasted).max(), isGuess: isGuess, to: notifier, &step)
+            begun + Self.failedPartners(of: begun, among: told, step.rules), isActive: true,
+            lasted: incidents.map(\.cause.lasted).max(), isGuess: isGuess, to: notifier, &step)
+    }
+
+    /// Returns the headline of the message that has said all that this symptom means; `nil` if it is news.
+    private static func headline(announcing symptom: Symptom, among told: [Symptom], _ rules: RuleSet) -> String? {
+        guard let earlier: Symptom = told.first(where: { $0.covers(symptom) }) else { return nil }
+        let faults: [Fault] = told.map(\.fault)
+        if faults.contains(where: symptom.fault.hasSameCondition) { return earlier.fault.text }
+        let text: FaultText = FaultText(rules)
+        let stopsMore: Bool = text.stoppedRules(by: symptom.fault, among: faults + [symptom.fault]).contains { rule in
+            !faults.contains { text.stoppedRules(by: $0, among: faults).contains(rule) }
+        }
+        return stopsMore ? nil : earlier.fault.text
+    }
+
+    /// Returns the told faults of the relays that alternate with a new one. Their control stops when all have failed.
+    private static func failedPartners(of begun: [Fault], among told: [Symptom], _ rules: RuleSet) -> [Fault] {
+        let relays: [String] = begun.filter { $0.isOfKind(.relayNotFollowing) }.map(\.subject)
+        let partners: Set<String> = Set(
+            rules.controls.map(\.devices).filter { $0.contains(where: relays.contains) }.joined())
+        return told.map(\.fault).filter {
+            $0.isOfKind(.relayNotFollowing) && partners.contains($0.subject) && !relays.contains($0.subject)
+        }
     }
 
     @discardableResult
@@ -234,59 +247,102 @@ struct FaultMachine: Sendable {
 
     // MARK: Ends
 
-    /// Returns the consequences that have outlasted their causes.
-    ///
     /// - Parameter since: The ``recoveries`` of the last tick.
     private mutating func endIncidents(
-        of notifier: RuleSet.Notifier, _ current: [LedgerIndex.Item<Fault>], since: [String: Duration],
-        _ diagnosis: Diagnosis,
-        _ step: inout Step
-    ) -> [Symptom] {
+        of notifier: RuleSet.Notifier, _ current: [LedgerIndex.Item<Fault>], since: [Fault.ID: Duration],
+        _ diagnosis: Diagnosis, _ step: inout Step
+    ) {
         let present = Dictionary(current.map { ($0.content.id, $0.content) }) { first, _ in first }
-        var recovering: [(incident: [Told], lasting: [Told], wait: Duration)] = []
-        var lastingCauses: [Symptom] = []
-        for incident in Self.told(to: notifier, step) {
-            let lasting = incident.filter {
-                present[$0.symptom.fault.id] != nil || lasts($0, current, notifier, diagnosis, step)
-            }
-            guard isCauseOver(incident.map(\.symptom), lasting: lasting.map(\.symptom), step) else {
-                lastingCauses.append(incident[0].symptom)
-                continue
-            }
-            let headline = incident[0].symptom.fault.text
-            let start = since[headline] ?? step.now
-            recoveries[notifier.duty, default: [:]][headline] = start
-            recovering.append(
-                (incident, lasting, start + Self.recoveryTime(of: incident, lasting, notifier, step) - step.now))
+        let incidents: [Progress] = Self.progress(of: Self.told(to: notifier, step)) {
+            present[$0.symptom.fault.id] != nil || lasts($0, current, notifier, diagnosis, step)
         }
-        let due = recovering.filter { $0.wait <= .zero }
-        let awaitsOthers =
-            recovering.contains { $0.wait > .zero && $0.wait <= Self.gatherTime }
-            || due.contains { lastingCauses.contains(where: $0.incident[0].symptom.beganWith) }
-        let longestWait = min(Self.gatherTime, notifier.faultDelay ?? .zero)
-        guard due.contains(where: { !awaitsOthers || $0.wait <= .zero - longestWait }) else { return [] }
-        let ended = due.flatMap { endedFaults(of: $0.incident, lasting: $0.lasting, diagnosis, step) }
-        let outlasting = due.flatMap(\.lasting).compactMap { Self.detached($0.symptom, present: present, step.rules) }
-        step.remove(due.flatMap(\.incident).map(\.entry))
+        let lasting: [Symptom] = incidents.flatMap(\.lasting).map(\.symptom)
+        var ending: [Progress] = []
+        var isDue: Bool = false
+        for incident in incidents where !incident.over.isEmpty {
+            let starts: [(Fault.ID, Duration)] = incident.over.map(\.symptom.fault.id).map {
+                ($0, since[$0] ?? step.now)
+            }
+            recoveries[notifier.duty, default: [:]].merge(starts) { $1 }
+            let overTime: Duration = step.now - (starts.map(\.1).min() ?? step.now)
+            let calmTime: Duration = Self.calmTime(of: incident.all[0].symptom.fault, notifier, step)
+            let patience: Duration = Self.patience(of: incident.all[0].symptom, with: lasting, notifier, step.rules)
+            if overTime >= max(calmTime, patience) { isDue = true }
+            // Any other end goes along with one that is due, unless its fault keeps returning.
+            if overTime >= calmTime || calmTime <= FaultRecorder.endTime { ending.append(incident) }
+        }
+        guard isDue else { return }
+        let ended: [Fault] = ending.flatMap { endedFaults(of: $0, diagnosis, step) }
+        for incident in ending { Self.removeEnded(of: incident, present: present, notifier, &step) }
         step.ledger.commit()
         // Both parts of a partition may have told one fault, with different headlines.
         let open = Set(step.index.toldFaults.filter { $0.content.notifier == notifier.duty }.map(\.content.fault.id))
-        let lasted = due.map { $0.incident[0].symptom.lasted }.max()
-        Self.send(ended.filter { !open.contains($0.id) }, isActive: false, lasted: lasted, to: notifier, &step)
-        return outlasting
+        // A relay that answers again may be stuck, and that fault is still within its delay.
+        let repaired: Set<String> = Set(ended.compactMap(\.failure?.name))
+        let untold: [Symptom] = current.map(\.content).filter { fault in
+            !open.contains(fault.id) && fault.failure.map { !$0.isAbsence && repaired.contains($0.name) } == true
+        }.map { Symptom(fault: $0, lasted: .zero) }
+        let stillWrong: [Symptom] = (lasting + untold).compactMap { Self.detached($0, present: present, step.rules) }
+        Self.send(
+            ended.filter { !open.contains($0.id) }, isActive: false,
+            lasted: ending.flatMap(\.over).map(\.symptom.lasted).max(),
+            stillWrong: Incident.all(among: stillWrong, step.rules).map(\.headline).distinct, to: notifier, &step)
     }
 
-    /// Each has the sentence for its end. After a partial repair, that names its own device instead of the cause.
-    private func endedFaults(of incident: [Told], lasting: [Told], _ diagnosis: Diagnosis, _ step: Step) -> [Fault] {
+    private static func progress(of incidents: [[Told]], lasts: (Told) -> Bool) -> [Progress] {
+        var all: [Progress] = incidents.map { incident in
+            let lasting: [Told] = incident.filter(lasts)
+            let lastingIDs: Set<RuleLedger.EntryID> = Set(lasting.map(\.entry.id))
+            // A consequence that is no device has no sentence of its own, and ends with its cause.
+            let hasCause: Bool = lastingIDs.contains(incident[0].entry.id)
+            let over: [Told] = incident.filter {
+                !lastingIDs.contains($0.entry.id) && (!hasCause || $0.symptom.fault.failure != nil)
+            }
+            return Progress(all: incident, lasting: lasting, over: over)
+        }
+        // A failure is not repaired because one of its signs is gone, such as one of the rules of a sensor.
+        let lasting: [Symptom] = all.flatMap(\.lasting).map(\.symptom)
+        for index in all.indices {
+            all[index].over.removeAll { told in lasting.contains { $0.covers(told.symptom) } }
+        }
+        return all
+    }
+
+    /// The other faults of an incident whose cause is over stay told, each with its own sentence as its headline.
+    private static func removeEnded(
+        of incident: Progress, present: [Fault.ID: Fault], _ notifier: RuleSet.Notifier, _ step: inout Step
+    ) {
+        let over: Set<RuleLedger.EntryID> = Set(incident.over.map(\.entry.id))
+        guard over.contains(incident.all[0].entry.id) else { return step.remove(incident.over.map(\.entry)) }
+        step.remove(incident.all.map(\.entry))
+        let others: [Symptom] = incident.all.filter { !over.contains($0.entry.id) }.compactMap {
+            detached($0.symptom, present: present, step.rules)
+        }
+        for rest in Incident.all(among: others, step.rules) {
+            for symptom in rest.symptoms { markNotified(symptom, as: rest.headline, to: notifier, &step) }
+        }
+    }
+
+    /// Each has the sentence for its end. That is about the cause, unless the cause lasts or is one of several devices.
+    private func endedFaults(of incident: Progress, _ diagnosis: Diagnosis, _ step: Step) -> [Fault] {
         let text = FaultText(step.rules)
-        let cause = incident[0].symptom.fault
-        let isPartial = cause.failure != nil && !lasting.isEmpty
-        let lastingIDs = Set(lasting.map(\.entry.id))
-        return incident.filter { !lastingIDs.contains($0.entry.id) }.map { told in
-            var fault = told.symptom.fault
+        let cause: Told = incident.all[0]
+        let isCauseOver: Bool = incident.over.contains { $0.entry.id == cause.entry.id }
+        let removed: Set<RuleLedger.EntryID> = Set(
+            incident.over.filter { isRemoved($0, diagnosis, step) }.map(\.entry.id))
+        let devices: [String] = incident.over.filter { !removed.contains($0.entry.id) }.map(\.symptom.fault)
+            .absentDevices
+        let isOfCause: Bool = isCauseOver && cause.symptom.fault.failure?.isInOutage != true
+        return incident.over.map { told in
+            var fault: Fault = told.symptom.fault
             fault.failure?.isInOutage = false
-            let subject = isPartial && fault.failure != nil ? fault : cause
-            fault.text = isRemoved(told, diagnosis, step) ? text.removal(of: fault) : text.pastSentence(about: subject)
+            if removed.contains(told.entry.id) {
+                fault.text = text.removal(of: fault)
+            } else if !isOfCause, devices.count > 1 {
+                fault.text = text.pastSentence(aboutOutageOf: devices)
+            } else {
+                fault.text = text.pastSentence(about: isOfCause || fault.failure == nil ? cause.symptom.fault : fault)
+            }
             return fault
         }
     }
@@ -342,30 +398,24 @@ struct FaultMachine: Sendable {
         return changes.contains { step.now - $0 < searchTime }
     }
 
-    private func isCauseOver(_ all: [Symptom], lasting: [Symptom], _ step: Step) -> Bool {
-        let cause = all[0]
-        guard let failure = cause.fault.failure else {
-            // The files of a card fail in any order.
-            return !lasting.contains {
-                $0.fault.isSame(as: cause.fault) || $0.fault.isOfKind(.saveFailing) && $0.fault.code == cause.fault.code
+    /// The time for which the end of an incident waits, so that the faults of the same event can end in its message.
+    private static func patience(
+        of cause: Symptom, with lasting: [Symptom], _ notifier: RuleSet.Notifier, _ rules: RuleSet
+    ) -> Duration {
+        lasting.map { other in
+            let areBothAbsent: Bool = [cause, other].allSatisfy { $0.fault.failure?.isAbsence == true }
+            let isOfSameEvent: Bool =
+                other.fault.text == cause.fault.text || cause.explains(other, rules)
+                || areBothAbsent && cause.beganWith(other)
+            if isOfSameEvent {
+                return max(gatherTime, delay(of: other.fault, at: notifier), other.fault.failure?.reportTime ?? .zero)
             }
-        }
-        let failed = Set(lasting.compactMap(\.fault.failure?.name))
-        guard failure.isInOutage else { return !failed.contains(failure.name) }
-        return !failed.isSuperset(of: all.compactMap(\.fault.failure?.name))
-            || Incident.devices(vanishedWith: cause, among: lasting, absent: recorder.absentDevices(now: step.now))
-                .count < 2
+            return cause.beganWith(other) ? min(gatherTime, notifier.faultDelay ?? .zero) : .zero
+        }.max() ?? .zero
     }
 
-    /// The time from the end of a cause until its message.
-    private static func recoveryTime(of incident: [Told], _ lasting: [Told], _ notifier: RuleSet.Notifier, _ step: Step)
-        -> Duration
-    {
-        let cause = incident[0].symptom.fault
-        let reports = lasting.map(\.symptom.fault).map {
-            max(delay(of: $0, at: notifier), $0.failure?.reportTime ?? .zero)
-        }
-        if let longest = reports.max() { return max(longest, gatherTime) }
+    /// The time for which an incident must be over before its end is told.
+    private static func calmTime(of cause: Fault, _ notifier: RuleSet.Notifier, _ step: Step) -> Duration {
         // The recorder has waited for the others already.
         guard cause.failure != nil || cause.isOfKind(.peerMissing) else { return .zero }
         let beginnings = step.index.events.count { entry, event in
@@ -381,9 +431,10 @@ struct FaultMachine: Sendable {
     /// - Parameters:
     ///   - lasted: The time since the first of them began.
     ///   - isGuess: `true` if this gateway hears nothing.
+    ///   - stillWrong: For an end, a sentence about each fault that lasts.
     static func send(
-        _ all: [Fault], isActive: Bool, lasted: Duration? = nil, isGuess: Bool = false, to notifier: RuleSet.Notifier,
-        _ step: inout Step
+        _ all: [Fault], isActive: Bool, lasted: Duration? = nil, isGuess: Bool = false, stillWrong: [String] = [],
+        to notifier: RuleSet.Notifier, _ step: inout Step
     ) {
         let faults = all.distinct(by: \.id)
         guard !faults.isEmpty else { return }
@@ -402,6 +453,11 @@ struct FaultMachine: Sendable {
         if let lasted {
             members["text"] = "\(text) (\(isActive ? "for" : "after") \(lasted.wholeUnits.text))"
             members[SiteNotification.lastedKey] = String(lasted.components.seconds)
+        }
+        if !stillWrong.isEmpty {
+            let remainder: String = FaultText.joined(stillWrong)
+            members["text"]?.append(FaultText.remainder(remainder))
+            members[SiteNotification.stillWrongKey] = remainder
         }
         if isGuess, faults.contains(where: { $0.isOfKind(.peerMissing) || $0.mayComeFromIsolation }) {
             members[SiteNotification.guessKey] = "true"

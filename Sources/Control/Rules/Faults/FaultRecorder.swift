@@ -16,15 +16,17 @@ struct FaultRecorder: Sendable {
         case cutOff(since: Duration)
     }
 
-    private static let conditionLimit = 32
-    private static let faultLimit = 256
+    /// A further device of a condition gets an entry only while the ledger has fewer than this.
+    static let faultLimit: Int = 256
+    /// The first entry of a condition has a higher limit, so that the sensors of one rule cannot hide another rule.
+    private static let conditionLimit: Int = 1024
     /// Longer than the time between two looks.
     static let endTime = Duration.seconds(15)
 
     /// When this gateway has last been unable to hear: at its start, in a suspension, or without its network.
     private(set) var deafUntil: Duration?
-    /// Those of the last look, with the times until then.
-    private var absent: [EquipmentFailure] = []
+    /// `true` if the last look has found more faults than fit into the ledger.
+    private(set) var isOverLimit: Bool = false
     private var lookedAt = Duration.zero
     /// When each of this gateway's faults was last among its conditions.
     private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
@@ -33,29 +35,31 @@ struct FaultRecorder: Sendable {
 
     var isCutOff: Bool { if case .cutOff = connectivity { true } else { false } }
 
-    func absentDevices(now: Duration) -> [EquipmentFailure] {
-        absent.map { failure in
-            var later = failure
-            later.initialDuration += now - lookedAt
-            return later
+    /// Returns a test for the series whose broker is lost, or from which this board is cut off.
+    func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
+        let outages: [LedgerIndex.Item<Fault>] = step.index.faults.filter { $0.content.isOfKind(.brokerUnavailable) }
+        let lostBrokers: [RuleSet.Route] = outages.filter { entry, fault in
+            entry.author == step.name && isConfirmed(entry, step)
+                && step.duties.presentPeers.allSatisfy { peer in
+                    outages.contains { $0.entry.author == peer && $0.content.subject == fault.subject }
+                }
+        }.map { .broker($0.content.subject) }
+        return { [isCutOff, route = step.rules.route] source in
+            let device = source.series.device.rawValue
+            return isCutOff && source.board == nil && source.series.device != .derived
+                || lostBrokers.contains { $0 == route(device) }
         }
     }
 
-    /// Returns a test for the series that are known to be out of reach. Mere silence is not enough for that, as many
-    /// sensors send only changes.
-    func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
-        let lostBrokers = Self.own(step).filter { entry, fault in
-            fault.isOfKind(.brokerUnavailable) && isConfirmed(entry, step) && step.duties.presentPeers.isEmpty
-        }.map { RuleSet.Route.broker($0.content.subject) }
-        let symptoms = step.index.faults.map { entry, fault in
-            Symptom(fault: fault, lasted: step.age(of: entry) + (fault.failure?.initialDuration ?? .zero))
-        }
-        let outages = symptoms.map { Incident.devices(vanishedWith: $0, among: [$0], absent: absent) }
-        let vanished = Set(outages.filter { $0.count > 1 }.joined())
-        return { [isCutOff, route = step.rules.route] source in
-            let device = source.series.device.rawValue
-            return isCutOff && source.board == nil && source.series.device != .derived || vanished.contains(device)
-                || lostBrokers.contains { $0 == route(device) }
+    /// Returns a test for the series whose silence says nothing about their sensors. Besides the unreachable series,
+    /// these are the ones of a dead gateway or bridge.
+    func unheardSeries(_ step: Step) -> (SiteSeries) -> Bool {
+        let isUnreachable: (SiteSeries) -> Bool = unreachableSeries(step)
+        let bridges: [String] = step.index.faults.map(\.content).filter { $0.isOfKind(.bridgeOffline) }.map(\.subject)
+        let gateways: [String] = step.duties.presentPeers + [step.name]
+        return { [bridge = step.rules.bridge] source in
+            isUnreachable(source) || source.board.map { !gateways.contains($0) } == true
+                || bridges.contains { $0 == bridge(source.series.device.rawValue) }
         }
     }
 
@@ -84,6 +88,10 @@ struct FaultRecorder: Sendable {
         let isOfRelay = sharedRelay(code: condition.code, subject: condition.subject, step.rules) != nil
         let isCommon = isOfRelay || ConditionKind.faultScopes[condition.code] == .site
         var text = condition.text
+        // The error may quote a secret from the file.
+        if condition.code == ConditionKind.configurationRefused.code {
+            text = "the new configuration has errors, and is not used; covey check shows them"
+        }
         if condition.code == ConditionKind.peerMissing.code {
             text = "gateway \(condition.subject) does not answer"
         } else if !isOfRelay, step.rules.siteName != nil || !step.duties.knownPeers.isEmpty {
@@ -139,12 +147,9 @@ struct FaultRecorder: Sendable {
 
     mutating func record(_ conditions: [Condition], _ diagnosis: Diagnosis, _ step: inout Step) {
         removeRepaired(diagnosis, &step)
-        let found = conditions.filter { Self.isFault($0, step.rules) }.prefix(Self.conditionLimit)
+        var faults: [Fault] = conditions.filter { Self.isFault($0, step.rules) }
             .flatMap { diagnosis.traced(Self.fault(of: $0, step)) }.distinct(by: \.id)
-        var faults = found.filter { $0.failure == nil } + found.filter { $0.failure != nil }.prefix(Self.faultLimit)
         lookedAt = step.now
-        absent =
-            faults.isEmpty && step.index.faults.isEmpty && step.index.toldFaults.isEmpty ? [] : diagnosis.absentDevices
         updateConnectivity(faults, &step)
         if case .cutOff(let since) = connectivity { faults.append(.cutOff(step.name, for: step.now - since)) }
         // A control that has waited for its sensor may now lack the time.
@@ -156,20 +161,29 @@ struct FaultRecorder: Sendable {
         step.ledger.commit()
         let own = Self.own(step)
         let present = Set(faults.map(\.id))
+        let told: Set<Fault.ID> = Set(step.index.toldFaults.map(\.content.fault.id))
         var seen: [RuleLedger.EntryID: Duration] = [:]
         for (entry, fault) in own {
             // A condition that was told as such has not ended because a sensor has failed as well.
-            let isCovered =
-                fault.failure == nil && faults.contains(where: fault.hasSameCondition)
-                && step.index.toldFaults.contains { $0.content.fault.isSame(as: fault) }
-            let lasts = present.contains(fault.id) || isCovered || diagnosis.isWatched(fault)
+            let isCovered: Bool =
+                fault.failure == nil && told.contains(fault.id) && faults.contains(where: fault.hasSameCondition)
+            // A slow sensor may send its next value long after a short loss of its connection.
+            let wasBrief: Bool = !told.contains(fault.id) && fault.failure.map(diagnosis.isBackOnline) == true
+            let lasts = present.contains(fault.id) || isCovered || !wasBrief && diagnosis.isWatched(fault)
             // An entry from before the start gets two looks too.
             let time = lasts ? step.now : lastSeen[entry.id] ?? step.now - .milliseconds(1)
             if step.now - time >= Self.endTime { step.remove([entry]) } else { seen[entry.id] = time }
         }
         let entered = Set(own.map(\.content.id))
-        for fault in faults where !entered.contains(fault.id) && seen.count < Self.conditionLimit + Self.faultLimit {
-            seen[step.add(.fault(fault))] = step.now
+        var enteredConditions: Set<Fault.ID> = Set(own.map(\.content.conditionID))
+        isOverLimit = false
+        for fault in faults where !entered.contains(fault.id) {
+            let isFirst: Bool = enteredConditions.insert(fault.conditionID).inserted
+            if seen.count < (isFirst ? Self.conditionLimit : Self.faultLimit) {
+                seen[step.add(.fault(fault))] = step.now
+            } else {
+                isOverLimit = true
+            }
         }
         lastSeen = seen
     }
@@ -181,7 +195,7 @@ struct FaultRecorder: Sendable {
             let lacksAddress = Self.own(step).contains { entry, fault in
                 fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
             }
-            let lacksDevice = (absent + faults.compactMap(\.failure)).contains {
+            let lacksDevice = faults.compactMap(\.failure).contains {
                 $0.isAbsence && $0.board == nil
                     && $0.initialDuration - $0.reportTime / 2 <= step.now - since + Symptom.spread
             }

@@ -10,17 +10,22 @@ struct FaultText {
 
     init(_ rules: RuleSet) { self.rules = rules }
 
-    /// - Parameters:
-    ///   - devices: Those that have vanished with the cause, including its own.
-    ///   - receivers: The faults of uploads and notifiers that have begun with it, likewise.
-    func headline(of cause: Fault, devices: [String], receivers: [Fault]) -> String {
-        if devices.count > 1 {
-            return
-                "\(devices.count) devices are out of reach (\(Self.list(devices.map(name)))): their network or power may be down"
+    /// - Parameter faults: The faults of one ``Incident``, with its cause first.
+    func headline(of faults: [Fault]) -> String {
+        let cause: Fault = faults[0]
+        let devices: [String] = faults.absentDevices.filter { cause.failure != nil || $0 != cause.subject }
+        if cause.failure?.isInOutage == true {
+            return "\(devices.count) devices are out of reach (\(names(devices))): their network or power may be down"
         }
+        let receivers: [String] = faults.filter { $0.isOfKind(.sinkUnavailable, .notifierFailing) }.map(\.subject)
         if cause.isOfKind(.sinkUnavailable), receivers.count > 1 {
-            return "nothing reaches \(Self.list(receivers.map(\.subject))): the uplink may be down"
+            return "nothing reaches \(Self.list(receivers)): the uplink may be down"
         }
+        guard cause.failure == nil, !devices.isEmpty else { return sentence(about: cause) }
+        return sentence(about: cause) + "; out of reach: " + names(devices)
+    }
+
+    private func sentence(about cause: Fault) -> String {
         // The text of a stuck relay has the wanted state, and its answer.
         if let failure = cause.failure,
             !cause.isOfKind(.relayNotFollowing) || cause.subject != failure.name || failure.isAbsence
@@ -51,13 +56,19 @@ struct FaultText {
             switch cause.code {
             case ConditionKind.peerMissing.code: return "gateway \(cause.subject) did not answer"
             case ConditionKind.brokerUnavailable.code: return "broker \(cause.subject) was out of reach"
+            case ConditionKind.bridgeOffline.code: return "zigbee2mqtt (device \(cause.subject)) was offline"
             case ConditionKind.sinkUnavailable.code: return "nothing reached the upload \(cause.subject)"
             case ConditionKind.notifierFailing.code: return "nothing reached the notifier \(cause.subject)"
             case ConditionKind.deviceUnreadable.code: return "device \(name(cause.subject)) could not be read"
             default: return String(cause.text.prefix { $0 != ";" })
             }
         }
-        return failure.isInOutage ? "several devices were out of reach" : sentence(about: failure, isPast: true)
+        return sentence(about: failure, isPast: true)
+    }
+
+    /// Returns the sentence for several devices that are back from one outage.
+    func pastSentence(aboutOutageOf devices: [String]) -> String {
+        "\(devices.count) devices were out of reach (\(names(devices)))"
     }
 
     /// For a told fault that has ended without a repair.
@@ -72,9 +83,22 @@ struct FaultText {
     /// - Parameter faults: Each has its headline as its text.
     func beginning(of faults: [Fault]) -> String {
         let stopped = faults.flatMap { stoppedRules(by: $0, among: faults) }.distinct
-        let effect = stopped.isEmpty ? "" : ". That stops " + Self.list(stopped)
-        return "FAULT: " + Self.headlines(of: faults) + effect
+        let blinding: [Fault] = faults.filter { $0.isOfKind(.alarmUnable) && $0.failure != nil }
+        let alarms: [String] = blinding.map { "alarm " + $0.subject }.distinct
+        let estimated: [String] = blinding.filter { $0.failure?.isEstimate == true }.map { "alarm " + $0.subject }
+        var sentences: [String] = ["FAULT: " + Self.headlines(of: faults)]
+        if !stopped.isEmpty { sentences.append("That stops " + Self.list(stopped)) }
+        if !alarms.isEmpty { sentences.append("The state of \(Self.list(alarms)) is unknown") }
+        if !estimated.isEmpty {
+            sentences.append("If such a pause is normal, set `silent` in " + Self.list(estimated.distinct))
+        }
+        return sentences.joined(separator: ". ")
     }
+
+    /// Returns what follows the text of an end.
+    ///
+    /// - Parameter lasting: The sentences of the faults that last, joined; `nil` if there are none.
+    static func remainder(_ lasting: String?) -> String { lasting.map { ". Still wrong: " + $0 } ?? "" }
 
     /// - Parameter faults: Each has a ``pastSentence(about:)`` as its text.
     func end(of faults: [Fault]) -> String {
@@ -87,16 +111,19 @@ struct FaultText {
         return "fault ended: " + Self.headlines(of: [first] + faults.filter { !isOfCutOff($0) })
     }
 
-    private func stoppedRules(by fault: Fault, among all: [Fault]) -> [String] {
+    /// Returns the controls and relays that cannot work because of the fault.
+    func stoppedRules(by fault: Fault, among all: [Fault]) -> [String] {
         guard fault.failure != nil else { return [] }
         switch fault.code {
         case ConditionKind.controlUnable.code: return ["control " + fault.subject]
-        case ConditionKind.alarmUnable.code: return ["alarm " + fault.subject]
         case ConditionKind.requirementUnknown.code, ConditionKind.relayUnproven.code:
             return ["relay " + name(fault.subject)]
         case ConditionKind.relayNotFollowing.code:
             let failed = all.filter { $0.isOfKind(.relayNotFollowing) }.map(\.subject)
-            return rules.controls.filter { $0.devices.allSatisfy(failed.contains) }.map { "control " + $0.name }
+            return rules.controls.filter {
+                $0.devices.contains(fault.subject) && $0.devices.allSatisfy(failed.contains)
+            }
+            .map { "control " + $0.name }
         default: return []
         }
     }
@@ -104,6 +131,8 @@ struct FaultText {
     private func name(_ device: String) -> String {
         DeviceID(validating: device).flatMap(rules.catalogue.name) ?? device
     }
+
+    private func names(_ devices: [String]) -> String { Self.list(devices.map(name)) }
 
     private func title(of failure: EquipmentFailure) -> String {
         let source = SiteSeries(description: failure.name, board: failure.board)
@@ -119,10 +148,14 @@ struct FaultText {
     }
 
     /// `a, b, c and 2 more`
-    static func list(_ names: [String]) -> String {
-        let shown =
-            names.count > listedNames + 1
-            ? Array(names.prefix(listedNames)) + ["\(names.count - listedNames) more"] : names
+    ///
+    /// - Parameter unnamed: The number of further items whose names are not known.
+    static func list(_ names: [String], unnamed: Int = 0) -> String {
+        var shown: [String] = names
+        if names.count > listedNames + 1 || unnamed > 0 {
+            shown = Array(names.prefix(listedNames))
+            shown.append("\(names.count + unnamed - shown.count) more")
+        }
         guard let last = shown.last, shown.count > 1 else { return shown.joined() }
         return shown.dropLast().joined(separator: ", ") + " and " + last
     }

@@ -21,7 +21,7 @@ struct Symptom: Sendable {
         (.siteAddressUnheld, [.brokerUnavailable, .commandsUnavailable]),
         (.brokerUnavailable, [.commandsUnavailable]),
         (.sinkUnavailable, [.sinkUnavailable, .backlogGrowing, .notifierFailing]),
-        (.loopFailed, []), (.deviceUnreadable, []),
+        (.bridgeOffline, []), (.loopFailed, []), (.deviceUnreadable, []),
     ]
 
     /// A slow sensor was last heard some time before the event.
@@ -31,15 +31,28 @@ struct Symptom: Sendable {
         lasted - (fault.failure?.reportTime ?? .zero) / 2 > other.lasted + Self.spread
     }
 
-    /// `true` if the other is a consequence of this one, or another sign of the same failure. In doubt it is neither.
-    func explains(_ other: Symptom, _ rules: RuleSet) -> Bool {
+    /// `true` if both are the same failure of one device, or of one card.
+    private func isSameFailure(as other: Symptom) -> Bool {
+        guard let own: EquipmentFailure = fault.failure, let theirs: EquipmentFailure = other.fault.failure else {
+            // The files of a card fail one after the other, whenever they are saved.
+            return fault.isOfKind(.diskHung, .diskNotWritable, .saveFailing) && other.fault.isOfKind(.saveFailing)
+                && fault.gateway == other.fault.gateway
+        }
+        guard own.announcedKind == theirs.announcedKind, own.board == theirs.board else { return false }
+        return own.name == theirs.name || own.device == theirs.device && beganWith(other)
+    }
+
+    /// `true` if the other is only a further sign of this failure, so that a message about this one has named it too.
+    func covers(_ other: Symptom) -> Bool {
         switch (fault.failure, other.fault.failure) {
-        case (let own?, let theirs?):
-            if own.name == theirs.name, own.board == theirs.board { return true }
-            return beganWith(other) && (own.device == theirs.device || own.isInOutage && theirs.isAbsence)
-        case (nil, let theirs?): return explains(theirs, of: other, rules)
+        case (_?, _?), (nil, nil): return isSameFailure(as: other)
+        case (nil, let theirs?):
+            // It was told before it could be traced, or by an earlier version.
+            let isNamed: Bool = fault.hasSameCondition(as: other.fault) && fault.text.contains(theirs.name)
+            if isNamed, theirs.isOfSensor || theirs.isAbsence { return true }
+            guard theirs.device == fault.subject else { return false }
+            return fault.isOfKind(.deviceUnreadable) || fault.isOfKind(.loopFailed) && beganWith(other)
         case (let own?, nil):
-            if own.isInOutage, other.fault.isOfUplink || other.fault.isOfKind(.deviceStale) { return beganWith(other) }
             if fault.hasSameCondition(as: other.fault), other.fault.text.contains(own.name),
                 !fault.isOfKind(.relayUnproven)
             {
@@ -49,27 +62,34 @@ struct Symptom: Sendable {
             return other.fault.isOfKind(.relayNotFollowing, .relayBlocked, .commandsUnavailable) && !own.isOfSensor
                 || other.fault.isOfKind(.deviceUnreadable, .deviceStale, .deviceRejected, .deviceEmpty, .valuesRejected)
                 || other.fault.isOfKind(.loopFailed) && beganWith(other)
+        }
+    }
+
+    /// `true` if the other is a sign or a consequence of this one. In doubt it is neither. That only chooses the
+    /// headline of a message or of the status.
+    func explains(_ other: Symptom, _ rules: RuleSet) -> Bool {
+        if covers(other) { return true }
+        switch (fault.failure, other.fault.failure) {
+        case (let own?, let theirs?): return own.isInOutage && theirs.isAbsence && beganWith(other)
+        case (let own?, nil): return own.isInOutage && other.fault.isOfKind(.deviceStale) && beganWith(other)
+        case (nil, let theirs?): return theirs.isAbsence && !other.isOlder(than: self) && cutsOff(theirs, other, rules)
         case (nil, nil):
             guard let kinds = Self.causes.first(where: { $0.cause.code == fault.code })?.consequences,
                 kinds.contains(where: { $0.code == other.fault.code }),
                 [nil, fault.gateway].contains(other.fault.gateway)
             else { return false }
-            // A file is saved, and a copy is missed, at any later time.
-            let mayComeLater = other.fault.isOfKind(.saveFailing) || ConditionKind.faultScopes[other.fault.code] == nil
-            return mayComeLater ? !other.isOlder(than: self) : beganWith(other)
+            // A copy is missed at any later time.
+            return ConditionKind.faultScopes[other.fault.code] == nil ? !other.isOlder(than: self) : beganWith(other)
         }
     }
 
-    private func explains(_ failure: EquipmentFailure, of other: Symptom, _ rules: RuleSet) -> Bool {
-        // It was told before it could be traced, or by an earlier version.
-        if fault.hasSameCondition(as: other.fault), fault.text.contains(failure.name) { return true }
+    /// `true` if this fault is in the way to the absent device of the other.
+    private func cutsOff(_ absence: EquipmentFailure, _ other: Symptom, _ rules: RuleSet) -> Bool {
         switch fault.code {
-        case ConditionKind.deviceUnreadable.code: return failure.device == fault.subject
-        case ConditionKind.loopFailed.code: return failure.device == fault.subject && beganWith(other)
-        case _ where !failure.isAbsence || other.isOlder(than: self): return false
-        case ConditionKind.peerMissing.code: return failure.board == fault.subject
+        case ConditionKind.peerMissing.code: return absence.board == fault.subject
+        case ConditionKind.bridgeOffline.code: return rules.bridge(absence.device) == fault.subject
         case ConditionKind.siteAddressUnheld.code, ConditionKind.brokerUnavailable.code:
-            switch rules.route(failure.device) {
+            switch rules.route(absence.device) {
             case .direct: return false
             // Other gateways of a site may still hear the device.
             case .broker(let name) where !rules.isSite: return name == fault.subject
@@ -86,49 +106,39 @@ struct Symptom: Sendable {
     }
 }
 
-/// One cause with its consequences. It costs two messages.
+/// One cause with its consequences.
 struct Incident: Sendable {
+    /// It names or counts every device of the symptoms.
     let headline: String
     /// At least one. The cause is first.
-    var symptoms: [Symptom]
+    let symptoms: [Symptom]
 
     var cause: Symptom { symptoms[0] }
 
-    func absorbs(_ other: Symptom, _ rules: RuleSet) -> Bool { symptoms.contains { $0.explains(other, rules) } }
-
-    /// - Parameter absent: Devices that may have vanished together with a cause.
-    static func all(among symptoms: [Symptom], absent: [EquipmentFailure], _ rules: RuleSet) -> [Incident] {
-        let ranked = symptoms.sorted { $0.rank < $1.rank }
-        var incidents: [Incident] = []
+    static func all(among symptoms: [Symptom], _ rules: RuleSet) -> [Incident] {
+        let ranked: [Symptom] = symptoms.sorted { $0.rank < $1.rank }
+        var groups: [[Symptom]] = []
         for var symptom in ranked {
             symptom.fault.failure?.isInOutage = false
-            if let place = incidents.firstIndex(where: { $0.absorbs(symptom, rules) }) {
-                incidents[place].symptoms.append(symptom)
+            if let place = groups.firstIndex(where: { $0.contains { $0.explains(symptom, rules) } }) {
+                groups[place].append(symptom)
                 continue
             }
-            let devices = devices(vanishedWith: symptom, among: ranked, absent: absent)
-            symptom.fault.failure?.isInOutage = devices.count > 1
-            let receivers = ranked.filter {
-                $0.fault.isOfKind(.sinkUnavailable, .notifierFailing) && $0.beganWith(symptom)
-            }
-            let headline = FaultText(rules).headline(
-                of: symptom.fault, devices: devices, receivers: receivers.map(\.fault))
-            incidents.append(Incident(headline: headline, symptoms: [symptom]))
+            let mayBeOutage: Bool = symptom.fault.failure?.isAbsence == true
+            symptom.fault.failure?.isInOutage = mayBeOutage
+            groups.append([symptom])
         }
-        return incidents
+        return groups.map { group in
+            var group: [Symptom] = group
+            if group.map(\.fault).absentDevices.count < 2 { group[0].fault.failure?.isInOutage = false }
+            return Incident(headline: FaultText(rules).headline(of: group.map(\.fault)), symptoms: group)
+        }
     }
+}
 
-    static func devices(vanishedWith cause: Symptom, among symptoms: [Symptom], absent: [EquipmentFailure]) -> [String]
-    {
-        guard cause.fault.failure?.isAbsence == true else { return [] }
-        let others = absent.map { failure in
-            var fault = cause.fault
-            fault.failure = failure
-            return Symptom(fault: fault, lasted: failure.initialDuration)
-        }
-        return (symptoms + others).filter(cause.beganWith).compactMap(\.fault.failure).filter(\.isAbsence).map(\.device)
-            .distinct
-    }
+extension [Fault] {
+    /// The devices that are silent or do not answer, each once.
+    var absentDevices: [String] { compactMap(\.failure).filter(\.isAbsence).map(\.device).distinct }
 }
 
 extension Sequence {

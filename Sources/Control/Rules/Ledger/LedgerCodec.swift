@@ -166,13 +166,14 @@ extension RelayRecord {
 }
 
 // Earlier versions compare the gateway of a fault, and never show it. So a failure has further lines there: its kind,
-// name and board, its two times in milliseconds, and 1 for an outage.
+// name and board, its two times in milliseconds, and the sum of 1 for an outage and 2 for an estimate.
 extension Fault {
     fileprivate var place: String? {
         guard let failure else { return gateway }
         let times = [failure.initialDuration, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
         let names = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
-        return (names + times + [failure.isInOutage ? "1" : "0"]).joined(separator: "\n")
+        let flags: Int = (failure.isInOutage ? 1 : 0) + (failure.isEstimate ? 2 : 0)
+        return (names + times + [String(flags)]).joined(separator: "\n")
     }
 
     fileprivate init(code: String, subject: String, place: String?, text: String) {
@@ -184,10 +185,10 @@ extension Fault {
             self.init(code: code, subject: subject, gateway: place, text: text)
             return
         }
+        let flags: Int = Int(lines[6]) ?? 0
         let failure = EquipmentFailure(
             kind: kind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], initialDuration: times[0],
-            reportTime: times[1],
-            isInOutage: lines[6] == "1")
+            reportTime: times[1], isInOutage: flags & 1 != 0, isEstimate: flags & 2 != 0)
         self.init(
             code: code, subject: subject, gateway: lines[0].isEmpty ? nil : lines[0], text: text, failure: failure)
     }

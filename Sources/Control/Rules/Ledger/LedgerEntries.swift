@@ -82,11 +82,13 @@ package struct SiteNotification: Hashable, Sendable {
     static let sensorKey = "sensor"
     /// The number of further sensors that such a notification stands for.
     static let othersKey: String = "others"
+    /// In the end of faults, the sentences about the faults that last.
+    static let stillWrongKey: String = "still_wrong"
     /// Marks the end of an alarm that somebody had acknowledged.
     static let acknowledgedKey: String = "acknowledged"
     /// No receiver gets these members.
     static let internalKeys: [String] = [
-        flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, acknowledgedKey,
+        flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, stillWrongKey, acknowledgedKey,
     ]
 
     var saysActive: Bool { members["state"] == "active" }

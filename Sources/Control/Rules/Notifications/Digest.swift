@@ -5,7 +5,7 @@ import Model
 ///     farm: ALARM frost: air/t is 1 °C, below 2 (at 03:10)
 ///     farm: cleared door: shed/contact is 0 (it began 20 times from 03:10 to 04:12)
 ///     farm: 2 earlier events: cleared frost: air/t is 5 °C (active from 03:10 to 03:40); cleared door: …
-///     farm: fault ended: several devices were out of reach (from 03:50 to 03:55)
+///     farm: fault ended: 2 devices were out of reach (air and heater) (from 03:50 to 03:55)
 struct Digest {
     typealias Topic = NotificationQueue.Topic
     typealias Item = NotificationQueue.Item
@@ -83,7 +83,8 @@ struct Digest {
             let first = items.filter { !$0.content.saysActive }.map(beginning).max() ?? last.age
             let span =
                 first > last.age ? "from \(time(ago: first)) to \(time(of: last))" : date(of: last, isNeeded: isDated)
-            lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? ""))
+            let remainder: String = FaultText.remainder(last.content.members[SiteNotification.stillWrongKey])
+            lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? "") + remainder)
         }
         // Those of a replaced notifier have only their texts.
         return lines

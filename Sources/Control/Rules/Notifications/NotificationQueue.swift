@@ -110,9 +110,9 @@ struct NotificationQueue {
     /// The messages within the period of the budget.
     private let used: Int
 
-    /// - Parameter recovering: Has the headlines of the incidents whose causes are over.
+    /// - Parameter recovering: Has the told faults that are over.
     init(
-        _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, recovering: [String: Duration] = [:],
+        _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, recovering: [Fault.ID: Duration] = [:],
         holdsFaults: Bool = false,
         age: (RuleLedger.Entry) -> Duration
     ) {
@@ -149,13 +149,13 @@ struct NotificationQueue {
             } ?? 0
     }
 
-    private static func expectsNews(of topic: Topic, _ index: LedgerIndex, _ recovering: [String: Duration]) -> Bool {
+    private static func expectsNews(of topic: Topic, _ index: LedgerIndex, _ recovering: [Fault.ID: Duration]) -> Bool {
         if let rule = topic.silentRule {
             return topic.last.age < topic.last.content.gatherTime ?? .zero
                 && index.alarms.contains { $0.content.isSilence && $0.content.key.duty == rule }
         }
         let faults = topic.current.flatMap(\.content.faults)
-        return !faults.isEmpty && faults.allSatisfy { recovering[$0.text] != nil }
+        return !faults.isEmpty && faults.allSatisfy { recovering[$0.id] != nil }
     }
 
     private static func isDue(_ topic: Topic, _ policy: NotifierPolicy) -> Bool {

@@ -45,6 +45,7 @@ extension SavedRules {
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 /// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
 /// | 5, series whose devices send no usable value | as 2; the time is that of such a message | as 0 |
+/// | 6, series whose devices are online again | as 2; the time is that of the message that says so | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -80,7 +81,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues, doubts, guessedSleeps, rejections
+        case readings, state, currentValues, doubts, guessedSleeps, rejections, returns
     }
 
     case readings([Observation])
@@ -92,6 +93,7 @@ enum RuleMessage {
     case doubts([Observation])
     case guessedSleeps([Observation])
     case rejections([Observation])
+    case returns([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -153,6 +155,7 @@ enum RuleMessage {
             case .doubts: .doubts(readings)
             case .guessedSleeps: .guessedSleeps(readings)
             case .rejections: .rejections(readings)
+            case .returns: .returns(readings)
             case .readings, .state: .readings(readings)
             }
     }

@@ -169,6 +169,25 @@ struct CurrentValues: Sendable {
 
     mutating func reject(_ source: SiteSeries, at time: Duration) { change(source) { $0.health.reject(at: time) } }
 
+    mutating func noteOnline(_ source: SiteSeries, at time: Duration) {
+        change(source) { $0.health.noteOnline(at: time) }
+    }
+
+    mutating func noteUnheard(_ source: SiteSeries, at time: Duration) {
+        change(source) { $0.health.noteUnheard(at: time) }
+    }
+
+    /// Records that no gateway can hear the series that pass this test.
+    mutating func noteUnheard(at time: Duration, where isUnheard: (SiteSeries) -> Bool) {
+        for source in entries.values.joined().compactMap(\.newest?.source) where isUnheard(source) {
+            noteUnheard(source, at: time)
+        }
+    }
+
+    mutating func setStoredRhythm(_ rhythm: Rhythm, of source: SiteSeries) {
+        change(source) { $0.health.storedRhythm = rhythm }
+    }
+
     mutating func doubt(_ source: SiteSeries, until time: Duration) {
         change(source) { $0.doubtedAt = max($0.doubtedAt ?? time, time) }
     }

@@ -21,6 +21,8 @@ package enum RuleInput: Sendable {
     case mayBeAsleep(DeviceID, Stamp)
     /// Several polls of the device in a row have failed.
     case unreachable(DeviceID, Stamp)
+    /// The device has said that it is online.
+    case online(DeviceID, Stamp)
 }
 
 /// What is known of a series at one time.

@@ -1,21 +1,19 @@
 import Model
 
-/// When a series has last had a usable value, how often it has one, and what has come in its place.
+/// When a series has last had a usable value, whether it has one regularly, and what has come in its place.
 struct SeriesHealth: Sendable {
     struct Loss: Sendable {
         let since: Duration
         /// When the device has last sent something unusable; `nil` if it is only offline.
         var rejectedAt: Duration?
+        /// `true` if the device has connected again after its last will.
+        var isOnline: Bool = false
     }
 
     private enum Content {
         case unknown, texts, values
     }
 
-    /// Longer than a reconnection.
-    private static let shortestAbsence = Duration.seconds(30)
-    /// So many gaps make a rhythm.
-    private static let regularCount = 2
     /// A sensor is erratic with so many losses, each within that time of the one before.
     private static let erraticCount = 3
     private static let calmTime = Duration.seconds(600)
@@ -24,28 +22,31 @@ struct SeriesHealth: Sendable {
     private(set) var usableAt: Duration?
     private(set) var loss: Loss?
     private var content = Content.unknown
-    /// The longest of the last gaps between two values.
-    private var gap = Duration.zero
-    private var gapCount = 0
     private var rhythm = Rhythm()
+    /// The rhythm of the stored readings, which serves until ``rhythm`` is known; `nil` until they were read.
+    var storedRhythm: Rhythm?
+    /// The last time at which no gateway could hear the series.
+    private var unheardAt: Duration?
     /// The last series of returns from unusable values.
     private var recoveries: (count: Int, last: Duration) = (0, .zero)
 
     /// `true` if it has only ever had texts that are no states.
     var hasOnlyTexts: Bool { content == .texts }
 
-    /// A sensor that works sends again within this time; `nil` if that is not known.
-    var longestPause: Duration? { gapCount == 0 ? nil : max(gap * 2, Self.shortestAbsence) }
-
-    func isOverdue(now: Duration) -> Bool {
-        guard let usableAt, let longestPause, gapCount >= Self.regularCount else { return false }
-        return now - usableAt > longestPause
-    }
+    /// Since when gateways have listened without getting a value.
+    private var quietSince: Duration? { [usableAt, unheardAt].compactMap(\.self).max() }
 
     /// `true` if a sensor that sends by a timer has stopped, without any sign of a loss.
-    func hasStopped(now: Duration) -> Bool {
-        guard loss == nil, let usableAt, let limit = rhythm.silenceLimit else { return false }
-        return now - usableAt > limit
+    func hasStopped(forAtLeast shortestPause: Duration = .zero, now: Duration) -> Bool {
+        guard loss == nil, let limit: Duration = rhythm.silenceLimit ?? storedRhythm?.silenceLimit, let quietSince
+        else { return false }
+        return now - quietSince > max(limit, shortestPause)
+    }
+
+    /// `true` if the series has been quiet for this time, before this process could learn whether that is normal.
+    func needsStoredRhythm(after quietTime: Duration, now: Duration) -> Bool {
+        guard loss == nil, storedRhythm == nil, rhythm.silenceLimit == nil, let quietSince else { return false }
+        return now - quietSince > quietTime
     }
 
     /// `true` if it has lost its value again and again, as with a loose contact.
@@ -55,10 +56,12 @@ struct SeriesHealth: Sendable {
         time - recoveries.last < Self.calmTime ? recoveries.count : 0
     }
 
-    /// `true` if the reading after the loss was due, and has not ended it.
+    /// `true` if the loss is a failure. A sensor that is offline has failed at once. If it is back, it may lack a
+    /// value for `maximumAge`. One unusable value may be a glitch, so that failure begins when the next value is due.
     func isLossLasting(maximumAge: Duration, now: Duration) -> Bool {
         guard let loss else { return false }
-        let interval = max(gap, loss.since - (usableAt ?? loss.since))
+        guard loss.rejectedAt != nil else { return !loss.isOnline || now - loss.since >= maximumAge }
+        let interval: Duration = loss.since - (usableAt ?? loss.since)
         return now - loss.since >= min(interval * 1.25, maximumAge)
     }
 
@@ -74,9 +77,9 @@ struct SeriesHealth: Sendable {
         }
         content = .values
         guard observation.origin != .ring, time >= loss?.since ?? usableAt ?? time else { return }
-        if let usableAt, loss == nil, observation.kind != .undated, time - usableAt > CurrentValues.tolerance {
-            gap = max(time - usableAt, gap * 0.8)
-            gapCount = min(gapCount + 1, Self.regularCount)
+        if let usableAt, usableAt == quietSince, loss == nil, observation.kind != .undated,
+            time - usableAt > CurrentValues.tolerance
+        {
             rhythm.observe(time - usableAt, isRepeated: value == previous)
         }
         if loss?.rejectedAt != nil { recoveries = (recentRecoveries(at: time) + 1, time) }
@@ -89,7 +92,15 @@ struct SeriesHealth: Sendable {
         loss?.rejectedAt = time
     }
 
+    mutating func noteOnline(at time: Duration) {
+        if let since: Duration = loss?.since, time >= since { loss?.isOnline = true }
+    }
+
+    /// Records that the silence until this time says nothing about the sensor.
+    mutating func noteUnheard(at time: Duration) { unheardAt = time }
+
     private mutating func lose(at time: Duration) {
         if loss == nil, time >= usableAt ?? time { loss = Loss(since: time) }
+        loss?.isOnline = false
     }
 }

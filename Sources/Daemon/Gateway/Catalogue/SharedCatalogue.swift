@@ -72,7 +72,7 @@ extension GatewayContext {
                 return configuration.traits(ofDerived: series)
             }
             return configuration.elements(of: series.device, in: directory).reduce(SeriesTraits()) {
-                $0.over($1.rules.traits(ofStored: series.metric))
+                $0.over($1.policy.traits).over($1.rules.traits(ofStored: series.metric))
             }
         }
         return catalogue
@@ -103,13 +103,7 @@ extension GatewayContext {
 extension GatewayConfiguration {
     /// The element of a device, or all that fit if this gateway has not met it.
     func elements(of device: DeviceID, in directory: DeviceDirectory) -> [DeviceConfiguration] {
-        let id = directory[device]?.pattern ?? device.rawValue
-        if let own = self.device(configuredAs: id) { return [own] }
-        return devices.filter { element in
-            let parts =
-                element.isPattern ? element.id.split(separator: "{device}", omittingEmptySubsequences: false) : []
-            return parts.count == 2 && id.hasPrefix(parts[0]) && id.hasSuffix(parts[1])
-        }
+        elements(of: directory[device]?.pattern ?? device.rawValue)
     }
 
     /// A difference of meters may fall, and so may the energy of a power that can be negative.

@@ -82,6 +82,7 @@ struct StatusSource: Sendable {
         let idle = StatusSnapshot.idleUploads(among: configuration.current.uploads, at: context.clock.stamp)
         let certificates = conditions.certificates.conditions(
             of: configuration, now: now, wall: context.clock.stamp.wall)
+        let bridges: [Condition] = await context.offlineBridges(core)
         return StatusSnapshot(
             gateway: context.name, node: core.identity?.node ?? context.node, version: programVersion,
             uptime: uptime, process: crashes.history, core: core,
@@ -98,7 +99,7 @@ struct StatusSource: Sendable {
             },
             control: control.snapshot, monitoring: monitoring, recovery: findings,
             overlay: history.disk.overlay?.mountPoint,
-            configuration: configuration, references: references + idle + certificates, monitor: conditions,
+            configuration: configuration, references: references + idle + certificates + bridges, monitor: conditions,
             now: context.clock.now,
             wall: context.clock.stamp.wall)
     }

@@ -34,6 +34,7 @@ extension RuleInput {
             case .rejected(let device, let metric, let stamp): .rejected(device, metric: metric, stamp)
             case .mayBeAsleep(let device, let stamp): .mayBeAsleep(device, stamp)
             case .unreachable(let device, let stamp): .unreachable(device, stamp)
+            case .online(let device, let stamp): .online(device, stamp)
             }
     }
 }

@@ -249,6 +249,9 @@ actor RuleRunner {
         rules.route = { name in
             configuration.route(of: DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name)
         }
+        rules.bridge = { name in
+            DeviceID(validating: name).flatMap { configuration.elements(of: $0, in: directory).first?.bridge?.rawValue }
+        }
         isSite = rules.isSite
         stateKeys = rules.stateKeys
         relays = rules.relays

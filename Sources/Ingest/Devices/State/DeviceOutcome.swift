@@ -154,4 +154,6 @@ package struct DeviceHealth: Sendable {
     package let mixing: DeviceNotice?
     /// The fault of a current loop whose last value is `bad`.
     package var failedLoop: Rejection?
+    /// The last retained boolean `state`, and when it has arrived. A bridge says by it whether it is online.
+    package var retainedState: (isOnline: Bool, time: UnixTime)?
 }

@@ -1,3 +1,4 @@
+package import Catalogue
 import Environment
 
 /// The rate at which a device may store readings: a token bucket.
@@ -22,7 +23,8 @@ package struct DevicePolicy: Hashable, Sendable {
     /// `nil` if only the gateway's own limits apply.
     package let quota: Quota?
     package let priority: Priority
-    /// `true` if it disconnects between its readings, so that its will ends no value.
+    /// `true` if it disconnects between its readings, so that its will ends no value, and being offline is no
+    /// fault.
     package let sleeps: Bool
     /// For samples. Messages bring their own, as a device may have several elements.
     package let rules: [ValueRule]
@@ -36,6 +38,13 @@ package struct DevicePolicy: Hashable, Sendable {
         self.expectedInterval = expectedInterval
         self.quota = quota
         self.priority = priority
+    }
+
+    /// What the policy says about all series of the device.
+    package var traits: SeriesTraits {
+        var traits: SeriesTraits = SeriesTraits()
+        if sleeps { traits.habit = .sleeps }
+        return traits
     }
 }
 

@@ -33,6 +33,8 @@ package struct DeviceState: Sendable {
     /// Number of messages that lacked each configured path, while the path has never had a value.
     private var absences: [String: Int] = [:]
     private var mixing: DeviceNotice?
+    /// See ``DeviceHealth/retainedState``.
+    private var retainedState: (isOnline: Bool, time: UnixTime)?
     /// By metric.
     private var failedLoops: [String: Rejection] = [:]
     package var recent = RecentMessages()
@@ -297,6 +299,11 @@ package struct DeviceState: Sendable {
 
     /// Stores retained values of series that have no reading yet.
     private mutating func remember(_ decoded: Decoded, _ stamp: Stamp) {
+        if let first = decoded.measurements.first, first.metric == Zigbee2MQTTTopic.bridgeState.metric,
+            case .flag(let isOnline) = first.value
+        {
+            retainedState = (isOnline, stamp.wall)
+        }
         for measurement in decoded.measurements.prefix(Limits.valuesPerMessage)
         where measurement.value.fault(metric: measurement.metric) == nil {
             let slot: Int
@@ -514,11 +521,12 @@ package struct DeviceState: Sendable {
     package var unreadable: Rejection? { unreadInRow >= Self.unreadNoticed ? lastRejection?.rejection : nil }
 
     package var health: DeviceHealth {
-        DeviceHealth(
-            lastRejection: lastRejection?.rejection, isUnreadable: unreadable != nil,
+        let isAsleep: Bool = policy.sleeps && source.hasFailedLastRead
+        return DeviceHealth(
+            lastRejection: isAsleep ? nil : lastRejection?.rejection, isUnreadable: unreadable != nil && !isAsleep,
             hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
             isStale: staleSince != nil, activeAt: lastReadingAt, activeOnPeerAt: activeOnPeerAt, mixing: mixing,
-            failedLoop: failedLoops.min { $0.key < $1.key }?.value)
+            failedLoop: failedLoops.min { $0.key < $1.key }?.value, retainedState: retainedState)
     }
 
     /// Retained values of series that have no reading yet.
@@ -527,9 +535,10 @@ package struct DeviceState: Sendable {
     /// What is declared about each metric that has had a reading since the start.
     package var traits: [String: SeriesTraits] {
         let readings = series.slots.compactMap(\.latest)
-        return Dictionary(readings.map { ($0.series.metric, declared.traits(of: $0, changes: source.declarations)) }) {
-            $1
+        let all: [(String, SeriesTraits)] = readings.map { reading in
+            (reading.series.metric, policy.traits.over(declared.traits(of: reading, changes: source.declarations)))
         }
+        return Dictionary(all) { $1 }
     }
 
     package var seriesCount: Int { series.slots.count }

@@ -20,12 +20,14 @@ package enum SourceReport: Hashable, Sendable {
     case mayBeAsleep(DeviceID, Stamp)
     /// Several attempts in a row to read the device have failed. That ends its values.
     case unreachable(DeviceID, Stamp)
+    /// The device has said that it is online. Its values may follow much later.
+    case online(DeviceID, Stamp)
 
     package var end: ValueEnd? {
         switch self {
         case .ended(let end): end
         case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
-        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .rejected, .mayBeAsleep: nil
+        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .rejected, .mayBeAsleep, .online: nil
         }
     }
 }
@@ -37,6 +39,7 @@ package enum SourceReport: Hashable, Sendable {
 /// | `null`, `unavailable`, or a sensor's sign of a failure | that value has ended |
 /// | a will, unless the device sleeps between its readings | all values have ended |
 /// | a will soon after the first "online" | the device may be asleep |
+/// | "online", also retained or queued | the device is online |
 /// | the third failed poll in a row | all values have ended |
 /// | any other with a value | the values that are sent on change still hold |
 /// | a value that is rejected or dropped, or an unreadable one | a change was missed |
@@ -91,6 +94,8 @@ struct SourceWatch: Sendable {
         declarations.add(nil, rules: policy.rules)
     }
 
+    var hasFailedLastRead: Bool { failedReads > 0 }
+
     /// Another gateway has read the device.
     mutating func forgetFailures() { failedReads = 0 }
 
@@ -106,6 +111,7 @@ struct SourceWatch: Sendable {
         declarations.add(decoded.sentOnChange, rules: input.rules)
         let stamp = input.stamp
         let isOnline = Self.isOnline(by: decoded, input.message)
+        if isOnline == true { reports.append(.online(device, stamp)) }
         if input.message.isRetained {
             reportRetained(decoded, stamp, &reports)
         } else if decoded.measurements.isEmpty, !decoded.rejections.isEmpty, decoded.refused.isEmpty,

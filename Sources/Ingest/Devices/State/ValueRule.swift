@@ -134,6 +134,7 @@ extension [ValueRule] {
         // Earlier readings without a unit have the same scale only if the rule has none.
         if rule.scale == 1, rule.offset == 0, rule.loop == nil { traits.impliedUnit = rule.unit }
         traits.unit = traits.unit ?? rule.unit
+        if rule.isSentOnChange == true { traits.habit = .onChange }
         if rule.deadband != nil { traits.isSentOnChange = traits.isSentOnChange ?? true }
         return traits
     }

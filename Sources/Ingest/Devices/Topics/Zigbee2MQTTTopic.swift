@@ -15,6 +15,9 @@ package enum Zigbee2MQTTTopic: Equatable {
     case availability(device: Substring, metric: String)
     case other
 
+    /// The series in which zigbee2mqtt says whether it is online.
+    package static let bridgeState: (device: String, metric: String) = ("bridge", "state")
+
     package init(_ message: Message, base: String) throws(Rejection) {
         guard message.topic.hasPrefix(base + "/") else {
             throw Rejection(.unknownTopic, "\(excerpt(message.topic.utf8)) is not below \(excerpt(base.utf8))")
@@ -27,7 +30,7 @@ package enum Zigbee2MQTTTopic: Equatable {
         let device = name[..<slash]
         let last = name[name.index(after: slash)...]
         if name == "bridge/state" {
-            self = .availability(device: device, metric: "state")
+            self = .availability(device: device, metric: Self.bridgeState.metric)
         } else if name.hasPrefix("bridge/") || Self.isCommand(name) {
             self = .other
         } else if last == "availability" {

@@ -42,6 +42,10 @@ struct BudgetCheck: Sendable {
             if Self.cutOffReportTime.contains(plant.now - accounts[place].begunAt) {
                 accounts[place].messages += Self.crossingReports(after: fault, in: plant)
             }
+            // The sensors exceed `max_age` after the relays were announced, and each device is announced once.
+            if fault == .noWiFi, plant.now - accounts[place].begunAt > ExampleSite.maximumAge {
+                accounts[place].messages += 1
+            }
             if accounts.count == 1, !fault.isOfLoad, !fault.isOfDevice,
                 plant.now - accounts[place].begunAt <= Self.rebootTime
             {

@@ -19,8 +19,9 @@ package enum PlantProperty: String, Hashable, Sendable, CaseIterable {
     case noFalseMessage = "no false message"
     case noEarlyEnd = "no end before the repair"
     /// In a scripted scenario, an event costs at most two messages besides its alarms, and a reboot none. A failure
-    /// that keeps a relay off after its repair may cost one more for that relay. Edits and commands count as events.
-    /// Overruns, and the messages of separated gateways, are not counted.
+    /// that keeps a relay off after its repair may cost one more for that relay, and so may a Wi-Fi outage that
+    /// outlasts `max_age`. Edits and commands count as events. Overruns, and the messages of separated gateways, are
+    /// not counted.
     case fewMessages = "two messages for an event"
     /// No heartbeat says `ok` while a relay does not follow, or a control has no sensor.
     case noFalseOK = "no false ok"

@@ -1,3 +1,5 @@
+import Catalogue
+import Devices
 import Duties
 import Environment
 import GatewaySetup
@@ -65,6 +67,11 @@ extension World {
         var rules = configuration.ruleSet
         rules.isOfSite = { Self.board(of: $0) == nil }
         rules.exists = { [hasSite = rules.isSite] in !hasSite || $0.board == Self.board(of: $0.series.device) }
+        var catalogue: Catalogue = Catalogue(gateway: configuration.gateway.name)
+        catalogue.configured = { [configuration] series in
+            configuration.device(configuredAs: series.device.rawValue)?.policy.traits ?? SeriesTraits()
+        }
+        rules.adopt(catalogue)
         for index in rules.relays.indices { site.bug?.damage(&rules.relays[index], at: site.plant.now) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
     }
