@@ -105,6 +105,39 @@ import Testing
         #expect(site.states() == ["active", "cleared"])
     }
 
+    @Test func `limits see the values within the deadband, and windows and derived series do not`() throws {
+        var (limit, window) = (AlarmRule(name: "limit", series: "air/t"), AlarmRule(name: "window", series: "air/t"))
+        (limit.below, window.below, window.window, window.aggregate) = (18, 18, .seconds(60), .min)
+        var protections = Protections()
+        protections.requirements = [try Comparison("air/t < 18")]
+        var site = LoneRules(
+            alarms: [limit, window], controls: [LoneRules.thermostat],
+            derived: [DerivedSeries(name: "mean", function: .mean, inputs: ["air/t"])], relays: ["heater": protections])
+        site.answer("heater", isOn: false)
+        site.run(5, at: 18.5)
+        for actual in [17.6, 18.2] {
+            site.run(1)
+            site.step(.inputs([.unchanged(site.reading(18.5), actual: .number(actual))]))
+            site.run(20)
+            #expect(site.isOn == (actual < 18))
+        }
+        #expect(site.log == ["7 ALARM limit: air/t is 17.6 °C, below 18", "28 cleared limit: air/t is 18.2 °C"])
+        #expect(Set(site.derived) == [18.5])
+    }
+
+    @Test(arguments: [0.0, 9]) func `a frozen gateway reads what has waited before an alarm begins`(waiting: Double) {
+        var rule = LoneRules.frost
+        rule.hold = .seconds(60)
+        var site = LoneRules(alarms: [rule])
+        site.run(58, at: 0)
+        site.freeze(for: 250)
+        site.run(3)
+        #expect(site.log.isEmpty)
+        site.store(site.reading(waiting))
+        site.run(2)
+        #expect(site.log.count == (waiting == 0 ? 1 : 0))
+    }
+
     @Test func `a confirmation of another value keeps nothing current`() {
         var site = LoneRules(controls: [LoneRules.thermostat])
         site.run(1, at: 10)

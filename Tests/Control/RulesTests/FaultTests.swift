@@ -205,16 +205,19 @@ import Testing
         #expect(site.states() == ["active"])
     }
 
-    @Test func `a time without a value does not count towards hold`() {
+    @Test(arguments: [(0.0, ["37 ALARM frost: air/t is 0 °C, below 2"]), (9, [])] as [(Double, [String])])
+    func `no alarm begins without a value, and that time counts if the next reading is beyond the limit`(
+        next: Double, log: [String]
+    ) {
         var site = site(alarms: [Self.frost { $0.hold = .seconds(20) }])
         site.run(5, ["air": 0])
         breakProbe(.offline, &site)
         site.run(30)
-        site.run(30, ["air": 0])
-        #expect(site.log == ["52 ALARM frost: air/t is 0 °C, below 2"])
+        site.run(30, ["air": next])
+        #expect(site.log == log)
     }
 
-    @Test(arguments: [(0, "21"), (700, "735")]) func `a restart keeps the hold, unless the next reading is late`(
+    @Test(arguments: [(0, "20"), (700, "716")]) func `a hold continues with the first reading after a restart`(
         pause: Int, second: String
     ) {
         var site = site(alarms: [Self.frost { $0.hold = .seconds(19) }])

@@ -24,12 +24,15 @@ struct LoneRules {
     var levels: [String: Bool] = [:]
     /// How often the relay was asked for its state.
     private(set) var questions = 0
+    private(set) var saves = 0
     private(set) var refusals: [String] = []
     /// The changes of alarms, each after its second.
     private(set) var log: [String] = []
     /// What the rules have stored.
     private(set) var stored: [Reading] = []
     var ring = RingSnapshot()
+    /// The readings of the ring, the oldest first.
+    private var history: [Reading] = []
     var relayAnswers = true
     var answersQuestions = false
     var deadRelays: Set<String> = []
@@ -78,7 +81,10 @@ struct LoneRules {
     }
 
     /// The gateway dies without a last save, and starts after a while. The relay has not reported yet.
-    mutating func cutPower(for seconds: Int) {
+    ///
+    /// - Parameter afterStop: `true` if it stops cleanly first.
+    mutating func cutPower(for seconds: Int, afterStop: Bool = false) {
+        if afterStop { saved = machine.unsavedState(at: stamp) ?? saved }
         now += .seconds(seconds)
         start()
     }
@@ -160,10 +166,18 @@ struct LoneRules {
             case .askRelay(let device):
                 questions += 1
                 if answersQuestions { answer(device, isOn: levels[device] ?? false) }
+            case .readHistory(var request):
+                let own = history.filter { $0.series == request.source.series }
+                let earlier = request.needsEarlierReading ? own.filter { $0.stamp.wall < request.since }.suffix(1) : []
+                for reading in earlier + own.filter({ $0.stamp.wall >= request.since }) {
+                    request.add(reading.value, quality: reading.quality, at: reading.stamp.wall)
+                }
+                step(.history(request))
             case .renewTimer: renewals.append(now.components.seconds)
             case .store(let readings, _): stored += readings
             case .save(let bytes, let revision) where diskAnswers:
                 saved = bytes
+                saves += 1
                 step(.saved(revision: revision))
             case .switchRelay(let device, let isOn, let isForced):
                 sent.append(isOn)
@@ -186,6 +200,18 @@ struct LoneRules {
     mutating func order(_ order: RuleOrder) { step(.order(order, ticket: 0)) }
 
     mutating func store(_ readings: Reading...) { step(.inputs(readings.map(RuleInput.stored))) }
+
+    /// Stores a value of the device's `t`, which the ring still has after a restart.
+    mutating func record(_ value: Double, of device: String = "air") {
+        let reading = reading(value, of: device)
+        history.append(reading)
+        ring.latest.removeAll { $0.source.series == reading.series }
+        ring.latest.append(
+            RingSnapshot.Entry(
+                SiteSeries(reading.series), reading.value, quality: .good, time: reading.stamp.wall,
+                storer: .thisGateway))
+        store(reading)
+    }
 
     /// Lets seconds pass. In each, the sensor `air/t` sends its value, and the gateway looks at its conditions.
     mutating func run(_ seconds: Int, at value: Double? = nil, conditions: [Condition] = []) {

@@ -170,6 +170,34 @@ struct RuleGoldenTests {
         #expect(earlier.first?.duties == [DutyID(7)])
     }
 
+    @Test func `values within a deadband, returns and history`() throws {
+        var confirmation = Observation(source: source, value: .flag(true), time: .seconds(2), kind: .repeated)
+        confirmation.actual = 1.5
+        let body = golden(
+            RuleMessage.body(of: [(confirmation, [])]), "010164016d01750101620101a01f000401000000000000f83f")
+        guard case .returns(let returns) = try decode(bytes("060800000000000000d08c01") + body),
+            case .history(let history) = try decode(bytes("070800000000000000d08c01") + body.dropLast(9))
+        else { throw FormatError.invalid("kind") }
+        #expect((returns + history).map(\.actual) == [1.5, nil])
+    }
+
+    @Test func `saved timers, and the holds of 4a705dfb`() throws {
+        let timer = SavedTimer(duty: DutyID(2), subject: "s", elapsed: .seconds(3), savedAt: UnixTime(1000))
+        let list = "0102000000000000000173f02ed00f"
+        var encoded: [UInt8] = []
+        let all = SavedTimers(holds: [timer], silences: [timer], outdatedValues: [timer])
+        all.write(to: &encoded)
+        var (whole, holds) = (ByteReader(golden(encoded, list + list + list)), ByteReader(try bytes(list)))
+        #expect(try SavedTimers(from: &whole).isSame(as: all))
+        #expect(try SavedTimers(from: &holds).isSame(as: SavedTimers(holds: [timer])))
+    }
+
+    @Test func `a failure that is only estimated`() throws {
+        var estimated = fault
+        estimated.failure = EquipmentFailure(kind: .silent, name: "d/m", initialDuration: .zero, isEstimate: true)
+        try check(.fault(estimated), "06016301730113670a73696c656e740a642f6d0a0a300a300a320174")
+    }
+
     @Test func `an adjusted control`() throws {
         let json = """
             {"limits":{"on_below":9},"schedule":[],"file":{"limits":{"on_below":4},"schedule":[]},\

@@ -96,6 +96,19 @@ private struct WatchedDevice {
         #expect(device.reports("tele/d/LWT", "Online", retained: isRetained) == [.online(DeviceID("d"), stamp(1000))])
     }
 
+    @Test func `a value within the deadband is reported beside the stored one`() {
+        var rule = ValueRule("value")
+        rule.deadband = 1
+        var device = WatchedDevice(.number)
+        device.rules = [rule]
+        _ = device.reports("a", "7.5")
+        guard case .unchanged(let stored, let actual)? = device.reports("a", "8.4").first else {
+            Issue.record("no report")
+            return
+        }
+        #expect([stored.value, actual] == [.number(7.5), .number(8.4)])
+    }
+
     @Test(arguments: [false, true]) func `failed polls end the values, and with sleeps they are no fault`(sleeps: Bool)
     {
         struct Failing: Decoder {

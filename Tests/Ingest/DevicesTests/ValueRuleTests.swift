@@ -54,7 +54,7 @@ import Testing
     ) {
         let outcome = process(["20", "20.1"], isQueued: isQueued) { $0.deadband = 0.2 }
         var confirmed: [Double?] = []
-        for case .unchanged(let reading) in outcome.sourceReports { confirmed.append(reading.value.asNumber) }
+        for case .unchanged(let reading, _) in outcome.sourceReports { confirmed.append(reading.value.asNumber) }
         #expect(confirmed == (isQueued ? [] : [20]))
     }
 
@@ -67,7 +67,9 @@ import Testing
             Sample(metric: "level", value: .flag(false), stamp: stamp(1))
         )
         let stored = state.process(samples: [up, down], now: Self.start).readings
-        #expect(stored.count == 1 && state.confirm(up) == .stillHolds(stored[0]) && state.confirm(down) == nil)
+        #expect(
+            stored.count == 1 && state.confirm(up) == .stillHolds(stored[0], actual: stored[0].value)
+                && state.confirm(down) == nil)
     }
 
     @Test(arguments: ["", "probes/3"]) func `three failed reads of a driver end its values`(topic: String) {

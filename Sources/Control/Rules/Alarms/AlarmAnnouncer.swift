@@ -27,16 +27,15 @@ struct AlarmAnnouncer: Sendable {
         let wasNotified = !isNew && step.index.mark(.withheld, of: key) == nil
         let wasEscalated = step.index.mark(.escalated, of: key) != nil
         let isServed = !isNew && step.index.isConfirmed(key)
+        let needsCommand: Bool = isNew || step.index.alarm(key)?.isCommandWaiting == true
         let isAcknowledged = endAlarmsOfAbsentOwners(key, &step)
         step.ledger.end(key)
         let alarm = enter(change, key, of: source, as: state, isServed: isServed, &step)
         if isAcknowledged { step.add(.mark(AlarmMark(key: key, kind: .acknowledged))) }
         if wasEscalated { step.add(.mark(AlarmMark(key: key, kind: .escalated))) }
-        if isNew {
-            store(alarm.metric, isActive: true, &step)
-            if alarm.demand == nil, !change.command.isEmpty {
-                step.directives.append(.command(change.command, for: nil))
-            }
+        if isNew { store(alarm.metric, isActive: true, &step) }
+        if needsCommand, alarm.demand == nil, !change.command.isEmpty {
+            step.directives.append(.command(change.command, for: nil))
         }
         step.directives.append(.alarm(change))
         step.record(alarm.members)
@@ -47,6 +46,20 @@ struct AlarmAnnouncer: Sendable {
         } else if !wasNotified {
             step.add(.mark(AlarmMark(key: key, kind: .withheld)))
         }
+    }
+
+    /// Sends the command of an alarm from a stored value, which a live reading has now confirmed.
+    func sendWaitingCommand(of key: AlarmKey, by rule: AlarmRule, _ step: inout Step) {
+        guard let (entry, waiting) = step.index.alarms.first(where: { $0.content.key == key }) else { return }
+        var alarm: ActiveAlarm = waiting
+        alarm.members[ActiveAlarm.commandWaitsKey] = nil
+        alarm.demand = Demand(rule.command, of: rule, preferring: key.owner ?? alarm.source?.board, step)
+        alarm.demand?.maintains = rule.maintains
+        if alarm.demand == nil, !rule.command.isEmpty { step.directives.append(.command(rule.command, for: nil)) }
+        // Its marks stay, such as an acknowledgement.
+        step.remove([entry])
+        step.ledger.commit()
+        step.add(.alarm(alarm))
     }
 
     /// Enters an alarm that is active by the ring, and that the ledger lacks. Its command is not repeated.
@@ -158,12 +171,14 @@ struct AlarmAnnouncer: Sendable {
         _ step: inout Step
     ) -> ActiveAlarm {
         let rule = change.rule
-        var demand = Demand(rule.command, of: rule, preferring: key.owner ?? source?.board, step)
+        var demand = Demand(change.command, of: rule, preferring: key.owner ?? source?.board, step)
         demand?.maintains = rule.maintains
+        var members: [String: String] = change.members(now: step.now, wall: step.wall)
+        if change.isCommandWaiting { members[ActiveAlarm.commandWaitsKey] = "true" }
         let alarm = ActiveAlarm(
             key: key, source: source, isSilence: state == .silent,
             notifiers: step.rules.duties(ofNotifiers: rule.notify),
-            notifierNames: rule.notify, members: change.members(now: step.now, wall: step.wall), demand: demand,
+            notifierNames: rule.notify, members: members, demand: demand,
             clearCommand: rule.clearCommand)
         let id = step.add(.alarm(alarm))
         if demand != nil, isServed { step.add(.confirmed(id)) }

@@ -6,8 +6,8 @@ package struct AlarmChange: Hashable, Sendable {
     struct Measurement: Hashable, Sendable {
         let value: Double
         let unit: String?
-        /// On the clock of the machines' `now`.
-        let time: Duration
+        /// On the clock of the machines' `now`; `nil` if it is not known.
+        let time: Duration?
     }
 
     package let rule: AlarmRule
@@ -20,10 +20,18 @@ package struct AlarmChange: Hashable, Sendable {
     var title: String?
     /// For a silence or its end: the time within which other sensors of the rule are expected to follow.
     var gatherTime: Duration?
+    /// `true` for the beginning of an alarm from a stored value.
+    var isFromStoredValue: Bool = false
 
     var metric: String { AlarmRule.metric(name: rule.name, subject: series) }
     /// The command to send; empty for none.
-    var command: [String] { isActive ? rule.command : rule.clearCommand }
+    var command: [String] {
+        guard isActive else { return rule.clearCommand }
+        return isCommandWaiting ? [] : rule.command
+    }
+
+    /// `true` if the command waits for a live reading. Any command but `off` may start something.
+    var isCommandWaiting: Bool { isFromStoredValue && !rule.command.isEmpty && rule.command.dropFirst() != ["off"] }
 
     package var text: String {
         let name = title.map { "\($0) (\(series))" } ?? series
@@ -48,7 +56,7 @@ package struct AlarmChange: Hashable, Sendable {
         members["value"] = AlarmRule.text(of: measurement.value)
         members["unit"] = measurement.unit
         members["limit"] = rule.limit(near: measurement.value).map(AlarmRule.text)
-        members["measured"] = wall.earlier(by: now - measurement.time).iso8601
+        members["measured"] = measurement.time.map { wall.earlier(by: now - $0).iso8601 }
         return members
     }
 }

@@ -13,8 +13,8 @@ enum AlarmState: Sendable {
 /// | announced | evidence | verdict |
 /// |---|---|---|
 /// | any | no reading for `silent`, while the gateway could hear | silent |
-/// | any | no reading since the start | unchanged |
-/// | normal | beyond a limit for `hold`, without the times in which the value was not known | beyond the limit |
+/// | not normal | only a stored value | unchanged |
+/// | normal | beyond a limit for `hold`, as the ``HoldTimer`` counts it | beyond the limit |
 /// | beyond the limit | back by the hysteresis | normal |
 /// | silent | beyond a limit for `hold`, or within the hysteresis of the alarm from before the silence | beyond the limit |
 /// | silent | beyond a limit for less than `hold` | unchanged |
@@ -39,11 +39,17 @@ struct AlarmEvidence: Sendable {
         let endedAt: Duration
     }
 
-    /// Why the value is not known at present.
-    enum Gap: Sendable {
-        case noValue, outOfReach
+    /// Where the compared value comes from, if no gateway has received it as a current one.
+    enum StoredValue: Sendable {
+        /// The ring had it when the alarm was added.
+        case inRing(hasKnownAge: Bool)
+        /// It has arrived too late, or a later reading is about to replace it.
+        case history
     }
 
+    /// After a start or an outage, the readings that have waited arrive within this time. It includes a look at the
+    /// brokers.
+    static let catchUpTime: Duration = .seconds(15)
     /// Longer than a takeover.
     private static let missedTime = Duration.seconds(10)
     /// A reading is live if it gets here within this time. That is longer than a commit, and shorter than a takeover.
@@ -61,24 +67,56 @@ struct AlarmEvidence: Sendable {
     private(set) var deafTime = Duration.zero
     /// The value that is compared, which may be that of a window.
     private var value: Double?
+    /// When that value was measured.
+    private var valueAt: Duration = .zero
+    /// `nil` once a live reading has replaced or confirmed the value.
+    private(set) var stored: StoredValue?
     /// Without hysteresis.
-    private var violatedSince: Duration?
-    private var gap: (cause: Gap, since: Duration)?
+    private var hold: HoldTimer = HoldTimer()
+    /// The time of the last live reading within the limits.
+    private var withinLimitsAt: Duration?
+    /// `true` if a live reading has shown the present violation. Only such a one is announced after its end.
+    private var wasLiveViolation: Bool = false
+    /// No limit alarm begins before this time, unless a live reading arrives.
+    private var catchesUpUntil: Duration?
     /// The time between the last two readings.
     private var interval: Duration?
     /// `true` if the alarm was beyond its limit when the sensor fell silent.
     private var wasBeyondLimit = false
-    private var window = Window()
-    private var timed: TimedWindow?
+    /// `nil` until the rule's window has a reading.
+    private var window: AlarmWindow?
+    /// The last number that the window has got live.
+    private var windowInput: Double?
+    private var hasValueEnded: Bool = false
+    /// `true` until the stored readings were requested for the window.
+    var needsRefill: Bool = true
     var reader = Reader.thisGateway
     var missed: Missed?
-    /// It counts if the first reading after a restart is still beyond the limit.
-    var savedHold: SavedHold?
+    /// The hold of the last process, until there is a value. It counts if that is beyond the limit.
+    private(set) var savedHold: SavedTimer?
+    /// When the last process has counted the silence that this one continues.
+    private var silenceSavedAt: UnixTime?
+    /// The newest number of the series in the ring, which the next process will find.
+    private var ringValue: Double?
+    /// When the last process has known better than the ring. See ``isRingOutdated(for:)``.
+    private var ringOutdatedAt: UnixTime?
 
     init(_ source: SiteSeries, now: Duration) {
         self.source = source
         heardAt = now
     }
+
+    /// Continues the timers of the last process. The time since then is no silence, as no gateway may have listened.
+    mutating func resume(_ timers: SavedTimers.Entries, by rule: AlarmRule) {
+        savedHold = timers.hold
+        ringOutdatedAt = timers.outdatedValue?.savedAt
+        guard let saved: SavedTimer = timers.silence, let length: Duration = rule.silence else { return }
+        heardAt -= max(min(saved.elapsed, length - Self.catchUpTime), .zero)
+        silenceSavedAt = saved.savedAt
+    }
+
+    /// `true` if a gateway has received the compared value as a current one.
+    var isLive: Bool { hasReading && stored == nil }
 
     /// The last reading, or a later value within the `deadband`.
     var lastSignOfLife: Duration { max(heardAt, repeatedAt ?? heardAt) }
@@ -107,66 +145,221 @@ struct AlarmEvidence: Sendable {
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
         deafTime = max(beforeWatch, .zero)
         lastLiveValue = step.now - reading.time <= Self.liveTime ? reading.value : nil
+        let number: Double? = (rule.window == nil ? reading.comparedValue : reading.unendedValue).flatMap(rule.number)
+        ringValue = rule.number(of: reading.value)
+        // A stored value in a window stays a stored one until the window has a usable reading.
+        if number != nil { becomeLive(at: heardAt) } else { loseValue(at: heardAt, by: rule) }
+        guard rule.window != nil else {
+            if let number { compare(number, at: heardAt, by: rule, after: mayBeMissed ? earlier : nil, step) }
+            return
+        }
+        if window == nil { window = AlarmWindow(rule, meaning: step.rules.meaning(of: source)) }
+        window?.add(number, at: heardAt)
+        windowInput = number
         if rule.aggregate.followsTime {
-            if timed == nil { timed = TimedWindow(rule, meaning: step.rules.meaning(of: source), at: heardAt) }
-            timed?.add(reading.unendedValue.flatMap(rule.number), at: heardAt)
-            return advance(to: heardAt, by: rule)
+            valueAt = heardAt
+            advance(to: heardAt, by: rule, step)
+        } else if number != nil, let result: Double = window?.result {
+            compare(result, at: heardAt, by: rule, after: mayBeMissed ? earlier : nil, step)
         }
-        guard var number = reading.unendedValue.flatMap(rule.number) else { return beginGap(.noValue, at: heardAt) }
-        endGap(at: heardAt)
-        if let length = rule.window {
-            guard let aggregate = window.add(number, at: heardAt, length: length, rule.aggregate), aggregate.isFinite
-            else { return }
-            number = aggregate
+    }
+
+    /// Gets a sign that the current value still holds. That may be a value within the `deadband`, which is a reading
+    /// for the limits, but not for a window.
+    mutating func confirm(_ current: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
+        guard let number: Double = current.comparedValue.flatMap(rule.number) else { return }
+        let time: Duration = max(current.time, heardAt)
+        let isKnown: Bool = isLive && (rule.window != nil || number == value)
+        if !hasReading { source = current.source }
+        ringValue = rule.number(of: current.value)
+        hasReading = true
+        becomeLive(at: time)
+        if rule.window == nil, !isKnown {
+            compare(number, at: time, by: rule, after: mayBeMissed ? valueAt : nil, step)
+        } else if hold.start != nil {
+            hold.confirm(at: time)
         }
-        let credit = savedHold.take()?.credit(at: step.stamp.wall, maximumAge: rule.maximumAge) ?? .zero
+    }
+
+    private mutating func becomeLive(at time: Duration) {
+        hold.endGap(at: time)
+        hasValueEnded = false
+        stored = nil
+        catchesUpUntil = nil
+        silenceSavedAt = nil
+    }
+
+    /// - Parameter previous: The time of the last reading, if a violation that ends now may have been missed.
+    private mutating func compare(
+        _ number: Double, at time: Duration, by rule: AlarmRule, after previous: Duration?, _ step: Step
+    ) {
         if rule.isViolated(by: number, isActive: false) {
-            violatedSince = violatedSince ?? heardAt - credit
-        } else if let since = violatedSince.take(), mayBeMissed, heardAt - since >= rule.hold {
-            missed = Missed(
-                detail: detail(rule, isBeyond: true), measurement: measurement(rule), since: since, heardAt: earlier,
-                endedAt: step.now)
+            beginHold(at: time, measuredAt: time, by: rule, step)
+            hold.confirm(at: time)
+        } else {
+            if let previous, let since: Duration = hold.start, time - since >= rule.hold, wasLiveViolation {
+                missed = Missed(
+                    detail: detail(rule, isBeyond: true, now: step.now), measurement: measurement(rule), since: since,
+                    heardAt: previous, endedAt: step.now)
+            }
+            stopHold()
+            withinLimitsAt = time
         }
         value = number
+        valueAt = time
+        wasLiveViolation = hold.start != nil
+    }
+
+    /// Starts the hold unless it runs, and continues that of the last process. The time in which this process has not
+    /// watched the value is a gap. With `when` or a schedule it never counts, as the alarm may not have been armed.
+    private mutating func beginHold(at time: Duration, measuredAt: Duration, by rule: AlarmRule, _ step: Step) {
+        var start: Duration = time
+        var onset: Duration = measuredAt
+        if let saved: SavedTimer = savedHold.take() {
+            start -= saved.elapsed
+            if step.stamp.isTrusted { onset = min(onset, step.stamp.sinceBoot(at: saved.savedAt) - saved.elapsed) }
+        }
+        hold.begin(at: start, uncounted: rule.when.isEmpty && rule.schedule == nil ? start - onset : .zero)
+    }
+
+    private mutating func stopHold() {
+        hold.stop()
+        savedHold = nil
+        wasLiveViolation = false
     }
 
     /// Moves a window that follows the values through time. A part of the window proves only that a sum is too large.
-    mutating func advance(to time: Duration, by rule: AlarmRule) {
-        guard let (number, isWhole) = timed?.result(at: time), number.isFinite,
+    mutating func advance(to time: Duration, by rule: AlarmRule, _ step: Step) {
+        guard let (number, isWhole) = window?.advance(to: time), number.isFinite,
             isWhole || number > rule.above ?? .infinity
         else { return }
         value = number
-        violatedSince = rule.isViolated(by: number, isActive: false) ? violatedSince ?? time : nil
+        if rule.isViolated(by: number, isActive: false) {
+            beginHold(at: time, measuredAt: time, by: rule, step)
+        } else {
+            stopHold()
+        }
     }
 
     /// Gets the end of the value, or a sign that it still holds.
-    mutating func follow(_ news: Observation) {
-        if news.kind == .ended { timed?.add(nil, at: news.time) } else { timed?.confirm(at: news.time) }
-    }
+    mutating func follow(_ news: Observation) { window?.follow(news) }
 
     mutating func repeated(at time: Duration) {
         repeatedAt = max(repeatedAt ?? time, time)
-        endGap(at: time)
         deafTime = .zero
     }
 
+    // MARK: Stored values
+
+    /// `true` if the ring's value is on the wrong side of the limit. It has ended, has arrived too late for an alarm,
+    /// or was followed by one within its `deadband`.
+    func isRingOutdated(for rule: AlarmRule) -> Bool {
+        guard rule.window == nil, let ringValue else { return false }
+        if case .inRing = stored, ringOutdatedAt != nil { return true }
+        let isHoldRunning: Bool = hold.start != nil && !hasValueEnded
+        return rule.isViolated(by: ringValue, isActive: false) != isHoldRunning
+    }
+
+    /// Gets the newest value of the ring, which counts until there is a better one.
+    ///
+    /// - Parameter earliest: The first time at which it may begin an alarm.
+    mutating func recall(_ newest: Observation, by rule: AlarmRule, notBefore earliest: Duration, _ step: Step) {
+        if hasReading { return }
+        if case .history = stored { return }
+        // The sensor has sent after the silence was saved.
+        if let savedAt: UnixTime = silenceSavedAt, newest.hasKnownAge, newest.time > step.stamp.sinceBoot(at: savedAt) {
+            heardAt = step.now
+            silenceSavedAt = nil
+        }
+        if stored == nil { catchesUpUntil = earliest }
+        source = newest.source
+        stored = .inRing(hasKnownAge: newest.hasKnownAge)
+        valueAt = newest.time
+        ringValue = rule.number(of: newest.value)
+        guard let number: Double = newest.unendedValue.flatMap(rule.number) else {
+            return loseValue(at: max(step.now, heardAt), by: rule)
+        }
+        guard rule.window == nil else { return }
+        if let ringOutdatedAt, newest.time < step.stamp.sinceBoot(at: ringOutdatedAt) { return }
+        ringOutdatedAt = nil
+        adopt(number, measuredAt: newest.hasKnownAge ? newest.time : step.now, by: rule, step)
+    }
+
+    /// Gets a reading that is too old to be current, or that waits for the end of its burst. It starts and stops a
+    /// hold. ``Backlog`` reports a violation without a hold.
+    mutating func observeHistory(_ reading: Observation, by rule: AlarmRule, _ step: Step) {
+        guard rule.window == nil, let number: Double = reading.unendedValue.flatMap(rule.number) else { return }
+        if case .inRing(false) = stored {
+            // The time of that value means nothing.
+        } else if value != nil, reading.time <= valueAt {
+            return
+        }
+        stored = .history
+        ringValue = number
+        hasValueEnded = false
+        valueAt = reading.time
+        catchesUpUntil = step.now + Self.catchUpTime
+        hold.endGap(at: step.now)
+        if rule.hold == .zero, hold.start == nil {
+            value = number
+        } else {
+            adopt(number, measuredAt: reading.time, by: rule, step)
+        }
+    }
+
+    private mutating func adopt(_ number: Double, measuredAt: Duration, by rule: AlarmRule, _ step: Step) {
+        value = number
+        if rule.isViolated(by: number, isActive: false) {
+            beginHold(at: step.now, measuredAt: measuredAt, by: rule, step)
+        } else {
+            stopHold()
+        }
+    }
+
+    /// Replaces the window by one with the stored readings, and adds a live reading that is later than these.
+    mutating func adopt(_ refill: HistoryRequest.Refill, by rule: AlarmRule, _ step: Step) {
+        guard let last: Duration = refill.lastReadingAt else { return }
+        var refill: HistoryRequest.Refill = refill
+        if window != nil, heardAt > last + CurrentValues.tolerance { refill.add(windowInput, at: heardAt) }
+        // The ring does not have the time of that end.
+        if hasValueEnded { refill.window.add(nil, at: last) }
+        refill.skipDowntime(before: step.now)
+        window = refill.window
+        if !hasReading {
+            stored = .inRing(hasKnownAge: true)
+            valueAt = last
+        }
+        // A result changes only with a reading, and not because earlier readings have left the window.
+        guard isLive || savedHold != nil, let result: Double = refill.window.result else { return }
+        adopt(result, measuredAt: step.now, by: rule, step)
+    }
+
+    // MARK: Gaps
+
     /// A window that follows the values through time has its own gaps.
-    mutating func beginGap(_ cause: Gap, at time: Duration) {
-        guard timed == nil, time >= heardAt, gap?.cause != .noValue else { return }
-        gap = (cause, gap?.since ?? time)
+    mutating func loseValue(at time: Duration, by rule: AlarmRule) {
+        guard time >= heardAt else { return }
+        hasValueEnded = true
+        if !rule.aggregate.followsTime { hold.beginGap(.noValue, at: time) }
+    }
+
+    mutating func becameUnreachable(at time: Duration, by rule: AlarmRule) {
+        if !rule.aggregate.followsTime { hold.beginGap(.outOfReach, at: max(time, heardAt)) }
     }
 
     /// A lost value returns only with a reading.
     mutating func becameReachable(at time: Duration) {
-        if gap?.cause == .outOfReach { endGap(at: time) }
+        guard hold.gap?.cause == .outOfReach else { return }
+        hold.endGap(at: time)
+        catchesUpUntil = time + Self.catchUpTime
     }
 
-    /// Moves the beginning of the violation, so that the gap does not count towards `hold`.
-    private mutating func endGap(at time: Duration) {
-        guard let gap, time >= gap.since else { return }
-        self.gap = nil
-        violatedSince = violatedSince.map { min($0, gap.since) + (time - gap.since) }
-    }
+    // MARK: Silence
+
+    /// The length of the present silence, without the times in which this gateway could not listen.
+    ///
+    /// - Parameter heardUntil: See ``Contact/heardUntil(now:)``.
+    func quietTime(heardUntil: Duration) -> Duration { heardUntil - deafTime - lastSignOfLife }
 
     /// The time until the alarm is silent, unless its sensor is known to be on time.
     func timeUntilSilent(after silence: Duration, now: Duration) -> Duration? {
@@ -180,7 +373,7 @@ struct AlarmEvidence: Sendable {
     mutating func handOver(_ reading: Observation) {
         hear(reading)
         reader = .peer
-        violatedSince = nil
+        stopHold()
     }
 
     private mutating func hear(_ reading: Observation) {
@@ -193,18 +386,17 @@ struct AlarmEvidence: Sendable {
 
     /// Compares the last value with the limits of a rule that has replaced `old`.
     mutating func adapt(to rule: AlarmRule, from old: AlarmRule, now: Duration) {
-        if rule.window != old.window || rule.aggregate != old.aggregate || rule.threshold != old.threshold {
+        if !rule.hasSameWindow(as: old) {
             clearWindow()
+            needsRefill = true
         }
-        violatedSince = isViolated(rule) ? violatedSince ?? now : nil
+        if isViolated(rule) { hold.begin(at: now) } else { hold.stop() }
     }
 
     mutating func clearWindow() {
-        window = Window()
-        timed = nil
-        gap = nil
+        window = nil
         value = nil
-        violatedSince = nil
+        hold = HoldTimer()
     }
 
     private func isViolated(_ rule: AlarmRule, isActive: Bool = false) -> Bool {
@@ -221,11 +413,12 @@ struct AlarmEvidence: Sendable {
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
         if let silence = rule.silence, end - lastSignOfLife > silence { return .silent }
-        guard hasReading, announced != .beyondLimit || !rule.lacksLimit else { return announced }
+        guard isLive || announced == .normal, announced != .beyondLimit || !rule.lacksLimit else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
         if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
         guard let violationTime = violationTime(at: time) else { return .normal }
-        return violationTime >= rule.hold ? .beyondLimit : announced
+        let isCatchingUp: Bool = catchesUpUntil.map { time < $0 } == true || !isLive && hold.gap != nil
+        return violationTime >= rule.hold && !isCatchingUp ? .beyondLimit : announced
     }
 
     /// The earliest time at which an alarm that is not active needs a verdict without a further reading; `nil` for
@@ -233,28 +426,35 @@ struct AlarmEvidence: Sendable {
     func deadline(silence: Duration?, hold: Duration, now: Duration) -> Duration? {
         guard reader != .peer else { return nil }
         if reader == .successor || missed != nil || wasBeyondLimit { return now }
-        return violatedSince.map { $0 + hold }.orEarlier(silence.map { lastSignOfLife + deafTime + $0 })
+        return self.hold.start.map { $0 + hold }.orEarlier(silence.map { lastSignOfLife + deafTime + $0 })
     }
 
     /// For how long the value is known to have been beyond its limit; `nil` if it is not.
-    func violationTime(at time: Duration) -> Duration? {
-        guard let violatedSince else { return nil }
-        let knownUntil = gap.map { max($0.since, violatedSince) } ?? time
-        return min(time, knownUntil) - violatedSince
-    }
+    func violationTime(at time: Duration) -> Duration? { hold.elapsed(at: time) }
 
     /// The time from the first sign of an alarm in this state until it was due.
     func onset(of state: AlarmState, by rule: AlarmRule) -> ClosedRange<Duration> {
-        let start = state == .silent ? lastSignOfLife : violatedSince ?? heardAt
+        let start = state == .silent ? lastSignOfLife : hold.start ?? heardAt
         return start...start + (state == .silent ? rule.silence ?? .zero : rule.hold)
     }
 
-    func detail(_ rule: AlarmRule, isBeyond: Bool) -> String {
-        rule.detail(of: value.map { ($0, rule.unit(ofSeriesIn: source.series.unit)) }, isBeyond: isBeyond)
+    /// A stored value states its age.
+    func detail(_ rule: AlarmRule, isBeyond: Bool, now: Duration) -> String {
+        let unit: String? = rule.unit(ofSeriesIn: source.series.unit)
+        let text: String = rule.detail(of: value.map { ($0, unit) }, isBeyond: isBeyond)
+        switch stored {
+        case nil: return text
+        case .inRing(hasKnownAge: false): return text + " (a stored value of unknown age)"
+        case .inRing, .history: return text + " (measured \((now - valueAt).wholeUnits.text) ago)"
+        }
     }
 
     func measurement(_ rule: AlarmRule) -> AlarmChange.Measurement? {
-        value.map { AlarmChange.Measurement(value: $0, unit: rule.unit(ofSeriesIn: source.series.unit), time: heardAt) }
+        var time: Duration? = valueAt
+        if case .inRing(hasKnownAge: false) = stored { time = nil }
+        return value.map {
+            AlarmChange.Measurement(value: $0, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
+        }
     }
 
     /// A violation that the holder may have missed. It is returned once.
@@ -282,18 +482,21 @@ struct AlarmEvidence: Sendable {
             if !hasReading { heardAt = min(heardAt, other.heardAt) }
             return
         }
+        // A gateway that was away counts that gap, as it has missed the readings within the limits.
+        var theirStart: Duration? = other.hold.start
+        if let start = theirStart, let withinLimitsAt, start < withinLimitsAt { theirStart = hold.start }
         if !hasReading || other.heardAt > heardAt + CurrentValues.tolerance {
             hasReading = true
             heardAt = other.heardAt
             value = other.value
-            savedHold = nil
-            endGap(at: heardAt)
+            ringValue = nil
+            valueAt = heardAt
+            becomeLive(at: heardAt)
+            stopHold()
             // The other gateway may have other limits for a moment.
-            violatedSince = isViolated(rule) ? other.violatedSince ?? heardAt : nil
-        } else if let ours = violatedSince, let theirs = other.violatedSince,
-            heardAt - other.heardAt < CurrentValues.tolerance
-        {
-            violatedSince = min(ours, theirs)
+            if isViolated(rule) { hold.begin(at: theirStart ?? heardAt) }
+        } else if let theirStart, heardAt - other.heardAt < CurrentValues.tolerance {
+            hold.extend(to: theirStart)
         }
     }
 
@@ -305,7 +508,7 @@ struct AlarmEvidence: Sendable {
         bytes.append(duration: heardAt)
         bytes.append(flag: hasReading)
         bytes.append(optional: value) { $0.append(double: $1) }
-        bytes.append(optional: violatedSince) { $0.append(duration: $1) }
+        bytes.append(optional: hold.start) { $0.append(duration: $1) }
     }
 
     /// - Parameter offset: This gateway's clock minus that of the writer.
@@ -314,6 +517,6 @@ struct AlarmEvidence: Sendable {
         heardAt = try reader.duration() + offset
         hasReading = try reader.flag()
         value = try reader.optional { try $0.double() }
-        violatedSince = try reader.optional { try $0.duration() + offset }
+        hold = HoldTimer(start: try reader.optional { try $0.duration() + offset })
     }
 }

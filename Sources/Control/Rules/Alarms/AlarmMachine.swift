@@ -44,8 +44,6 @@ struct AlarmMachine: Sendable {
     /// A gateway that returns gets the newest readings of its peers within this time.
     private static let copyTime = Duration.seconds(15)
 
-    /// `true` if the disk may still have those of the last process.
-    let hasRestoredHolds: Bool
     private(set) var isOverLimit = false
     /// Those of the rules that may miss an alarm.
     private(set) var conditions: [Condition] = []
@@ -61,14 +59,13 @@ struct AlarmMachine: Sendable {
     private var guesses: [AlarmKey] = []
     /// `true` until the alarms from before the site are taken over.
     private var mayInherit: Bool
-    /// Those of the last process, until their alarms exist.
-    private var savedHolds: [SavedHold]
+    /// The timers of the last process, until their alarms exist.
+    private var savedTimers: SavedTimers
 
     /// - Parameter hasLedger: `false` if no earlier process has left one.
-    init(hasLedger: Bool, holds: [SavedHold]) {
+    init(hasLedger: Bool, timers: SavedTimers) {
         mayInherit = !hasLedger
-        savedHolds = holds
-        hasRestoredHolds = !holds.isEmpty
+        savedTimers = timers
     }
 
     private var count: Int { watches.reduce(0) { $0 + $1.alarms.count } }
@@ -87,17 +84,39 @@ struct AlarmMachine: Sendable {
         }
     }
 
-    /// Those that are running. The time in which `when` or a schedule has disarmed an alarm must not come back as hold.
-    func holds(at stamp: Stamp) -> [SavedHold] {
-        let now = stamp.sinceBoot
-        return watches.filter { $0.rule.hold > .zero }.flatMap { watch in
-            watch.alarms.compactMap { alarm -> SavedHold? in
-                guard let time = alarm.evidence.violationTime(at: now) else { return alarm.evidence.savedHold }
-                let elapsed = watch.conditions.armedTime(since: now - time, at: now)
-                guard elapsed > .zero else { return nil }
-                return SavedHold(duty: watch.duty, subject: alarm.key.subject, elapsed: elapsed, savedAt: stamp.wall)
+    /// Returns the running timers of the alarms that are not active. The time in which `when` or a schedule has
+    /// disarmed an alarm is left out.
+    ///
+    /// - Parameter isFinal: `true` at a stop. Otherwise only the timers count that have come so far that a write is
+    ///   worth its wear: a sound sensor is always in some silence.
+    func timers(isFinal: Bool, _ index: LedgerIndex, _ contact: Contact, at stamp: Stamp) -> SavedTimers {
+        let now: Duration = stamp.sinceBoot
+        var timers: SavedTimers = SavedTimers()
+        for watch in watches {
+            for alarm in watch.alarms where index.alarm(alarm.key) == nil && alarm.evidence.reader != .peer {
+                func timer(_ time: Duration, of length: Duration, from least: Duration) -> SavedTimer? {
+                    let elapsed: Duration = min(watch.conditions.armedTime(since: now - time, at: now), length)
+                    guard elapsed > least else { return nil }
+                    timers.shortestLength = timers.shortestLength.orEarlier(length)
+                    return SavedTimer(
+                        duty: watch.duty, subject: alarm.key.subject, elapsed: elapsed, savedAt: stamp.wall)
+                }
+                if alarm.evidence.isRingOutdated(for: watch.rule) {
+                    timers.outdatedValues.append(
+                        SavedTimer(duty: watch.duty, subject: alarm.key.subject, elapsed: .zero, savedAt: stamp.wall))
+                }
+                let hold: Duration = watch.rule.hold
+                let running: SavedTimer? = alarm.evidence.violationTime(at: now).flatMap {
+                    timer($0, of: hold, from: isFinal ? .zero : hold / SavedTimers.savesPerLength)
+                }
+                if let saved: SavedTimer = running ?? alarm.evidence.savedHold { timers.holds.append(saved) }
+                guard let silence: Duration = watch.rule.silence else { continue }
+                let quietTime: Duration = alarm.evidence.quietTime(heardUntil: contact.heardUntil(now: now))
+                let shortest: Duration = max(isFinal ? .zero : silence / 2, SavedTimers.shortestSilence)
+                if let saved = timer(quietTime, of: silence, from: shortest) { timers.silences.append(saved) }
             }
         }
+        return timers
     }
 
     /// For peers.
@@ -194,9 +213,7 @@ struct AlarmMachine: Sendable {
         let metric = AlarmRule.metric(name: watches[watch].rule.name, subject: subject)
         watches[watch].places[subject] = watches[watch].alarms.count
         var evidence = AlarmEvidence(source, now: step.now)
-        if let saved = savedHolds.firstIndex(where: { $0.duty == watches[watch].duty && $0.subject == subject }) {
-            evidence.savedHold = savedHolds.remove(at: saved)
-        }
+        evidence.resume(savedTimers.remove(of: subject, duty: watches[watch].duty), by: watches[watch].rule)
         watches[watch].alarms.append(Alarm(key: key(subject, watch, step), metric: metric, evidence: evidence))
         return watches[watch].alarms.count - 1
     }
@@ -220,22 +237,28 @@ struct AlarmMachine: Sendable {
 
     // MARK: Evidence
 
-    /// - Parameter duties: Those of the rules that match the series.
-    mutating func observe(_ reading: Observation, for duties: [DutyID], _ step: inout Step) {
+    /// - Parameters:
+    ///   - duties: Those of the rules that match the series.
+    ///   - isCurrent: `false` for a confirmation of a value that is no longer the current one.
+    mutating func observe(_ reading: Observation, for duties: [DutyID], isCurrent: Bool, _ step: inout Step) {
         let isHandedOver = !step.rules.isSite && reading.origin == .peer
         if reading.kind.isConfirmation || reading.kind == .ended { follow(reading, for: duties) }
         if reading.kind == .ended { loseValue(of: reading.source, at: reading.time) }
-        guard isHandedOver || reading.kind != .held && reading.kind != .ended else { return }
+        guard isHandedOver || reading.kind != .ended else { return }
         for index in watches.indices where duties.contains(watches[index].duty) {
             let rule = watches[index].rule
             if step.isOfRelay(reading.series), !matches(reading.source, index, step) { continue }
-            guard isHandedOver || reading.kind == .repeated || step.now - reading.time <= rule.maximumAge,
-                let place = place(of: reading.source, in: index, step),
+            guard isHandedOver || reading.kind.isConfirmation || step.now - reading.time <= rule.maximumAge else {
+                observeHistory(reading, for: [watches[index].duty], step)
+                continue
+            }
+            guard let place = place(of: reading.source, in: index, step),
                 watches[index].alarms[place].evidence.accepts(reading, now: step.now)
             else { continue }
             let key = watches[index].alarms[place].key
-            guard reading.kind != .repeated else {
-                watches[index].alarms[place].evidence.repeated(at: reading.time)
+            guard !reading.kind.isConfirmation else {
+                if reading.kind == .repeated { watches[index].alarms[place].evidence.repeated(at: reading.time) }
+                if isCurrent { confirm(reading, at: place, in: index, step) }
                 continue
             }
             guard !isHandedOver else {
@@ -260,6 +283,78 @@ struct AlarmMachine: Sendable {
         }
     }
 
+    /// The next tick draws the verdict.
+    private mutating func confirm(_ current: Observation, at place: Int, in watch: Int, _ step: Step) {
+        let rule: AlarmRule = watches[watch].rule
+        guard rule.hasThreshold, watches[watch].alarms[place].evidence.reader != .peer else { return }
+        let isActive: Bool = step.index.alarm(watches[watch].alarms[place].key) != nil
+        watches[watch].alarms[place].evidence.confirm(current, by: rule, mayBeMissed: !isActive, step)
+    }
+
+    /// Gets a reading that is too old to be current, or that waits for the end of its burst.
+    mutating func observeHistory(_ reading: Observation, for duties: [DutyID], _ step: Step) {
+        for index in watches.indices where duties.contains(watches[index].duty) && watches[index].rule.hasThreshold {
+            guard matches(reading.source, index, step), let place = place(of: reading.source, in: index, step) else {
+                continue
+            }
+            watches[index].alarms[place].evidence.observeHistory(reading, by: watches[index].rule, step)
+        }
+    }
+
+    /// Gives the alarms that have had no reading their current values, or else the stored ones.
+    ///
+    /// - Parameters:
+    ///   - stored: The newest value of each series in the ring.
+    ///   - startedAt: The start of this process.
+    mutating func recall(_ stored: [Observation], _ values: CurrentValues, startedAt: Duration, _ step: Step) {
+        let bySubject: [String: Observation] = Dictionary(stored.map { ($0.source.description, $0) }) { $1 }
+        let failed: Set<String> = Set(step.index.faults.compactMap(\.content.failure).filter(\.isOfSensor).map(\.name))
+        // A GPIO line is read again within a second.
+        let earliest: Duration = max(startedAt + AlarmEvidence.catchUpTime, step.now + .seconds(2))
+        for index in watches.indices {
+            let rule: AlarmRule = watches[index].rule
+            for (place, alarm) in watches[index].alarms.enumerated() where !alarm.evidence.hasReading {
+                let source: SiteSeries = alarm.evidence.source
+                if var newest: Observation = bySubject[alarm.key.subject] {
+                    if failed.contains(source.series.description) { newest.kind = .ended }
+                    watches[index].alarms[place].evidence.recall(newest, by: rule, notBefore: earliest, step)
+                }
+                guard let current: Observation = values[source]?.current else { continue }
+                if current.kind == .ended {
+                    watches[index].alarms[place].evidence.loseValue(at: step.now, by: rule)
+                } else if step.now - current.time <= rule.maximumAge, step.rules.isSite || current.origin != .peer {
+                    confirm(current, at: place, in: index, step)
+                }
+            }
+        }
+    }
+
+    /// Returns the request for the stored readings of the next window that lacks them; `nil` if none does.
+    ///
+    /// - Parameter downtime: See ``HistoryRequest/Refill/downtime``.
+    mutating func nextRefill(downtime: ClosedRange<Duration>?, _ step: Step) -> HistoryRequest? {
+        for index in watches.indices {
+            let rule: AlarmRule = watches[index].rule
+            guard rule.window != nil, let place = watches[index].alarms.firstIndex(where: \.evidence.needsRefill) else {
+                continue
+            }
+            watches[index].alarms[place].evidence.needsRefill = false
+            let alarm: Alarm = watches[index].alarms[place]
+            let refill: HistoryRequest.Refill = HistoryRequest.Refill(
+                alarm.key, rule: rule, meaning: step.rules.meaning(of: alarm.evidence.source), downtime: downtime)
+            guard let span: Duration = rule.armedPartOfWindow(before: step.wall) else { continue }
+            return HistoryRequest(alarm.evidence.source, for: .window(refill), span: span, at: step.stamp)
+        }
+        return nil
+    }
+
+    mutating func adopt(_ refill: HistoryRequest.Refill, _ step: Step) {
+        guard let index = watches.firstIndex(where: { $0.duty == refill.key.duty }),
+            watches[index].rule.hasSameWindow(as: refill.rule), let place = watches[index].places[refill.key.subject]
+        else { return }
+        watches[index].alarms[place].evidence.adopt(refill, by: watches[index].rule, step)
+    }
+
     private mutating func follow(_ news: Observation, for duties: [DutyID]) {
         for index in watches.indices
         where watches[index].rule.aggregate.followsTime && duties.contains(watches[index].duty) {
@@ -272,15 +367,15 @@ struct AlarmMachine: Sendable {
         let subject = source.description
         for index in watches.indices {
             guard let place = watches[index].places[subject] else { continue }
-            watches[index].alarms[place].evidence.beginGap(.noValue, at: time)
+            watches[index].alarms[place].evidence.loseValue(at: time, by: watches[index].rule)
         }
     }
 
     mutating func pauseHolds(where isUnreachable: (SiteSeries) -> Bool, now: Duration) {
-        for index in watches.indices where watches[index].rule.hold > .zero {
+        for index in watches.indices {
             for place in watches[index].alarms.indices {
                 if isUnreachable(watches[index].alarms[place].evidence.source) {
-                    watches[index].alarms[place].evidence.beginGap(.outOfReach, at: now)
+                    watches[index].alarms[place].evidence.becameUnreachable(at: now, by: watches[index].rule)
                 } else {
                     watches[index].alarms[place].evidence.becameReachable(at: now)
                 }
@@ -329,7 +424,7 @@ struct AlarmMachine: Sendable {
             if rule.hasConditions { updateConditions(index, values, step) }
             guard rule.aggregate.followsTime else { continue }
             for place in watches[index].alarms.indices {
-                watches[index].alarms[place].evidence.advance(to: step.now, by: rule)
+                watches[index].alarms[place].evidence.advance(to: step.now, by: rule, step)
             }
         }
         deadline = nil
@@ -418,12 +513,18 @@ struct AlarmMachine: Sendable {
         // The former reader may be dead, and what its command has switched on must still be switched off.
         let announced = reader == .successor ? .beyondLimit : step.index.alarm(key)?.state(under: rule) ?? .normal
         let verdict = verdict(place, in: watch, announced: announced, at: time, step)
-        guard verdict != announced || reader == .successor else { return }
+        guard verdict != announced || reader == .successor else {
+            if step.index.alarm(key)?.isCommandWaiting == true, watches[watch].alarms[place].evidence.isLive {
+                announcer.sendWaitingCommand(of: key, by: rule, &step)
+            }
+            return
+        }
         let evidence = watches[watch].alarms[place].evidence
         var detail =
             verdict == .silent
             ? "is silent for \(rule.silence?.text ?? "")"
-            : watches[watch].conditions.disarmingCause ?? evidence.detail(rule, isBeyond: verdict == .beyondLimit)
+            : watches[watch].conditions.disarmingCause
+                ?? evidence.detail(rule, isBeyond: verdict == .beyondLimit, now: step.now)
         if source.series.device == .derived, incompleteResults.contains(source.series.metric) {
             detail += ", and lacks an input"
         }
@@ -431,6 +532,7 @@ struct AlarmMachine: Sendable {
             rule: rule, series: key.subject, isActive: verdict != .normal, detail: detail,
             measurement: verdict == .silent ? nil : evidence.measurement(rule),
             title: step.rules.catalogue.title(of: source.series, on: source.board))
+        change.isFromStoredValue = verdict == .beyondLimit && evidence.stored != nil
         let grouping = SilenceGrouping(silence: rule.silence ?? .zero)
         if verdict == .silent {
             let others = watches[watch].alarms.prefix(SilenceGrouping.searchLimit).map(\.evidence)

@@ -21,12 +21,16 @@ struct TimedWindow: Sendable {
     private let threshold: Double
     private let length: Double
     private let longestHold: Double
-    private let since: Double
+    /// From this time on, it has watched the values.
+    private var since: Double
     private var steps: [Step] = []
     /// All time before it is in the steps.
     private var position: Double
     private var last: (value: Double, holdsUntil: Double)?
     private var counter: CounterFilter?
+    /// The step in which a downtime has begun, until the next reading. It gets what the meter has counted meanwhile, so
+    /// that this use leaves the window with the beginning of the downtime.
+    private var stepOfDowntime: Int64?
     /// The time of the last reading, and its distance from the one before it.
     private var readAt = 0.0
     private var interval = 0.0
@@ -51,12 +55,27 @@ struct TimedWindow: Sendable {
         guard let value else { return last = last.map { ($0.value, position) } }
         let place = place(of: position)
         if aggregate == .starts, let last, last.value <= 0, value > 0 { steps[place].amount += 1 }
+        let credited: Int64 = stepOfDowntime.take() ?? steps[place].number
         counter?.add(
             Levels.Level(value: value),
-            at: CounterFilter.Place(time: Int64(position * 1000), window: steps[place].number))
+            at: CounterFilter.Place(time: Int64(position * 1000), window: credited < steps[0].number ? nil : credited))
         interval = position - readAt
         readAt = position
         last = (value, position + longestHold)
+    }
+
+    /// Leaves out a time in which no gateway has listened, unless it is shorter than a step. The window is not whole
+    /// while it includes that time.
+    mutating func skip(_ downtime: ClosedRange<Duration>) {
+        let start: Double = downtime.lowerBound.inSeconds
+        let end: Double = downtime.upperBound.inSeconds
+        guard end - start > stepLength else { return }
+        advance(to: start)
+        stepOfDowntime = steps.last?.number
+        position = max(position, end)
+        // An average needs only half of its window, and that may be the time before.
+        let watchedTime: Double = aggregate == .average ? max(start - max(since, end - length), 0) : 0
+        since = end - watchedTime
     }
 
     /// The source has shown that the last value still holds.

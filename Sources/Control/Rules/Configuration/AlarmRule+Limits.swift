@@ -70,6 +70,22 @@ extension AlarmRule {
     /// `true` if both watch the same values, so that timers and windows may go on after a change from one to the other.
     func watchesSame(as other: AlarmRule) -> Bool { name == other.name && series == other.series }
 
+    func hasSameWindow(as other: AlarmRule) -> Bool {
+        window == other.window && aggregate == other.aggregate && threshold == other.threshold
+    }
+
+    /// Returns the length of the part of its window for which the alarm is known to have been armed; `nil` if there is
+    /// none. Nothing records when `when` has become true.
+    func armedPartOfWindow(before wall: UnixTime) -> Duration? {
+        guard let window, when.isEmpty else { return nil }
+        guard let schedule else { return window }
+        guard schedule.contains(wall) else { return nil }
+        let minute: Duration = .seconds(60)
+        var part: Duration = .zero
+        while part < window, schedule.contains(wall.earlier(by: part + minute)) { part += minute }
+        return min(part, window)
+    }
+
     /// `true` if both look for the same trouble.
     func isRenamed(to other: AlarmRule) -> Bool {
         series == other.series && above == other.above && below == other.below && when == other.when

@@ -11,6 +11,8 @@ extension RuleEngine {
         case inputs([RuleInput])
         /// Send it once a second while ``RuleEngine/needsRing(hasOutsiders:at:)``.
         case ring(RingSnapshot)
+        /// The answer to ``Directive/readHistory(_:)``.
+        case history(HistoryRequest)
         /// The conditions of this gateway. Send them about every ten seconds.
         case conditions([Condition])
         /// The texts of the keys that rules name, by `BUCKET/KEY`.
@@ -43,6 +45,9 @@ extension RuleEngine {
         case store([Reading], isUrgent: Bool)
         /// Write the state for the next start. It replaces one that is still waiting.
         case save([UInt8], revision: UInt64)
+        /// Add the stored readings to the request, and return it as ``Event/history(_:)``, also if that fails. There is
+        /// one at a time.
+        case readHistory(HistoryRequest)
         /// For the log.
         case alarm(AlarmChange)
         /// Send device, verb and argument as a command, at most once. Report success if there is an entry.

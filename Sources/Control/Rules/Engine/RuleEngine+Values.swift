@@ -10,37 +10,40 @@ extension RuleEngine {
 
     mutating func receive(_ inputs: [RuleInput], _ step: inout Step) {
         var observations: [Observation] = []
+        var history: [Observation] = []
         for input in inputs {
             switch input {
             case .stored(let reading):
                 let source = source(of: reading.series, step)
                 noteAnswer(reading, of: source, &step)
-                if let observation = intake.admit(reading, of: source, now: step.now) {
+                let (observation, isCurrent) = intake.admit(reading, of: source, now: step.now)
+                if isCurrent {
+                    passOnHistory(&history, &step)
                     observations.append(observation)
+                } else {
+                    history.append(observation)
                 }
                 guard reading.quality == .bad else { break }
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 reject(ValueEnd(of: reading.series.device, metric: reading.series.metric, at: reading.stamp), &step)
-            case .unchanged(let reading):
+            case .unchanged(let reading, let actual):
                 let source = source(of: reading.series, step)
                 noteAnswer(reading, of: source, &step)
                 // The device compares with the last reading of this gateway, and a peer may have stored another since.
                 let isChange = values[source]?.current.map { $0.origin == .peer && $0.value != reading.value } == true
                 observations.append(
-                    Observation(
-                        source: source, value: reading.value, time: reading.stamp.sinceBoot,
-                        kind: isChange ? .sent : .repeated))
-            case .lineRead(let reading):
+                    Observation(confirming: reading, actual: actual, of: source, as: isChange ? .sent : .repeated))
+            case .lineRead(let reading, let actual):
                 let source = source(of: reading.series, step)
-                observations.append(
-                    Observation(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: .held))
+                observations.append(Observation(confirming: reading, actual: actual, of: source, as: .held))
             case .heard(let device, let stamp, let holds):
                 // Earlier inputs of this batch must be in the table first.
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 observations = entries(of: device, step).compactMap(\.undoubted).filter {
                     holds($0.series.metric, $0.value)
                 }.map {
-                    Observation(source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .repeated)
+                    Observation(
+                        source: $0.source, value: $0.value, time: stamp.sinceBoot, kind: .repeated, actual: $0.actual)
                 }
             case .missedChange(let device, let metric, let stamp):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
@@ -71,6 +74,21 @@ extension RuleEngine {
             }
         }
         observeAndForward(observations, &step)
+        passOnHistory(&history, &step)
+    }
+
+    /// Gives readings that are not current to the alarms of all gateways, as they start and stop holds. It empties the
+    /// list.
+    private mutating func passOnHistory(_ history: inout [Observation], _ step: inout Step) {
+        guard !history.isEmpty else { return }
+        observeHistory(history, step)
+        sendToSite(.history, Swift.exchange(&history, with: []), &step)
+    }
+
+    private mutating func observeHistory(_ history: [Observation], _ step: Step) {
+        for reading in history {
+            alarms.observeHistory(reading, for: interests.match(reading.series, step.rules).duties, step)
+        }
     }
 
     private mutating func noteOnline(_ returns: [Observation]) {
@@ -228,7 +246,9 @@ extension RuleEngine {
             derivation.inputWillChange(at: observation.time, for: match.duties, values)
         }
         values.observe(observation, named: match.name)
-        alarms.observe(observation, for: match.duties, &step)
+        let isCurrent: Bool =
+            !observation.kind.isConfirmation || values[observation.source]?.current?.time == observation.time
+        alarms.observe(observation, for: match.duties, isCurrent: isCurrent, &step)
         if match.concernsRelays { hasNewValues = true }
         return match
     }
@@ -240,7 +260,7 @@ extension RuleEngine {
         if step.rules.isSite, intake.isRecalling(now: step.now) {
             let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
             alarms.watch(recalled.map(\.source).filter { !interests.match($0.series, step.rules).duties.isEmpty }, step)
-            recall(recalled, step)
+            recall(recalled, from: ring, step)
         }
         let copies = intake.copies(in: ring, at: step.stamp)
         // Each gateway may have its own derived series of one name.
@@ -255,8 +275,8 @@ extension RuleEngine {
         values.keepSeries { $0.series.metric == RelaySeries.metric || interests.match($0.series, rules).isWanted }
     }
 
-    /// Earlier readings give inputs and totals, but raise no alarm and start no relay.
-    mutating func recall(_ recalled: [Observation], _ step: Step) {
+    /// Earlier readings give inputs and totals, and alarms continue from them. They start no relay.
+    mutating func recall(_ recalled: [Observation], from ring: RingSnapshot, _ step: Step) {
         for observation in recalled.sorted(by: { $0.time > $1.time }) {
             derivation.recall(observation, values, step)
             let match = interests.match(observation.series, step.rules)
@@ -268,6 +288,9 @@ extension RuleEngine {
             values.noteUnheard(observation.source, at: step.now)
             if observation.hasKnownAge { values.keep(observation, of: observation.source) }
         }
+        guard !step.rules.alarms.isEmpty else { return }
+        let stored: [Observation] = intake.newestValues(in: ring, gateway: name, at: step.stamp)
+        alarms.recall(stored, values, startedAt: startedAt ?? step.now, step)
     }
 
     // MARK: Peers
@@ -300,6 +323,7 @@ extension RuleEngine {
         case .doubts(let readings): for reading in readings { values.doubt(reading.source, until: reading.time) }
         case .rejections(let rejections): noteRejected(rejections)
         case .returns(let returns): noteOnline(returns)
+        case .history(let readings): observeHistory(readings, step)
         }
     }
 

@@ -22,12 +22,10 @@ extension RuleEngine {
 
     /// The state to write at a stop; `nil` if the disk has it.
     package func unsavedState(at stamp: Stamp) -> [UInt8]? {
-        let holds = alarms.holds(at: stamp)
-        guard
-            ledger.revision != saving.durableRevision || !holds.isEmpty || alarms.hasRestoredHolds
-                || shortestLimit != nil
-        else { return nil }
-        return stateForDisk(now: stamp.sinceBoot, margin: .zero, holds: holds)
+        let running: SavedTimers = alarms.timers(isFinal: true, ledger.index, contact, at: stamp)
+        let hasTimers: Bool = !running.isEmpty || !timers.saved.isEmpty || shortestLimit != nil
+        guard ledger.revision != saving.durableRevision || hasTimers else { return nil }
+        return stateForDisk(now: stamp.sinceBoot, margin: .zero, timers: running)
     }
 
     /// `true` while the rules read the copies of other gateways' logs.

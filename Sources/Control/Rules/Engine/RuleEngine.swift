@@ -43,12 +43,16 @@ package struct RuleEngine: Sendable {
     var hasNewValues = false
     private var setpoints: [String: String] = [:]
     private var lastWords = LastWords()
-    private var startedAt: Duration?
+    private var historyReader: HistoryReader = HistoryReader()
+    private(set) var startedAt: Duration?
     private var ticks = TickSchedule()
     private(set) var contact = Contact()
     /// As last reported to the duties.
     private var isCutOff = false
     private(set) var saving: SaveMachine
+    /// The timers of the alarms that each save includes, and when they were taken.
+    private(set) var timers: (saved: SavedTimers, takenAt: Duration?)
+    private var hasNewTimers: Bool = false
     private var formerDuties: Set<DutyID> = []
     private var devicesWithOwnSwitched: Set<DeviceID> = []
 
@@ -66,8 +70,9 @@ package struct RuleEngine: Sendable {
             ledger.merge(state.ledger)
             ledger.merge((try? EntryAge.list(from: &reader)) ?? [], now: .zero)
         }
-        alarms = AlarmMachine(
-            hasLedger: state != nil, holds: state == nil ? [] : (try? SavedHold.list(from: &reader)) ?? [])
+        let restored: SavedTimers? = state == nil ? nil : try? SavedTimers(from: &reader)
+        timers = (restored ?? SavedTimers(), nil)
+        alarms = AlarmMachine(hasLedger: state != nil, timers: timers.saved)
         derivation = DerivationMachine(totals: state?.totals ?? [])
         saving = SaveMachine(saved: saved, revision: ledger.revision)
     }
@@ -79,11 +84,7 @@ package struct RuleEngine: Sendable {
         let suspendedAt = contact.update(hasPeers: hasPeers, now: now)
         let hasPaused = suspendedAt != nil || startedAt == nil
         startedAt = startedAt ?? now
-        if let suspendedAt, duties.presentPeers.isEmpty {
-            // No peer can tell what has happened meanwhile.
-            derivation.skip(suspendedAt..<now, values)
-            alarms.discountSilence(by: now - suspendedAt)
-        }
+        if let suspendedAt { resume(suspendedAt: suspendedAt, hasPeers: !duties.presentPeers.isEmpty, now: now) }
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
             name: name, run: run, duties: duties, stamp: stamp, siteTime: siteTime(stamp),
@@ -120,6 +121,16 @@ package struct RuleEngine: Sendable {
         return directives
     }
 
+    private mutating func resume(suspendedAt: Duration, hasPeers: Bool, now: Duration) {
+        alarms.pauseHolds(where: { _ in true }, now: suspendedAt)
+        alarms.pauseHolds(where: { _ in false }, now: now)
+        values.noteUnheard(at: now) { _ in true }
+        // Otherwise a peer can tell what has happened meanwhile.
+        guard !hasPeers else { return }
+        derivation.skip(suspendedAt..<now, values)
+        alarms.discountSilence(by: now - suspendedAt)
+    }
+
     /// When ``Event/tick`` is due, as time since the boot. Each step may change it.
     package var nextTick: Duration { ticks.next }
 
@@ -141,7 +152,10 @@ package struct RuleEngine: Sendable {
         case .nextRelays(let next): RelayRemoval.begin(keeping: next, &step)
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
-        case .conditions(let conditions): recordFaults(among: conditions, &step)
+        case .history(let request): historyReader.receive(request, &alarms, &values, &step)
+        case .conditions(let conditions):
+            recordFaults(among: conditions, &step)
+            takeTimers(step)
         case .setpoints(let texts): setSetpoints(texts, &step)
         case .relay(let device, let report): relays.receive(report, of: device, &step)
         case .readiness(let obstacles): relays.setReadiness(obstacles, &step)
@@ -191,7 +205,8 @@ package struct RuleEngine: Sendable {
         forgetUnreadValues(step.rules)
         let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
         alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, &step)
-        recall(recalled, step)
+        recall(recalled, from: ring, step)
+        historyReader.noteStart(ring, step)
         exchange.markChanged()
     }
 
@@ -220,6 +235,18 @@ package struct RuleEngine: Sendable {
         faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
         alarms.pauseHolds(where: faults.recorder.unreachableSeries(step), now: step.now)
         values.noteUnheard(at: step.now, where: faults.recorder.unheardSeries(step))
+        historyReader.quietSeries = diagnosis.quietSeries(among: armed)
+    }
+
+    /// Takes the timers of the alarms for the next save, if they have changed enough.
+    private mutating func takeTimers(_ step: Step) {
+        let running: SavedTimers = alarms.timers(isFinal: false, step.index, step.contact, at: step.stamp)
+        guard !running.isSame(as: timers.saved) else { return }
+        let length: Duration? = running.shortestLength.orEarlier(timers.saved.shortestLength)
+        let pause: Duration = length.map { $0 / SavedTimers.savesPerLength } ?? SaveMachine.longestPause(limit: nil)
+        if let takenAt: Duration = timers.takenAt, step.now - takenAt < pause { return }
+        timers = (running, step.now)
+        hasNewTimers = true
     }
 
     private mutating func tick(_ step: inout Step) {
@@ -235,6 +262,7 @@ package struct RuleEngine: Sendable {
             step.directives.append(.duties(.cutOff(isCutOff)))
         }
         alarms.tick(values, &step)
+        historyReader.requestNext(&alarms, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
         let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
@@ -264,11 +292,11 @@ package struct RuleEngine: Sendable {
 
     /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a
     ///   run.
-    func stateForDisk(now: Duration, margin: Duration, holds: [SavedHold] = []) -> [UInt8] {
+    func stateForDisk(now: Duration, margin: Duration, timers: SavedTimers) -> [UInt8] {
         var bytes = savedRules.encoded
         let ages = ledger.ages(now: now, margin: margin)
-        if !ages.isEmpty || !holds.isEmpty { bytes.append(ages: ages) }
-        if !holds.isEmpty { bytes.append(list: holds) { $1.write(to: &$0) } }
+        if !ages.isEmpty || !timers.isEmpty { bytes.append(ages: ages) }
+        if !timers.isEmpty { timers.write(to: &bytes) }
         return bytes
     }
 
@@ -289,15 +317,15 @@ package struct RuleEngine: Sendable {
     private mutating func save(after event: Event, for waiting: [Directive], now: Duration) -> [Directive] {
         let isDue =
             switch event {
-            case .tick: saving.isDue(revision: ledger.revision, limit: shortestLimit, now: now)
+            case .tick: hasNewTimers || saving.isDue(revision: ledger.revision, limit: shortestLimit, now: now)
             case .finished: saving.maySaveAtOnce(now: now)
             default: false
             }
         var directives: [Directive] = []
         if isDue || !waiting.isEmpty && !saving.hasRequested(ledger.revision) {
             let limit = shortestLimit
-            let state = stateForDisk(now: now, margin: SaveMachine.longestPause(limit: limit))
-            let changesWithTime = rules.isSite || limit != nil
+            let state = stateForDisk(now: now, margin: SaveMachine.longestPause(limit: limit), timers: timers.saved)
+            let changesWithTime = Swift.exchange(&hasNewTimers, with: false) || rules.isSite || limit != nil
             if let save = saving.save(state, revision: ledger.revision, changesWithTime: changesWithTime, now: now) {
                 directives.append(save)
             }

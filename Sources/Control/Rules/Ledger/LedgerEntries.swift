@@ -20,13 +20,17 @@ struct ActiveAlarm: Hashable, Sendable {
     /// A notifier whose settings have changed has another duty.
     let notifierNames: [String]
     /// Those of its first notification.
-    let members: [String: String]
+    var members: [String: String]
     /// The state in which it wants a relay.
     var demand: Demand?
     /// For the case that its rule is removed.
     var clearCommand: [String]
 
+    /// Marks an alarm from a stored value whose command waits for a live reading.
+    static let commandWaitsKey: String = "command_waits"
+
     var name: String { members["alarm"] ?? "" }
+    var isCommandWaiting: Bool { members[Self.commandWaitsKey] != nil }
     /// Its metric in the device `(alarms)`.
     var metric: String { AlarmRule.metric(name: name, subject: key.subject) }
 
@@ -89,6 +93,7 @@ package struct SiteNotification: Hashable, Sendable {
     /// No receiver gets these members.
     static let internalKeys: [String] = [
         flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, stillWrongKey, acknowledgedKey,
+        ActiveAlarm.commandWaitsKey,
     ]
 
     var saysActive: Bool { members["state"] == "active" }

@@ -4,7 +4,7 @@ import Model
 /// What a gateway needs after all gateways of the site were off.
 ///
 /// Its form is the byte 1, the ``RuleLedger``, and a list of duties, each with the two numbers of its ``EnergyTotal``.
-/// On the disk lists of ``EntryAge``s and ``SavedHold``s follow, which earlier versions ignore.
+/// On the disk a list of ``EntryAge``s and the ``SavedTimers`` follow, which earlier versions ignore.
 struct SavedRules: Sendable {
     var ledger = RuleLedger()
     var totals: [(duty: DutyID, total: EnergyTotal)] = []
@@ -39,13 +39,14 @@ extension SavedRules {
 ///
 /// | kind | rest | trailer, which earlier versions lack |
 /// |---|---|---|
-/// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each |
+/// | 0, new readings | a list; each: series, value, time, and a list of duties | a byte for the ``Observation/Kind`` of each; the optional ``Observation/actual`` of each, unless none has one |
 /// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``AlarmEvidence/deafTime`` of each evidence, unless all are 0 |
 /// | 2, current values | as 0, without duties | as 0 |
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 /// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
 /// | 5, series whose devices send no usable value | as 2; the time is that of such a message | as 0 |
 /// | 6, series whose devices are online again | as 2; the time is that of the message that says so | as 0 |
+/// | 7, readings that are too old to be current | as 2 | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -81,7 +82,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues, doubts, guessedSleeps, rejections, returns
+        case readings, state, currentValues, doubts, guessedSleeps, rejections, returns, history
     }
 
     case readings([Observation])
@@ -94,6 +95,7 @@ enum RuleMessage {
     case guessedSleeps([Observation])
     case rejections([Observation])
     case returns([Observation])
+    case history([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -118,7 +120,11 @@ enum RuleMessage {
             bytes.append(duration: entry.reading.time)
             bytes.append(list: entry.duties) { $0.append(duty: $1) }
         }
-        return bytes + readings.map(\.reading.kind.rawValue)
+        bytes += readings.map(\.reading.kind.rawValue)
+        if readings.contains(where: { $0.reading.actual != nil }) {
+            for entry in readings { bytes.append(optional: entry.reading.actual) { $0.append(double: $1) } }
+        }
+        return bytes
     }
 
     /// - Parameter offset: Gets the sender's run and time, and returns this gateway's clock minus the sender's.
@@ -143,11 +149,14 @@ enum RuleMessage {
             self = .readingsOfEarlierVersion(addressed)
             return
         }
-        let readings = try addressed.map { reading, _ in
+        var readings = try addressed.map { reading, _ in
             var reading = reading
             // A kind of a later version is not known to be a usable value.
             reading.kind = Observation.Kind(rawValue: try reader.byte()) ?? .ended
             return reading
+        }
+        if !reader.isAtEnd {
+            for index in readings.indices { readings[index].actual = try reader.optional { try $0.double() } }
         }
         self =
             switch kind {
@@ -156,6 +165,7 @@ enum RuleMessage {
             case .guessedSleeps: .guessedSleeps(readings)
             case .rejections: .rejections(readings)
             case .returns: .returns(readings)
+            case .history: .history(readings)
             case .readings, .state: .readings(readings)
             }
     }

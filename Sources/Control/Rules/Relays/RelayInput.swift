@@ -16,7 +16,7 @@ package struct RelayInput: Hashable, Sendable {
     init(_ rule: String, _ observation: Observation, at stamp: Stamp) {
         self.rule = rule
         series = observation.series
-        value = observation.number
+        value = observation.comparedValue?.asNumber
         time = stamp.wall.earlier(by: max(.zero, stamp.sinceBoot - observation.time))
     }
 }

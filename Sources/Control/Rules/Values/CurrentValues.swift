@@ -135,13 +135,13 @@ struct CurrentValues: Sendable {
             kept.time >= oldest, entry.current.map({ $0.kind == .ended && $0.time <= foundOnAt }) ?? true
         else { return nil }
         // A reading from the broker's queue is later, whatever its age.
-        return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.value
+        return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.comparedValue
     }
 
     /// `nil` once the series has had a value of its own.
     func inheritedValue(of name: String, since oldest: Duration) -> Value? {
         guard self[name].isEmpty, let last = inherited[name], last.time >= oldest else { return nil }
-        return last.unendedValue
+        return last.comparedValue
     }
 
     mutating func inherit(_ replacements: [(old: String, new: String)]) {

@@ -51,7 +51,7 @@ struct Evaluation: Sendable {
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
                 let later = values[comparison.series].filter { $0.current?.time == time }.compactMap {
-                    $0.newest?.unendedValue?.number(comparedWith: [limit])
+                    $0.newest?.comparedValue?.number(comparedWith: [limit])
                 }
                 if later.contains(where: { !comparison.holds($0, against: limit) }) { doubted = doubted ?? comparison }
             }

@@ -33,7 +33,7 @@ enum Input {
             self = .unusable(cause: "several boards have \(series)")
         } else if let relay, step.isBlind(relay, to: fresh[0].source) {
             self = .unusable(cause: Self.noNetwork)
-        } else if let number = fresh[0].unendedValue?.number(comparedWith: limits) {
+        } else if let number = fresh[0].comparedValue?.number(comparedWith: limits) {
             self = .value(number, time: fresh[0].time)
         } else {
             self = .unusable(cause: "\(series) has no usable value")

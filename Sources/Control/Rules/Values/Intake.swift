@@ -26,14 +26,16 @@ struct Intake: Sendable {
     /// `true` while the ring may get readings from before the start.
     func isRecalling(now: Duration) -> Bool { now < recallsUntil }
 
-    /// Returns `nil` for a reading that is history, or may turn out to be.
-    mutating func admit(_ reading: Reading, of source: SiteSeries, now: Duration) -> Observation? {
+    /// `isCurrent` is `false` for a reading that is history, or may turn out to be.
+    mutating func admit(_ reading: Reading, of source: SiteSeries, now: Duration) -> (
+        observation: Observation, isCurrent: Bool
+    ) {
         noticeSuspension(now: now)
         var observation = Observation(
             source: source, value: reading.value, time: reading.measuredAt, kind: Observation.Kind(reading.quality))
-        guard observation.kind != .ended else { return observation }
+        guard observation.kind != .ended else { return (observation, true) }
         if reading.wasQueued || suspension?.contains(now) == true { observation.kind = .undated }
-        return backlog.admit(observation, isQueued: observation.kind == .undated, now: now) ? observation : nil
+        return (observation, backlog.admit(observation, isQueued: observation.kind == .undated, now: now))
     }
 
     /// Returns the last readings of the bursts that are over, and what the others would have raised.
@@ -61,11 +63,21 @@ struct Intake: Sendable {
     /// The last readings of the site and of this board. The hardware of other boards is left out, as a gateway of an
     /// earlier version may not send its further readings.
     func recalled(from ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
-        ring.latest.filter { $0.storer != .outsider && [nil, gateway].contains($0.source.board) }.map { entry in
-            Observation(
-                source: entry.source, value: entry.quality == .bad ? .text("bad") : entry.value,
-                time: stamp.sinceBoot(at: entry.time), kind: .undated, origin: .ring,
-                hasKnownAge: entry.hasKnownAge(at: stamp))
+        ring.latest.filter { $0.storer != .outsider && [nil, gateway].contains($0.source.board) }.map {
+            $0.observation(at: stamp)
+        }
+    }
+
+    /// Returns the newest stored value of each of those series. A series is left out if its newest reading is that of a
+    /// gateway which decides its alarms itself.
+    func newestValues(in ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
+        let ascending: [RingSnapshot.Entry] = ring.latest.sorted { $0.time < $1.time }
+        return ascending.reversed().distinct(by: \.source.description).filter {
+            $0.storer != .outsider && [nil, gateway].contains($0.source.board)
+        }.map { entry in
+            var observation: Observation = entry.observation(at: stamp)
+            if entry.hasEnded { observation.kind = .ended }
+            return observation
         }
     }
 
@@ -75,7 +87,13 @@ struct Intake: Sendable {
 }
 
 extension RingSnapshot.Entry {
-    fileprivate func hasKnownAge(at stamp: Stamp) -> Bool {
+    fileprivate func observation(at stamp: Stamp) -> Observation {
+        Observation(
+            source: source, value: quality == .bad ? .text("bad") : value, time: stamp.sinceBoot(at: time),
+            kind: .undated, origin: .ring, hasKnownAge: hasKnownAge(at: stamp))
+    }
+
+    private func hasKnownAge(at stamp: Stamp) -> Bool {
         switch quality {
         case .bad, .stale: false
         case .clockUnsynced: isOfThisBoot && time <= stamp.wall

@@ -4,9 +4,10 @@ package import Model
 package enum RuleInput: Sendable {
     case stored(Reading)
     /// A value within the `deadband` has arrived. The reading has the stored value, and the time of that arrival.
-    case unchanged(Reading)
-    /// A GPIO line was read, and still has the stored value.
-    case lineRead(Reading)
+    /// `actual` is the value that has arrived; `nil` stands for the stored one.
+    case unchanged(Reading, actual: Value? = nil)
+    /// A GPIO line was read, and still has the stored value, or the `actual` one within its `deadband`.
+    case lineRead(Reading, actual: Value? = nil)
     /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on
     /// change.
     case heard(DeviceID, Stamp, holds: @Sendable (String, Value) -> Bool)
@@ -61,10 +62,14 @@ struct Observation: Sendable {
     var origin = Origin.thisGateway
     /// `true` for a value of the ring whose time is on a clock that still holds.
     var hasKnownAge = false
+    /// The number that the sensor has sent, if only the `deadband` has kept it from replacing ``value``.
+    var actual: Double?
 
     var series: Series { source.series }
     /// `nil` after the end of the value.
     var unendedValue: Value? { kind == .ended ? nil : value }
+    /// The value that limits are compared with; `nil` after its end. Windows and derived series use the stored one.
+    var comparedValue: Value? { kind == .ended ? nil : actual.map(Value.number) ?? value }
     /// `nil` for a text, and after the end of a value.
     var number: Double? { unendedValue?.asNumber }
 }
@@ -87,6 +92,8 @@ package struct RingSnapshot: Sendable {
         let storer: Storer
         /// `true` if the board has not rebooted since, so that even a clock without the time gives its age.
         package var isOfThisBoot = false
+        /// `true` if its source has ended the value since, as by a last will.
+        package var hasEnded: Bool = false
 
         package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: UnixTime, storer: Storer) {
             self.source = source
@@ -124,6 +131,14 @@ extension Reading {
             stamp.wall.rawValue &- deviceTime.rawValue < 365 * 86_400_000
         else { return stamp.sinceBoot }
         return stamp.sinceBoot(at: deviceTime)
+    }
+}
+
+extension Observation {
+    /// Makes the news that the stored value of a reading still holds, or one within its `deadband`.
+    init(confirming reading: Reading, actual: Value?, of source: SiteSeries, as kind: Kind) {
+        self.init(source: source, value: reading.value, time: reading.stamp.sinceBoot, kind: kind)
+        if case .number(let number) = actual, actual != value { self.actual = number }
     }
 }
 

@@ -19,7 +19,7 @@ struct Rhythm: Sendable {
     /// A sensor may lose two messages in a row.
     private static let toleratedIntervals = 3
     /// The longest pause counts as normal for this time, which includes nights and weekends.
-    private static let pauseMemory = Duration.seconds(8 * 86_400)
+    static let pauseMemory = Duration.seconds(8 * 86_400)
 
     private var streak = Streak(interval: .zero)
     private var isPeriodic = false

@@ -70,7 +70,8 @@ package final class Gateway: Sendable {
         uploads = assembly.makeUploads(history, site)
         await context.core.begin(directives)
         cluster = assembly.makeCluster(context, brokers, control, site)
-        rules = RuleService(inbox: assembly.ruleInbox, site: site, links: brokers.links, control: control)
+        rules = RuleService(
+            inbox: assembly.ruleInbox, site: site, links: brokers.links, control: control, history: history)
         catalogue = CatalogueTask(context: context, control: control, links: brokers.links, store: store)
         adjustments = AdjustmentTask(live: context.live, bucket: control.adjustments, site: site, store: store)
         deviceWatch = DeviceWatch(

@@ -41,7 +41,7 @@ actor RingReader {
         let ofThisBoot = await context.core.read { [boot = context.clock.stamp.boot] in
             Set($0.latest.all.lazy.map(\.reading).filter { $0.stamp.boot == boot }.map(\.series))
         }
-        snapshot.latest = await context.latestOfAll().map { item, gateway in
+        snapshot.latest = await context.latestOfAll().map { item, gateway, hasEnded in
             var storer = RingSnapshot.Entry.Storer.thisGateway
             if gateway != context.names.gateway {
                 storer = !isSite || outsiders.contains(gateway) ? .outsider : .member
@@ -52,6 +52,7 @@ actor RingReader {
                 time: item.time,
                 storer: storer)
             entry.isOfThisBoot = storer == .thisGateway && ofThisBoot.contains(item.series)
+            entry.hasEnded = hasEnded
             return entry
         }
         let (own, ofPeers) = await context.core.read { ($0.latest.activeAlarms, $0.peerAlarms) }

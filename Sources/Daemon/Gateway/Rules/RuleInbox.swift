@@ -25,8 +25,8 @@ extension RuleInput {
     fileprivate init(_ report: SourceReport) {
         self =
             switch report {
-            case .unchanged(let reading): .unchanged(reading)
-            case .stillHolds(let reading): .lineRead(reading)
+            case .unchanged(let reading, let actual): .unchanged(reading, actual: actual)
+            case .stillHolds(let reading, let actual): .lineRead(reading, actual: actual)
             case .heard(let device, let stamp, let declarations): .heard(device, stamp, holds: declarations.includes)
             case .missedChange(let device, let metric, let stamp): .missedChange(device, metric: metric, stamp)
             case .retained(let reading): .retained(reading)

@@ -32,6 +32,8 @@ actor RuleRunner {
     private let site: SiteService
     private let control: ControlService
     private let ring: RingReader
+    private let stored: StoredReadings
+    private let historyRequests: Mailbox<HistoryRequest> = Mailbox(capacity: 1, overflow: .dropOldest)
     private let ticks: Changes
     private let toStore = Mailbox<(readings: [Reading], isUrgent: Bool)>(capacity: 256, overflow: .dropOldest)
     /// The revision of the state that was last given to the data directory.
@@ -54,7 +56,8 @@ actor RuleRunner {
     private var context: GatewayContext { site.surroundings.context }
     private var files: DataDirectory { site.surroundings.store.files }
 
-    init(inbox: RuleInbox, site: SiteService, control: ControlService, ring: RingReader) {
+    init(inbox: RuleInbox, site: SiteService, control: ControlService, ring: RingReader, stored: StoredReadings) {
+        self.stored = stored
         self.inbox = inbox
         self.site = site
         self.control = control
@@ -88,6 +91,7 @@ actor RuleRunner {
             group.addTask { try await self.followAnswers() }
             group.addTask { try await self.store() }
             group.addTask { try await self.followSaves() }
+            group.addTask { try await self.readHistory() }
             repeat {
                 heartbeat()
                 await tick()
@@ -196,6 +200,12 @@ actor RuleRunner {
         while try await site.address.answers.next(upTo: 1) != nil { await handle(.answered) }
     }
 
+    private func readHistory() async throws {
+        while let request = try await historyRequests.next(upTo: 1)?.first {
+            await handle(.history(await stored.answer(request)))
+        }
+    }
+
     private func tick() async {
         await define()
         readSetpoints()
@@ -279,6 +289,7 @@ actor RuleRunner {
         case .save(let bytes, let revision):
             files.save(bytes, as: Self.file)
             saving.offer(revision)
+        case .readHistory(let request): historyRequests.offer(request)
         case .alarm(let change):
             log.line(change.isActive ? .warning : .notice, source: "alarm \(change.rule.name)", burst: 20, change.text)
         case .command(let words, let id):

@@ -24,10 +24,12 @@ final class RuleService: Sendable {
 
     var context: GatewayContext { site.surroundings.context }
 
-    init(inbox: RuleInbox, site: SiteService, links: IngestLinks, control: ControlService) {
+    init(inbox: RuleInbox, site: SiteService, links: IngestLinks, control: ControlService, history: HistoryStore) {
         self.inbox = inbox
         self.site = site
-        runner = RuleRunner(inbox: inbox, site: site, control: control, ring: RingReader(site, links: links))
+        runner = RuleRunner(
+            inbox: inbox, site: site, control: control, ring: RingReader(site, links: links),
+            stored: StoredReadings(history: history))
         _ = reconfigure()
         site.files.setLossFinder { [weak self] in await self?.losses(under: $0) ?? [] }
         control.orderHandler = { [weak runner, context] order in

@@ -154,10 +154,13 @@ extension GatewayContext {
     }
 
     /// The newest reading of each series and gateway that this ring has.
-    func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String)] {
-        let (own, copies, clock, owners) = await core.read { [self] in
-            ($0.latest, $0.copiedLatest, $0.ring.clock, self.owners(of: $0, node: NodeID(high: 0, low: 0)))
+    func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String, hasEnded: Bool)] {
+        let core: GatewayCore = await self.core.read { $0 }
+        let values: [NewestValue] = core.newestValues(
+            among: core.latest.allEntries + core.copiedLatest.allEntries,
+            owners: owners(of: core, node: NodeID(high: 0, low: 0)), isOfSite: { _, _ in false })
+        return values.map {
+            (NativeBatch.Item($0.entry.stored, clock: core.ring.clock), $0.owner.name, $0.endedAt != nil)
         }
-        return (own.allEntries + copies.allEntries).map { (NativeBatch.Item($0.stored, clock: clock), owners[$0].name) }
     }
 }

@@ -205,7 +205,7 @@ package struct DeviceState: Sendable {
         guard let last = series.latest(metric: value.metric),
             last.value == value.value || rule?.isWithinDeadband(value.value, of: last.value) == true
         else { return nil }
-        return .stillHolds(Reading(series: last.series, stamp: sample.stamp, value: last.value))
+        return .stillHolds(Reading(series: last.series, stamp: sample.stamp, value: last.value), actual: value.value)
     }
 
     private mutating func drop(_ reading: Reading, in slot: Int, for reason: DropReason, _ outcome: inout DeviceOutcome)
@@ -223,7 +223,8 @@ package struct DeviceState: Sendable {
             return
         }
         series[slot].reportedUnchangedAt = uptime
-        outcome.sourceReports.append(.unchanged(Reading(series: last.series, stamp: reading.stamp, value: last.value)))
+        let stored: Reading = Reading(series: last.series, stamp: reading.stamp, value: last.value)
+        outcome.sourceReports.append(.unchanged(stored, actual: reading.value))
     }
 
     private mutating func accept(

@@ -2,10 +2,11 @@ package import Model
 
 /// What a device knows of its values besides its readings. It is not stored.
 package enum SourceReport: Hashable, Sendable {
-    /// A value within the `deadband` has arrived. The reading has the last stored value, and the time of that arrival.
-    case unchanged(Reading)
-    /// The driver has read its source, which still has the last stored value.
-    case stillHolds(Reading)
+    /// The value `actual` has arrived, and is within the `deadband`. The reading has the last stored value, and the
+    /// time of that arrival.
+    case unchanged(Reading, actual: Value)
+    /// The driver has read its source, which still has the last stored value, or one within its `deadband`.
+    case stillHolds(Reading, actual: Value)
     /// The device has sent a message, so the values that it sends only on change still hold.
     case heard(DeviceID, Stamp, ChangeDeclarations)
     /// A change of this metric was lost, or of any if it is `nil`. A sign of life no longer keeps its value current.

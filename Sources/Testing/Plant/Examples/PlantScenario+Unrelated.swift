@@ -2,7 +2,7 @@
 
 extension PlantScenario {
     /// In each, something unrelated happens while an alarm or a fault is on its way to the phone.
-    static let unrelatedEvents: [PlantScenario] = [openHatch, thirdFailure, restartedHold, quietYard]
+    static let unrelatedEvents: [PlantScenario] = [openHatch, thirdFailure, restartedHold, quietYard, frozenRun]
 
     /// The hatch is used twice and left open. Then the pump's relay loses its power.
     static var openHatch: PlantScenario {
@@ -40,6 +40,18 @@ extension PlantScenario {
             scenario.wait(150)
             scenario.add(.set(Yard.hatch, 0))
         }
+        return scenario
+    }
+
+    /// The only gateway freezes while a pump runs. The pump's timer stops it, and the flow ends meanwhile.
+    private static var frozenRun: PlantScenario {
+        var scenario: PlantScenario = PlantScenario("frozen-run", .pumpHouse, boards: 1)
+        scenario.hasSite = false
+        scenario.wait(5)
+        scenario.add(.set(ExampleSite.tank, 0))
+        scenario.wait(36)
+        scenario.during(.board(0, .frozen)) { $0.wait(125) }
+        scenario.wait(60)
         return scenario
     }
 

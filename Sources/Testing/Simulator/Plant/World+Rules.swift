@@ -24,6 +24,7 @@ final class RuleProcess {
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
         /// The last will of a sensor, or its third failed poll.
         case departure(Sensor)
+        case history(HistoryRequest)
         case saved([UInt8], revision: UInt64)
     }
 
@@ -122,6 +123,7 @@ extension World {
             let device: DeviceID = DeviceID(String(sensor.name.prefix { $0 != "/" }))
             let will: RuleInput = .ended(ValueEnd(of: device, at: stamp(gateway)))
             step(gateway, rules: .inputs([sensor == Yard.inverter ? .unreachable(device, stamp(gateway)) : will]))
+        case .history(let request): step(gateway, rules: .history(answer(request, at: gateway)))
         case .observed(let readings):
             step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
             guard let total = readings.last(where: { $0.series.description == "derived/energy" }) else { break }
@@ -132,6 +134,18 @@ extension World {
             writeRules(of: gateway, process, site)
             step(gateway, rules: .saved(revision: revision))
         }
+    }
+
+    private func answer(_ empty: HistoryRequest, at gateway: SimulatedGateway) -> HistoryRequest {
+        guard let ring = gateway.core?.ring else { return empty }
+        var request: HistoryRequest = empty
+        let plan = ring.queryPlan(
+            from: request.since, to: nil, newestFirst: true, limit: request.limit ?? .max, copies: true)
+        for timed in plan.perform(on: gateway.disk, where: { $0 == empty.source.series }).readings.reversed()
+        where timed.isTrusted {
+            request.add(timed.stored.reading.value, quality: timed.stored.reading.quality, at: timed.time)
+        }
+        return request
     }
 
     func writeRules(of gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
@@ -272,6 +286,7 @@ extension World {
                 let length = (site.plant.has(.slowCard, on: gateway.index) ? 8000 : 20) * SimulatedTime.millisecond
                 process.savingUntil = max(process.savingUntil + 1, time + length)
                 schedule(process.savingUntil - time, gateway, .rules(.saved(bytes, revision: revision)))
+            case .readHistory(let request): schedule(50 * SimulatedTime.millisecond, gateway, .rules(.history(request)))
             case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
             case .audit(let line):
                 site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
