@@ -416,7 +416,7 @@ addFolder(
             [
                 "APIDocuments", "Commissioning", "ConnectorKit", "Console", "ControlClient", "Decoders", "Devices",
                 "Drivers", "GPIOLines", "Gateway", "GatewaySetup", "HTTPClient", "MQTTLink", "Model", "Posix",
-                "SavedFiles", "Settings", "SiteVersions", "TOMLConfiguration",
+                "Rules", "SavedFiles", "Settings", "SiteVersions", "TOMLConfiguration",
             ] + nio, small),
         tests(
             "CommissioningTests",

@@ -45,6 +45,7 @@ package func examine(configuration path: String) async -> [Finding] {
         checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
         checks += Check.uploads(of: configuration, account)
         checks += Check.notifiers(of: configuration) + [.certificates(of: configuration)]
+        checks += PauseCheck.checks(of: configuration, gateway)
         checks += AddressCheck(configuration: configuration).all
         checks += PeerCheck(configuration: configuration, gateway: gateway).all
         findings += gateway.findings(configuration: path) + (await Check.runAll(checks, within: checkLimit))

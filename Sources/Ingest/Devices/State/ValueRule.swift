@@ -139,6 +139,12 @@ extension [ValueRule] {
         return traits
     }
 
+    /// `true` if a `deadband` or a `min_interval` applies to the metric that is stored under this name.
+    package func dropsReadings(ofStored metric: String) -> Bool {
+        guard let rule: ValueRule = first(where: { $0.rename == metric }) ?? rule(for: metric) else { return false }
+        return rule.deadband != nil || rule.minimumInterval != nil
+    }
+
     /// The name under which a metric is stored.
     func storedName(of metric: String) -> String { rule(for: metric)?.rename ?? metric }
 

@@ -1,0 +1,164 @@
+import ConnectorKit
+import ControlClient
+import Devices
+import GatewaySetup
+import Glibc
+import Model
+import Rules
+import TOMLConfiguration
+
+/// Reads the pauses of the sensors that rules watch from the running gateway, and gives the ``PauseAdvice``.
+struct PauseCheck {
+    private struct StoredSeries {
+        let series: Series
+        /// `true` for a boolean, and for a number that is declared as sent on change.
+        let isHeld: Bool
+    }
+
+    private typealias Point = (time: Int64, value: JSONValue?)
+
+    /// A week has the nights and the weekend.
+    private static let span: Duration = .seconds(7 * 86_400)
+    private static let readingLimit: Int = 4000
+    /// The check ends before `covey doctor` would report it as hung, also on a large site.
+    private static let timeLimit: Duration = .seconds(7)
+    private static let answerLimit: Duration = .seconds(3)
+    /// So many unusual pauses of a sensor are compared with the times in which the gateway has run.
+    private static let checkedPauses: Int = 8
+
+    private let configuration: GatewayConfiguration
+    private let client: DaemonClient
+    private let deadline: ContinuousClock.Instant = .now + timeLimit
+    private var stored: [StoredSeries] = []
+    private var known: [Series: PauseAdvice.Sensor?] = [:]
+
+    /// There is no check unless a gateway runs.
+    static func checks(of configuration: GatewayConfiguration, _ gateway: RunningGateway) -> [Check] {
+        guard case .running = gateway, configuration.needsRules else { return [] }
+        return [
+            Check("rules") {
+                var check: PauseCheck = PauseCheck(configuration)
+                return check.run()
+            }
+        ]
+    }
+
+    private init(_ configuration: GatewayConfiguration) {
+        self.configuration = configuration
+        client = DaemonClient(path: configuration.api.socket, timeout: Self.answerLimit)
+    }
+
+    private mutating func run() -> [Finding] {
+        var findings: [Finding] = []
+        do {
+            stored = try client.json("/v1/catalogue").elements.compactMap(Self.storedSeries)
+            try checkRelays(&findings)
+            for alarm in configuration.monitoring.alarms {
+                let advice: PauseAdvice = try advice(for: "alarm \(alarm.name)", where: alarm.matches)
+                if let finding: Finding = advice.finding(silence: alarm.silence) { findings.append(finding) }
+            }
+        } catch {
+            findings.append(Finding("rules", .warning, "not all rules were compared with the pauses of their sensors"))
+        }
+        return findings
+    }
+
+    private mutating func checkRelays(_ findings: inout [Finding]) throws {
+        var needs: [(rule: String, series: [String], maximumAge: Duration, effect: String)] = []
+        for control in configuration.monitoring.controls {
+            guard let series: String = control.series else { continue }
+            let effect: String = "given \(control.devices.joined(separator: " and ")) the safe state"
+            needs.append(("control \(control.name)", [series], control.maximumAge, effect))
+        }
+        for relay in configuration.relays {
+            let series: [String] = relay.protections.requirements.map(\.series)
+            needs.append(("relay \(relay.device)", series, relay.protections.maximumAge, "stopped it"))
+        }
+        for derived in configuration.monitoring.derived {
+            needs.append(("derived \(derived.name)", derived.inputs, derived.maximumAge, "left that input out"))
+        }
+        for need in needs {
+            let advice: PauseAdvice = try advice(for: need.rule) { need.series.contains($0.description) }
+            if let finding = advice.finding(maximumAge: need.maximumAge, effect: need.effect) {
+                findings.append(finding)
+            }
+        }
+    }
+
+    private static func storedSeries(_ entry: JSONValue) -> StoredSeries? {
+        guard let device: DeviceID = entry["device"]?.string.flatMap({ DeviceID(validating: $0) }), device != .derived,
+            let metric: String = entry["metric"]?.string
+        else { return nil }
+        let isHeld: Bool = ["held", "state"].contains(entry["kind"]?.string)
+        return StoredSeries(series: Series(device: device, metric: metric), isHeld: isHeld)
+    }
+
+    private mutating func advice(for rule: String, where isWatched: (Series) -> Bool) throws -> PauseAdvice {
+        var sensors: [PauseAdvice.Sensor] = []
+        for entry in stored where isWatched(entry.series) {
+            let sensor: PauseAdvice.Sensor? = try known[entry.series] ?? sensor(of: entry)
+            known[entry.series] = sensor
+            if let sensor { sensors.append(sensor) }
+        }
+        return PauseAdvice(for: rule, sensors: sensors)
+    }
+
+    /// Returns `nil` if the series has too few readings.
+    private func sensor(of entry: StoredSeries) throws -> PauseAdvice.Sensor? {
+        let name: String = entry.series.description
+        let elements: [DeviceConfiguration] = configuration.elements(of: entry.series.device.rawValue)
+        // A line is read all the time, and a relay's state is Covey's own. Another board's devices are unknown here.
+        let isUnknown: Bool = elements.isEmpty && entry.isHeld
+        if isUnknown || entry.series.metric == "switched" || elements.contains(where: { $0.gpio != nil }) {
+            return PauseAdvice.Sensor(name, pauses: .irregular, usualSilence: nil)
+        }
+        if elements.contains(where: { $0.rules.dropsReadings(ofStored: entry.series.metric) }) {
+            return PauseAdvice.Sensor(name, pauses: .hidden, usualSilence: nil)
+        }
+        guard let own: PauseAdvice.Sensor.Pauses = try pauses(of: name, isOneSeries: true) else { return nil }
+        guard entry.isHeld else { return PauseAdvice.Sensor(name, pauses: own, usualSilence: own.usual) }
+        let hidesOthers: Bool = elements.flatMap(\.rules).contains { $0.deadband != nil || $0.minimumInterval != nil }
+        let ofDevice: Duration? =
+            hidesOthers ? nil : try pauses(of: "\(entry.series.device)/*", isOneSeries: false)?.usual
+        return PauseAdvice.Sensor(name, pauses: own, usualSilence: ofDevice)
+    }
+
+    /// - Parameter isOneSeries: `false` for the messages of a whole device. Their longest pauses count in any case.
+    private func pauses(of glob: String, isOneSeries: Bool) throws -> PauseAdvice.Sensor.Pauses? {
+        let since: Int64 = (Int64(time(nil)) - Self.span.components.seconds) * 1000
+        let points: [Point] = try points(of: [glob], [("since", "\(since)"), ("limit", "\(Self.readingLimit)")])
+        let pairs: [(Point, Point)] = zip(points, points.dropFirst()).filter { $1.time > $0.time }
+        var gaps: [Range<Int64>] = pairs.map { $0.time..<$1.time }.sorted { $0.count > $1.count }
+        let median: Int = gaps.isEmpty ? 0 : gaps[gaps.count / 2].count
+        let downtimes: [Range<Int64>] = try gaps.prefix(Self.checkedPauses).filter {
+            try $0.count > median * 2 && !hasReadings(within: $0)
+        }
+        gaps.removeAll(where: downtimes.contains)
+        return PauseAdvice.Sensor.Pauses(
+            gaps.map { .milliseconds($0.count) }, repeatsValues: !isOneSeries || pairs.contains { $0.value == $1.value }
+        )
+    }
+
+    /// `true` if any series has a reading in the middle of the gap, so that a gateway has listened.
+    private func hasReadings(within gap: Range<Int64>) throws -> Bool {
+        let margin: Int64 = Int64(gap.count / 4)
+        let range: [(String, String)] = [
+            ("since", "\(gap.lowerBound + margin)"), ("until", "\(gap.upperBound - margin)"),
+        ]
+        return try !points(of: [], range + [("limit", "1")]).isEmpty
+    }
+
+    /// Returns the readings of a query, the oldest first.
+    private func points(of globs: [String], _ parameters: [(name: String, value: String)]) throws -> [Point] {
+        guard .now < deadline else { throw CancellationError() }
+        var points: [Point] = []
+        try client.lines(target("/v1/query", globs: globs, parameters)) {
+        } line: { line in
+            guard let json: JSONValue = JSONValue(Array(line)), let time: Int64 = json["t"]?.integer,
+                json["quality"]?.string != "clock-unsynced"
+            else { return }
+            points.append((time, json["value"]))
+        }
+        return points
+    }
+}
