@@ -146,7 +146,7 @@ import Testing
             }
             return catalog.feeds
         }
-        let corpus = Fuzzer.payloads.map { Array($0.utf8) }.filter { !feeds($0).isEmpty }
+        let corpus = Fuzzer.payloads.map { Array($0.utf8) }.filter { feeds($0).contains { $0.device != "bridge" } }
         try #require(!corpus.isEmpty, "this format has no example in the tests")
         for _ in 0..<Fuzzer.rounds / 10 {
             for feed in feeds(fuzzer.mutated(fuzzer.any(of: corpus))) {

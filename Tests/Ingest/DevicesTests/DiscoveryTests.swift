@@ -53,7 +53,7 @@ import Testing
         let json = #"[{"friendly_name":"a","definition":{"exposes":[\#(large)]}},{"friendly_name":"b"}]"#
         var catalog = DeviceCatalog(AnnouncementSource(.zigbee2mqtt, base: "z"))
         #expect(catalog.receive(message(json, topic: "z/bridge/devices")).map(\.reason) == [.tooLarge])
-        #expect(Set(catalog.feeds.map(\.device)) == ["a", "b"])
+        #expect(Set(catalog.feeds.map(\.device)) == ["a", "b", "bridge"])
     }
 
     @Test(arguments: AnnouncementSource.Format.allCases)
