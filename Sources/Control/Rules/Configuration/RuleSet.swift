@@ -18,7 +18,7 @@ package struct RuleSet: Sendable {
         let name: String
         let duty: DutyID
         /// How long a fault must last before it is told; `nil` if none is.
-        let faultDelay: Duration?
+        package var faultDelay: Duration?
         package var policy: NotifierPolicy
 
         package init(

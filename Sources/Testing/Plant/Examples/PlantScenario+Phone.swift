@@ -11,7 +11,7 @@ extension PlantScenario {
             outage("pulled-cable", .board(0, .cableOut), for: 210), unpluggedPump,
         ]
 
-    package static func wifiOutage(boards: Int) -> PlantScenario {
+    private static func wifiOutage(boards: Int) -> PlantScenario {
         outage("wifi-outage-\(boards)", .noWiFi, for: 200, boards: boards)
     }
 
@@ -22,7 +22,7 @@ extension PlantScenario {
         outage("router-reboot-\(boards)", .noNetwork, for: 90, boards: boards)
     }
 
-    private static func plannedReboot(boards: Int) -> PlantScenario {
+    package static func plannedReboot(boards: Int) -> PlantScenario {
         outage("planned-reboot-\(boards)", .board(0, .stopped), for: 40, boards: boards)
     }
 

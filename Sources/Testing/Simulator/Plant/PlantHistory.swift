@@ -27,7 +27,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case addressUnknown
     case relayReportsLost
     case oldStatesRepeated
-    case causesUnknown
+    case faultDelayIgnored
 
     /// Changes a relay that a gateway gets at its start.
     func damage(_ relay: inout Relay, at time: Duration) {
@@ -40,6 +40,11 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .addressUnknown: relay.address = nil
         default: break
         }
+    }
+
+    /// Changes a notifier that a gateway gets at its start.
+    func damage(_ notifier: inout RuleSet.Notifier) {
+        if self == .faultDelayIgnored { notifier.faultDelay = .zero }
     }
 
     /// - Parameter kind: The first byte of a message of the rules: 1 for a state, and 2 for the current values.
@@ -61,7 +66,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
             .phoneIsRight
         case .relayReportsLost: .noFalseMessage
         case .oldStatesRepeated: .noEarlyEnd
-        case .causesUnknown: .fewMessages
+        case .faultDelayIgnored: .fewMessages
         case .faultsOfPeersIgnored: .noFalseOK
         case .requirementsLostByRestart, .proofLostByRestart: .neverDry
         case .minimumTimeLostByRestart, .interlockLost, .tripsIgnored: .neverEarly
@@ -80,7 +85,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .faultsOfPeersIgnored: .deadRelay
         case .steadyLinesIgnored, .relayReportsLost: .calm
         case .oldStatesRepeated: .unpluggedPump
-        case .causesUnknown: .wifiOutage(boards: 1)
+        case .faultDelayIgnored: .plannedReboot(boards: 2)
         case .minimumTimeEndsDemand: .shortDrain
         case .ruleStateLost, .finishedWithoutDelivery: .deadUplink
         case .ledgerNotSaved: .unsentAlarm

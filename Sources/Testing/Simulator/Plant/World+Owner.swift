@@ -73,6 +73,7 @@ extension World {
         }
         rules.adopt(catalogue)
         for index in rules.relays.indices { site.bug?.damage(&rules.relays[index], at: site.plant.now) }
+        for index in rules.notifiers.indices { site.bug?.damage(&rules.notifiers[index]) }
         step(gateway, rules: .rules(rules, snapshot(of: gateway)))
     }
 

@@ -193,16 +193,12 @@ extension World {
         let missing = process.known.filter { !process.alive.contains($0) && plant?.bug != .deathsNotReported }.map {
             Condition(.peerMissing, $0, "")
         }
-        var ofRules = process.engine.conditions
-        if plant?.bug == .causesUnknown {
-            ofRules = ofRules.map { Condition(.controlUnable, "\($0.code) \($0.subject)", $0.text) }
-        }
         let unreadable = [PlantDevice.heater, .meter].filter { process.failedPolls[$0, default: 0] >= 3 }.map(
             process.name
         ).map {
             Condition(.deviceUnreadable, $0, "no message of device \($0) can be read")
         }
-        return missing + unreadable + ofRules
+        return missing + unreadable + process.engine.conditions
             + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")])
     }
 
