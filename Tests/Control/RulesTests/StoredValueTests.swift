@@ -195,6 +195,19 @@ import Testing
         #expect(rules.messages().map { $0.keys.contains("command_waits") } == [false])
     }
 
+    @Test func `the live reading that sends the command does not delay the escalation`() {
+        var rules = LoneRules()
+        rules.record(9)
+        rules.run(100)
+        var rule = Self.alarm { $0.command = ["heater", "on"] }
+        (rule.escalation, rule.escalationDelay) = (["boss"], .seconds(300))
+        add(rule, to: &rules)
+        rules.run(200)
+        rules.record(9)
+        rules.run(110)
+        #expect(rules.isOn && rules.messages("boss").count == 1)
+    }
+
     @Test func `a new alarm sees a line that is already up`() {
         var rules = LoneRules()
         rules.record(9)

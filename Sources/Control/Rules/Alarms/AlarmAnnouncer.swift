@@ -56,10 +56,7 @@ struct AlarmAnnouncer: Sendable {
         alarm.demand = Demand(rule.command, of: rule, preferring: key.owner ?? alarm.source?.board, step)
         alarm.demand?.maintains = rule.maintains
         if alarm.demand == nil, !rule.command.isEmpty { step.directives.append(.command(rule.command, for: nil)) }
-        // Its marks stay, such as an acknowledgement.
-        step.remove([entry])
-        step.ledger.commit()
-        step.add(.alarm(alarm))
+        step.replace(entry, with: .alarm(alarm))
     }
 
     /// Enters an alarm that is active by the ring, and that the ledger lacks. Its command is not repeated.

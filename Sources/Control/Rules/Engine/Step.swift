@@ -43,6 +43,14 @@ struct Step {
         return id
     }
 
+    /// Gives an entry another content. It keeps its age, and an alarm keeps its marks.
+    mutating func replace(_ old: RuleLedger.Entry, with content: RuleLedger.Content) {
+        let id: RuleLedger.EntryID = ledger.set.nextID(origin: run)
+        let entry: RuleLedger.Entry = RuleLedger.Entry(
+            id: id, author: name, time: old.time, isTimeTrusted: old.isTimeTrusted, content: content)
+        ledger.replace(old.id, with: entry, arrivedAt: now - age(of: old))
+    }
+
     mutating func remove(_ entries: [RuleLedger.Entry]) { ledger.remove(entries.map(\.id)) }
 
     func age(of entry: RuleLedger.Entry) -> Duration { ledger.age(of: entry, run: run, siteTime: siteTime, now: now) }

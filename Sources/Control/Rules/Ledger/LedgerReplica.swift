@@ -80,6 +80,13 @@ struct LedgerReplica: Sendable {
         markChanged()
     }
 
+    mutating func replace(_ id: RuleLedger.EntryID, with entry: RuleLedger.Entry, arrivedAt: Duration) {
+        remove([id])
+        commit()
+        add(entry)
+        firstSeen[entry.id] = arrivedAt
+    }
+
     mutating func remove(_ ids: [RuleLedger.EntryID]) { removed.formUnion(ids) }
 
     /// Removes an alarm with its marks. Both parts of a partition may have raised it.
