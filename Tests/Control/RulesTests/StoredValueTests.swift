@@ -208,6 +208,20 @@ import Testing
         #expect(rules.isOn && rules.messages("boss").count == 1)
     }
 
+    @Test(arguments: [false, true]) func `a late reading ends an alarm, unless that would send a command`(
+        hasCommand: Bool
+    ) {
+        var rule = Self.alarm { $0.hold = .seconds(60) }
+        if hasCommand { (rule.command, rule.clearCommand) = (["heater", "off"], ["heater", "on"]) }
+        var rules = LoneRules(alarms: [rule])
+        for value in [9.0, 5] {
+            rules.run(1000)
+            rules.store(rules.reading(value, age: .seconds(900)))
+        }
+        rules.run(100)
+        #expect(rules.states() == (hasCommand ? ["active"] : ["active", "cleared"]) && !rules.isOn)
+    }
+
     @Test func `a new alarm sees a line that is already up`() {
         var rules = LoneRules()
         rules.record(9)

@@ -13,7 +13,7 @@ enum AlarmState: Sendable {
 /// | announced | evidence | verdict |
 /// |---|---|---|
 /// | any | no reading for `silent`, while the gateway could hear | silent |
-/// | not normal | only a stored value | unchanged |
+/// | not normal | only a stored value | unchanged, except as in ``mayEndByHistory(_:at:)`` |
 /// | normal | beyond a limit for `hold`, as the ``HoldTimer`` counts it | beyond the limit |
 /// | beyond the limit | back by the hysteresis | normal |
 /// | silent | beyond a limit for `hold`, or within the hysteresis of the alarm from before the silence | beyond the limit |
@@ -413,12 +413,29 @@ struct AlarmEvidence: Sendable {
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
         if let silence = rule.silence, end - lastSignOfLife > silence { return .silent }
-        guard isLive || announced == .normal, announced != .beyondLimit || !rule.lacksLimit else { return announced }
+        let mayChange: Bool =
+            switch announced {
+            case .normal: true
+            case .beyondLimit: !rule.lacksLimit && (isLive || mayEndByHistory(rule, at: time))
+            case .silent: isLive
+            }
+        guard mayChange else { return announced }
         guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
         if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
         guard let violationTime = violationTime(at: time) else { return .normal }
-        let isCatchingUp: Bool = catchesUpUntil.map { time < $0 } == true || !isLive && hold.gap != nil
-        return violationTime >= rule.hold && !isCatchingUp ? .beyondLimit : announced
+        return violationTime >= rule.hold && !isCatchingUp(at: time) ? .beyondLimit : announced
+    }
+
+    /// `true` while a later reading than the compared one may be waiting.
+    private func isCatchingUp(at time: Duration) -> Bool {
+        catchesUpUntil.map { time < $0 } == true || !isLive && hold.gap != nil
+    }
+
+    /// `true` if the newest reading has arrived late, and may end the alarm. Some loggers are always late. The end of
+    /// an alarm with a command may start a relay, and so needs a live reading.
+    private func mayEndByHistory(_ rule: AlarmRule, at time: Duration) -> Bool {
+        guard case .history = stored else { return false }
+        return rule.command.isEmpty && rule.clearCommand.isEmpty && !isCatchingUp(at: time)
     }
 
     /// The earliest time at which an alarm that is not active needs a verdict without a further reading; `nil` for
