@@ -246,6 +246,18 @@ import Testing
         #expect(site.log == ["350 ALARM frost: door/t is 0 °C, below 2"])
     }
 
+    @Test func `a sensor that has failed minutes before a peer does not make the survivor cut off`() {
+        var site = site(alarms: [Self.frost { $0.hold = .seconds(360) }])
+        site.reload { $0.isOfSite = { _ in true } }
+        site.run(5, ["shed": 9])
+        breakProbe(.offline, of: "shed", &site)
+        site.store(site.reading(0, of: "door"))
+        site.run(290, [:])
+        site.losePeer()
+        site.run(100, [:])
+        #expect(site.log == ["366 ALARM frost: door/t is 0 °C, below 2"])
+    }
+
     @Test func `a relay that returns stuck is announced again`() {
         var site = site(controls: [LoneRules.thermostat])
         site.run(5, ["air": 10])

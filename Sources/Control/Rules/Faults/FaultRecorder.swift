@@ -196,8 +196,7 @@ struct FaultRecorder: Sendable {
                 fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
             }
             let lacksDevice = faults.compactMap(\.failure).contains {
-                $0.isAbsence && $0.board == nil
-                    && $0.initialDuration - $0.reportTime / 2 <= step.now - since + Symptom.spread
+                $0.isAbsence && $0.board == nil && $0.initialDuration <= step.now - since + Symptom.spread
             }
             if step.contact.isDeaf(now: step.now), lacksAddress || lacksDevice { connectivity = .cutOff(since: since) }
         case .cutOff(let since):
