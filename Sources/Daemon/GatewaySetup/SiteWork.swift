@@ -110,10 +110,25 @@ extension GatewayConfiguration {
         }
     }
 
-    /// - Parameter element: The id of a `[[device]]`.
-    package func route(of element: String) -> RuleSet.Route {
-        guard let device = device(configuredAs: element) else { return .unknown }
-        return device.mqtt.map { .broker($0.broker) } ?? .direct
+    /// - Parameter id: The id of a `[[device]]`, or the name of a device that this gateway has not met.
+    package func route(of id: String) -> RuleSet.Route {
+        let routes: Set<RuleSet.Route> = Set(
+            possibleReaders(of: id).map { $0.mqtt.map { .broker($0.broker) } ?? .direct })
+        return routes.count == 1 ? routes.first ?? .unknown : .unknown
+    }
+
+    /// Returns the zigbee2mqtt bridge that forwards the messages of a device; `nil` unless that is certain.
+    ///
+    /// - Parameter id: As for ``route(of:)``.
+    package func bridge(of id: String) -> DeviceID? {
+        let bridges: [DeviceID?] = possibleReaders(of: id).map(\.bridge)
+        return Set(bridges).count == 1 ? bridges[0] : nil
+    }
+
+    /// Several elements may have one id, such as `{device}`. Nothing records which of them reads a device.
+    private func possibleReaders(of id: String) -> [DeviceConfiguration] {
+        let ids: [String] = elements(of: id).map(\.id)
+        return devices.filter { ids.contains($0.id) }
     }
 
     package var ruleSet: RuleSet {

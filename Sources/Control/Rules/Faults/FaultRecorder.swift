@@ -44,10 +44,10 @@ struct FaultRecorder: Sendable {
                     outages.contains { $0.entry.author == peer && $0.content.subject == fault.subject }
                 }
         }.map { .broker($0.content.subject) }
-        return { [isCutOff, route = step.rules.route] source in
-            let device = source.series.device.rawValue
-            return isCutOff && source.board == nil && source.series.device != .derived
-                || lostBrokers.contains { $0 == route(device) }
+        return { [isCutOff, route = step.rules.route, gateway = step.name] source in
+            guard source.series.device != .derived, [nil, gateway].contains(source.board) else { return false }
+            return isCutOff && source.board == nil
+                || lostBrokers.contains { $0 == route(source.series.device.rawValue) }
         }
     }
 
@@ -56,10 +56,10 @@ struct FaultRecorder: Sendable {
     func unheardSeries(_ step: Step) -> (SiteSeries) -> Bool {
         let isUnreachable: (SiteSeries) -> Bool = unreachableSeries(step)
         let bridges: [String] = step.index.faults.map(\.content).filter { $0.isOfKind(.bridgeOffline) }.map(\.subject)
-        let gateways: [String] = step.duties.presentPeers + [step.name]
-        return { [bridge = step.rules.bridge] source in
-            isUnreachable(source) || source.board.map { !gateways.contains($0) } == true
-                || bridges.contains { $0 == bridge(source.series.device.rawValue) }
+        let peers: [String] = step.duties.presentPeers
+        return { [bridge = step.rules.bridge, gateway = step.name] source in
+            if let board: String = source.board, board != gateway { return !peers.contains(board) }
+            return isUnreachable(source) || bridges.contains { $0 == bridge(source.series.device.rawValue) }
         }
     }
 

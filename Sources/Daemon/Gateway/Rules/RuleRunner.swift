@@ -256,12 +256,11 @@ actor RuleRunner {
             let device = source.series.device
             return isSite ? names.exists(device, on: source.board) : device == .derived || directory[device] != nil
         }
-        rules.route = { name in
-            configuration.route(of: DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name)
+        let element: @Sendable (String) -> String = { name in
+            DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name
         }
-        rules.bridge = { name in
-            DeviceID(validating: name).flatMap { configuration.elements(of: $0, in: directory).first?.bridge?.rawValue }
-        }
+        rules.route = { configuration.route(of: element($0)) }
+        rules.bridge = { configuration.bridge(of: element($0))?.rawValue }
         isSite = rules.isSite
         stateKeys = rules.stateKeys
         relays = rules.relays
