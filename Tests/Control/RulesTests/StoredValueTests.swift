@@ -66,6 +66,19 @@ import Testing
         #expect(rules.log.isEmpty)
     }
 
+    @Test(arguments: [(0.0, 0), (9, 1)]) func `a retained value within the limit stops a stored hold`(
+        retained: Double, alarms: Int
+    ) {
+        var rules = LoneRules(alarms: [Self.alarm { $0.hold = .seconds(300) }])
+        rules.record(9)
+        rules.run(30)
+        rules.cutPower(for: 60, afterStop: true)
+        rules.step(.inputs([.retained(rules.reading(retained))]))
+        rules.step(.ring(rules.ring))
+        rules.run(400)
+        #expect(rules.log.count == alarms)
+    }
+
     @Test func `a door that was opened during a long downtime raises its alarm`() {
         var rules = LoneRules(alarms: [Self.alarm { $0.hold = .seconds(60) }])
         rules.record(0)

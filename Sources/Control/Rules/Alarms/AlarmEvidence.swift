@@ -98,7 +98,7 @@ struct AlarmEvidence: Sendable {
     private var silenceSavedAt: UnixTime?
     /// The newest number of the series in the ring, which the next process will find.
     private var ringValue: Double?
-    /// When the last process has known better than the ring. See ``isRingOutdated(for:)``.
+    /// When a gateway has last known better than the ring. See ``isRingOutdated(for:)``.
     private var ringOutdatedAt: UnixTime?
 
     init(_ source: SiteSeries, now: Duration) {
@@ -283,6 +283,18 @@ struct AlarmEvidence: Sendable {
         if let ringOutdatedAt, newest.time < step.stamp.sinceBoot(at: ringOutdatedAt) { return }
         ringOutdatedAt = nil
         adopt(number, measuredAt: newest.hasKnownAge ? newest.time : step.now, by: rule, step)
+    }
+
+    /// A retained value within the limits shows that the ring's value is outdated. Its age is unknown, so it changes
+    /// nothing once there is a later reading.
+    mutating func noteRetained(_ retained: Value, by rule: AlarmRule, _ step: Step) {
+        guard case .inRing = stored, rule.window == nil, hold.start != nil,
+            let number: Double = rule.number(of: retained),
+            !rule.isViolated(by: number, isActive: false)
+        else { return }
+        ringOutdatedAt = step.stamp.wall
+        value = nil
+        stopHold()
     }
 
     /// Gets a reading that is too old to be current, or that waits for the end of its burst. It starts and stops a

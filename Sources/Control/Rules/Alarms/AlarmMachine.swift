@@ -371,6 +371,14 @@ struct AlarmMachine: Sendable {
         }
     }
 
+    mutating func noteRetained(_ value: Value, of source: SiteSeries, _ step: Step) {
+        let subject: String = source.description
+        for index in watches.indices {
+            guard let place: Int = watches[index].places[subject] else { continue }
+            watches[index].alarms[place].evidence.noteRetained(value, by: watches[index].rule, step)
+        }
+    }
+
     mutating func pauseHolds(where isUnreachable: (SiteSeries) -> Bool, now: Duration) {
         for index in watches.indices {
             for place in watches[index].alarms.indices {

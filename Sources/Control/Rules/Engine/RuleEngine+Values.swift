@@ -49,7 +49,9 @@ extension RuleEngine {
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 doubt(metric, of: device, until: stamp.sinceBoot, &step)
             case .retained(let reading):
-                values.noteRetained(reading.value, of: source(of: reading.series, step), at: reading.stamp.sinceBoot)
+                let source: SiteSeries = source(of: reading.series, step)
+                values.noteRetained(reading.value, of: source, at: reading.stamp.sinceBoot)
+                alarms.noteRetained(reading.value, of: source, step)
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 endValues(by: end, mayBeOutage: end.metric == nil, &step)
