@@ -298,8 +298,24 @@ import Testing
         site.run(50, [:])
         breakProbe(.offline, of: "shed", &site)
         #expect(texts(&site, for: 200).count == 1)
+        site.step(.inputs([.online(DeviceID("shed"), site.stamp)]))
         #expect(texts(&site, for: 290, ["barn": 9]).isEmpty)
         #expect(texts(&site, for: 100, ["shed": 9]) == ["fault ended: 2 devices were out of reach (barn and shed)"])
+    }
+
+    @Test(arguments: [(false, 100), (true, 700)])
+    func `an end waits long only for a sensor that is online, and has the time of the repair`(isOnline: Bool, wait: Int)
+    {
+        var site = site(alarms: [Self.frost()])
+        site.run(5, ["barn": 9, "shed": 9])
+        for name in ["barn", "shed"] { breakProbe(.offline, of: name, &site) }
+        #expect(texts(&site, for: 200).count == 1)
+        if isOnline { site.step(.inputs([.online(DeviceID("shed"), site.stamp)])) }
+        site.run(wait, ["barn": 9])
+        #expect(
+            site.messages().map { $0["text"] } == [
+                "north: fault ended: sensor barn/t was silent (from 00:00 to 00:03). Still wrong: sensor shed/t is silent"
+            ])
     }
 
     @Test func `a control that stops long after its broker was lost is announced`() {

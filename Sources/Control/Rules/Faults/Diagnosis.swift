@@ -226,6 +226,11 @@ package struct Diagnosis: Sendable {
         failure.kind == .silent && values[failure.name].contains { $0.health.loss?.isOnline == true }
     }
 
+    /// Returns the time within which the sensor sends a value if it works again. One that is still offline does not.
+    func timeForNextValue(after failure: EquipmentFailure) -> Duration {
+        values[failure.name].contains { $0.health.loss?.isOnline == false } ? .zero : failure.reportTime
+    }
+
     /// `true` if a rule of this gateway still depends on the equipment, so that its repair would be noticed here.
     func isWatched(_ fault: Fault) -> Bool {
         guard let failure = fault.failure, failure.kind != .cutOff, [nil, gateway].contains(fault.gateway) else {

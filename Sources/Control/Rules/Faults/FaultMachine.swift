@@ -259,6 +259,7 @@ struct FaultMachine: Sendable {
         let lasting: [Symptom] = incidents.flatMap(\.lasting).map(\.symptom)
         var ending: [Progress] = []
         var isDue: Bool = false
+        var repairedAt: Duration?
         for incident in incidents where !incident.over.isEmpty {
             let starts: [(Fault.ID, Duration)] = incident.over.map(\.symptom.fault.id).map {
                 ($0, since[$0] ?? step.now)
@@ -266,10 +267,12 @@ struct FaultMachine: Sendable {
             recoveries[notifier.duty, default: [:]].merge(starts) { $1 }
             let overTime: Duration = step.now - (starts.map(\.1).min() ?? step.now)
             let calmTime: Duration = Self.calmTime(of: incident.all[0].symptom.fault, notifier, step)
-            let patience: Duration = Self.patience(of: incident.all[0].symptom, with: lasting, notifier, step.rules)
+            let patience: Duration = Self.patience(of: incident.all[0].symptom, with: lasting, notifier, diagnosis)
             if overTime >= max(calmTime, patience) { isDue = true }
             // Any other end goes along with one that is due, unless its fault keeps returning.
-            if overTime >= calmTime || calmTime <= FaultRecorder.endTime { ending.append(incident) }
+            guard overTime >= calmTime || calmTime <= FaultRecorder.endTime else { continue }
+            ending.append(incident)
+            repairedAt = (starts.map(\.1) + [repairedAt].compactMap(\.self)).max()
         }
         guard isDue else { return }
         let ended: [Fault] = ending.flatMap { endedFaults(of: $0, diagnosis, step) }
@@ -285,7 +288,7 @@ struct FaultMachine: Sendable {
         let stillWrong: [Symptom] = (lasting + untold).compactMap { Self.detached($0, present: present, step.rules) }
         Self.send(
             ended.filter { !open.contains($0.id) }, isActive: false,
-            lasted: ending.flatMap(\.over).map(\.symptom.lasted).max(),
+            lasted: ending.flatMap(\.over).map(\.symptom.lasted).max(), waited: step.now - (repairedAt ?? step.now),
             stillWrong: Incident.all(among: stillWrong, step.rules).map(\.headline).distinct, to: notifier, &step)
     }
 
@@ -400,15 +403,16 @@ struct FaultMachine: Sendable {
 
     /// The time for which the end of an incident waits, so that the faults of the same event can end in its message.
     private static func patience(
-        of cause: Symptom, with lasting: [Symptom], _ notifier: RuleSet.Notifier, _ rules: RuleSet
+        of cause: Symptom, with lasting: [Symptom], _ notifier: RuleSet.Notifier, _ diagnosis: Diagnosis
     ) -> Duration {
         lasting.map { other in
             let areBothAbsent: Bool = [cause, other].allSatisfy { $0.fault.failure?.isAbsence == true }
             let isOfSameEvent: Bool =
-                other.fault.text == cause.fault.text || cause.explains(other, rules)
+                other.fault.text == cause.fault.text || cause.explains(other, diagnosis.rules)
                 || areBothAbsent && cause.beganWith(other)
             if isOfSameEvent {
-                return max(gatherTime, delay(of: other.fault, at: notifier), other.fault.failure?.reportTime ?? .zero)
+                let reportTime: Duration = other.fault.failure.map(diagnosis.timeForNextValue) ?? .zero
+                return max(gatherTime, delay(of: other.fault, at: notifier), reportTime)
             }
             return cause.beganWith(other) ? min(gatherTime, notifier.faultDelay ?? .zero) : .zero
         }.max() ?? .zero
@@ -430,11 +434,12 @@ struct FaultMachine: Sendable {
 
     /// - Parameters:
     ///   - lasted: The time since the first of them began.
+    ///   - waited: For an end, the time since the last of them was over.
     ///   - isGuess: `true` if this gateway hears nothing.
     ///   - stillWrong: For an end, a sentence about each fault that lasts.
     static func send(
-        _ all: [Fault], isActive: Bool, lasted: Duration? = nil, isGuess: Bool = false, stillWrong: [String] = [],
-        to notifier: RuleSet.Notifier, _ step: inout Step
+        _ all: [Fault], isActive: Bool, lasted: Duration? = nil, waited: Duration = .zero, isGuess: Bool = false,
+        stillWrong: [String] = [], to notifier: RuleSet.Notifier, _ step: inout Step
     ) {
         let faults = all.distinct(by: \.id)
         guard !faults.isEmpty else { return }
@@ -451,7 +456,8 @@ struct FaultMachine: Sendable {
         ]
         if step.index.events.last?.content.text != text { step.record(members) }
         if let lasted {
-            members["text"] = "\(text) (\(isActive ? "for" : "after") \(lasted.wholeUnits.text))"
+            members["text"] = "\(text) (\(isActive ? "for" : "after") \((lasted - waited).wholeUnits.text))"
+            if waited > .zero { members[SiteNotification.waitedKey] = String(waited.components.seconds) }
             members[SiteNotification.lastedKey] = String(lasted.components.seconds)
         }
         if !stillWrong.isEmpty {

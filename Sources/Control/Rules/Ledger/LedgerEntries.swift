@@ -86,6 +86,8 @@ package struct SiteNotification: Hashable, Sendable {
     static let sensorKey = "sensor"
     /// The number of further sensors that such a notification stands for.
     static let othersKey: String = "others"
+    /// In the end of faults, the seconds for which that message has waited after their repair.
+    static let waitedKey: String = "waited"
     /// In the end of faults, the sentences about the faults that last.
     static let stillWrongKey: String = "still_wrong"
     /// Marks the end of an alarm that somebody had acknowledged.
@@ -93,7 +95,7 @@ package struct SiteNotification: Hashable, Sendable {
     /// No receiver gets these members.
     static let internalKeys: [String] = [
         flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, stillWrongKey, acknowledgedKey,
-        ActiveAlarm.commandWaitsKey,
+        waitedKey, ActiveAlarm.commandWaitsKey,
     ]
 
     var saysActive: Bool { members["state"] == "active" }
@@ -102,6 +104,7 @@ package struct SiteNotification: Hashable, Sendable {
     var primary: String? { members[Self.primaryKey] }
     var isGuess: Bool { members[Self.guessKey] != nil }
     var lasted: Duration? { seconds(in: Self.lastedKey) }
+    var waited: Duration { seconds(in: Self.waitedKey) ?? .zero }
     var gatherTime: Duration? { seconds(in: Self.gatherKey) }
     var otherSensors: Int { members[Self.othersKey].flatMap { UInt16($0) }.map(Int.init) ?? 0 }
     var wasAcknowledged: Bool { members[Self.acknowledgedKey] != nil }

@@ -81,8 +81,8 @@ struct Digest {
         }
         if let last = ended.first?.item {
             let first = items.filter { !$0.content.saysActive }.map(beginning).max() ?? last.age
-            let span =
-                first > last.age ? "from \(time(ago: first)) to \(time(of: last))" : date(of: last, isNeeded: isDated)
+            let end: String = time(ago: last.age + last.content.waited)
+            let span = first > last.age ? "from \(time(ago: first)) to \(end)" : date(of: last, isNeeded: isDated)
             let remainder: String = FaultText.remainder(last.content.members[SiteNotification.stillWrongKey])
             lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? "") + remainder)
         }
