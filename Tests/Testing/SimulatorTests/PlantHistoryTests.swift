@@ -31,6 +31,18 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 88372).faults == [])
     }
 
+    @Test func `an alarm that a returning board withholds is not cleared on the phone`() {
+        var scenario = PlantScenario("withheld-alarm", boards: 3)
+        scenario.yard = .withSleeps
+        scenario.wait(9)
+        scenario.add(.set(.named("hatch/open"), 1))
+        scenario.wait(107)
+        scenario.during(.board(0, .filtered)) { $0.wait(19) }
+        scenario.add(.order(.acknowledge, board: 2))
+        scenario.wait(61)
+        #expect(PlantHistory.run(scenario, seed: 10_100_222).faults == [])
+    }
+
     @Test func `the phone may tell that an interlock blocks an override`() {
         var scenario = PlantScenario("blocked-override", boards: 2)
         scenario.example = .greenhouse

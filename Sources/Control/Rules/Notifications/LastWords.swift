@@ -139,8 +139,10 @@ struct LastWords: Sendable {
     private func isActive(subjectOf sent: SiteNotification, _ step: Step) -> Bool {
         let notifier = step.rules.notifiers.first { $0.name == sent.primary }?.duty ?? sent.notifier
         if let key = sent.alarm {
-            return step.index.alarm(key).map { Outbox.isNotified(notifier, of: $0, step.index, step.rules) }
-                ?? false
+            guard let alarm: ActiveAlarm = step.index.alarm(key) else { return false }
+            // One part of a partition may have withheld an alarm that the other has delivered.
+            if sent.saysActive, step.index.mark(.withheld, of: key) != nil { return true }
+            return Outbox.isNotified(notifier, of: alarm, step.index, step.rules)
         }
         return step.index.toldFaults.contains { _, told in
             told.notifier == notifier && sent.faults.contains(where: told.fault.isSame)
