@@ -43,6 +43,17 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 10_100_222).faults == [])
     }
 
+    @Test func `a dead polled relay is notified while its duty wanders`() {
+        var scenario = PlantScenario("wandering-heater", boards: 2)
+        scenario.example = .greenhouse
+        scenario.wait(5)
+        for probe in ["probe-1", "probe-2"] { scenario.add(.set(.named(probe + "/temperature"), 0)) }
+        scenario.wait(114)
+        scenario.add(.begin(.deviceOff(.heater)))
+        scenario.wait(180)
+        #expect(PlantHistory.run(scenario, seed: 10_100_339).faults == [])
+    }
+
     @Test func `the phone may tell that an interlock blocks an override`() {
         var scenario = PlantScenario("blocked-override", boards: 2)
         scenario.example = .greenhouse

@@ -339,7 +339,9 @@ struct RelayDrive: Sendable {
     private func trouble(now: Duration) -> Trouble? {
         var trouble = handedOver
         if let pursuit, let obstacle {
-            let since = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
+            var since = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
+            // The duty of a polled relay wanders while no board reaches it, and each holder begins a new pursuit.
+            if relay.isPolled, let awaitedSince: Duration = answers.awaitedSince { since = min(since, awaitedSince) }
             trouble = Trouble(isOn: pursuit.isOn, since: since, obstacle: obstacle)
         }
         return trouble.flatMap { now - $0.since > max(Self.patience, relay.timeout) ? $0 : nil }
