@@ -42,6 +42,13 @@ struct AlarmCheck: Sendable {
         var gap: Duration?
     }
 
+    /// What gateways can remember of the last end that the phone has got.
+    private enum End: Sendable {
+        case unsaved, saved
+        /// They have restarted without a card, and take the alarm for active until a reading ends it again.
+        case forgotten
+    }
+
     /// A message may cross the end of its alarm by this time.
     private static let crossingTime: Duration = Judge.reactionTime * 2
 
@@ -50,6 +57,7 @@ struct AlarmCheck: Sendable {
     /// An incident that was due, and of which the phone has not heard. It may be over by now.
     private var debt: Receipt?
     private var isActiveOnPhone: Bool = false
+    private var lastEnd: End = .saved
     /// The time of the first reading beyond the limit after the last one within it.
     private var violatedSince: Duration?
     /// The first reading within the limit after a violation. A gateway that lacks it may raise the alarm.
@@ -64,6 +72,7 @@ struct AlarmCheck: Sendable {
     mutating func delivered(_ value: Double, in plant: Plant) {
         guard alarm.isViolated(by: value) else {
             if violatedSince != nil || recovery?.isBinding == false { recovery = Receipt(in: plant) }
+            if lastEnd == .forgotten, !plant.steadyBoards.isEmpty { lastEnd = .unsaved }
             violatedSince = nil
             violation = nil
             return
@@ -78,7 +87,12 @@ struct AlarmCheck: Sendable {
 
     mutating func advance(by elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
         countHold(elapsed, in: plant, &verdicts)
-        let overdueTime: Duration? = violation.map { $0.counted - alarm.hold }
+        if lastEnd == .unsaved, plant.hasCard { lastEnd = .saved }
+        if lastEnd == .unsaved, plant.capableBoards.isEmpty {
+            lastEnd = .forgotten
+            verdicts.excuse(.lateAlarm, "no gateway has had a card to remember the last end")
+        }
+        let overdueTime: Duration? = lastEnd == .forgotten ? nil : violation.map { $0.counted - alarm.hold }
         debt?.advance(by: elapsed, in: plant)
         if debt?.isBinding == false {
             debt = nil
@@ -132,6 +146,7 @@ struct AlarmCheck: Sendable {
             verdicts.forbid(.falseAlarm, of: subject, isWrong: isFalse, "\"\(text)\" was not due")
         } else if text.contains("cleared \(subject) ") {
             isActiveOnPhone = false
+            lastEnd = .unsaved
             if text.contains("(active from ") || text.contains("(it began ") { debt = nil }
         }
     }

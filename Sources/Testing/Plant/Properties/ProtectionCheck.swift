@@ -81,7 +81,7 @@ struct ProtectionCheck: Sendable {
         // A takeover or a reconnection begins `proof_within` anew.
         let isSound = isServed && plant.hasOnlyFaultsOfLoads
         let lacksFlow = isOn && plant.faults.contains(.brokenPump(relay)) && plant.value(of: ExampleSite.flow) == 0
-        brokenTime = isSound && lacksFlow ? brokenTime + elapsed : .zero
+        brokenTime = isSound && lacksFlow && !plant.isOverridden(relay) ? brokenTime + elapsed : .zero
         verdicts.limit(
             .withoutFlow, of: name, to: proofTime + ExampleSite.flow.interval + Judge.reactionTime, while: isSound,
             isWrong: lacksFlow, "\(name) runs without a flow")
