@@ -19,6 +19,19 @@ import Testing
         #expect(PlantHistory.run(.revivedRun, seed: 88285).faults == [])
     }
 
+    @Test func `a board that was deaf does not extend the run that its peer has continued`() {
+        var scenario = PlantScenario("extended-run", boards: 2)
+        scenario.wait(122)
+        scenario.add(.set(.named("tank"), 0))
+        scenario.wait(217)
+        scenario.during(.board(1, .filtered)) { scenario in
+            scenario.add(.set(.named("tank"), 0))
+            scenario.wait(90)
+        }
+        scenario.wait(72)
+        #expect(PlantHistory.run(scenario, seed: 10_100_187).faults == [])
+    }
+
     @Test func `a board that was deaf reports no conflict with an alarm that is over`() {
         var scenario = PlantScenario("outdated-conflict", boards: 3)
         scenario.wait(15)

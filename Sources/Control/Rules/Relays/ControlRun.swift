@@ -37,6 +37,9 @@ struct ControlRun {
     /// The entry that counts, and its age.
     private let stored: LedgerIndex.Item<ControlPhase>?
     private var elapsed = Duration.zero
+    /// The further time of the run in which this gateway has heard nothing. It proves no overrun, but an interruption
+    /// keeps it, as a peer may have had the relay on.
+    private var unheardTime: Duration = .zero
     private var count = Count.certain
     /// `nil` if there is no run.
     private var phase: ControlPhase?
@@ -94,6 +97,7 @@ struct ControlRun {
             let offline = isOverrun ? position.lostAt.map { step.now - $0 } : nil
             let isAwaited =
                 position.past == .notKnownYet && gap > Self.tolerance && (seen < Self.longestWait || offline != nil)
+            unheardTime = min(unheard, elapsed)
             elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, isAwaited ? gap + seen : .zero))
             phase = content.advanced(by: elapsed, under: rule)
             guard phase?.state == .running else { return }
@@ -192,7 +196,7 @@ struct ControlRun {
             next?.state = .running
         } else if phase?.state == .running {
             next?.state = .interrupted
-            if stored?.content.state == .running { next?.used += elapsed }
+            if stored?.content.state == .running { next?.used += elapsed + unheardTime }
         }
         return next
     }
