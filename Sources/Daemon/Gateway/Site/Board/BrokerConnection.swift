@@ -15,15 +15,22 @@ struct BrokerConnection {
     var remote: String { "\(remoteHost):\(remotePort)" }
 
     static func all(port: Int) -> [BrokerConnection] {
-        let own = FoundInterface.all.map(\.host)
-        let lines = ["tcp", "tcp6"].flatMap { table in
-            ((try? File.readText("/proc/self/net/" + table, limit: 4 << 20)) ?? "").split(separator: "\n")
+        let own: [String] = FoundInterface.all.map(\.host)
+        return ["tcp", "tcp6"].flatMap { name in
+            let table: String = (try? File.readText("/proc/self/net/" + name, limit: 4 << 20)) ?? ""
+            return all(port: port, in: table, ownHosts: own)
         }
-        return lines.compactMap { line in
+    }
+
+    /// - Parameter table: The text of `/proc/net/tcp` or `tcp6`.
+    static func all(port: Int, in table: String, ownHosts: [String]) -> [BrokerConnection] {
+        table.split(separator: "\n").compactMap { line in
             let fields = line.split(separator: " ", maxSplits: 4)
             guard fields.count > 3, fields[3] == established, let local = endpoint(fields[1]), local.port == port,
-                let remote = endpoint(fields[2]), !own.contains(remote.host)
+                let remote = endpoint(fields[2]), !ownHosts.contains(remote.host)
             else { return nil }
+            // The board's own connection to the virtual IP stays in the table when that address has moved away.
+            guard remote.host != local.host else { return nil }
             return BrokerConnection(localHost: local.host, remoteHost: remote.host, remotePort: remote.port)
         }
     }
