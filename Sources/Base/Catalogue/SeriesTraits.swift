@@ -31,9 +31,9 @@ package enum SeriesRole: String, Hashable, Sendable, CaseIterable {
 
 /// Why a sound sensor may be quiet for any time. Raw values are saved, and sent to peers.
 package enum SeriesHabit: String, Hashable, Sendable {
-    /// Its device has `sleeps`, and so is offline at times by design.
+    /// The device has `sleeps`, and so is offline at times by design.
     case sleeps
-    /// Its rule has `on_change`.
+    /// The value rule of the series has `on_change`.
     case onChange = "on-change"
 }
 

@@ -34,7 +34,7 @@ struct SavedTimer: Sendable {
 /// The running timers of the alarms that are not active. The ring cannot tell them: it lacks the values within a
 /// `deadband`, the ends of values, and the times in which no gateway has listened.
 ///
-/// Its form is three lists: holds, silences and outdated values. Earlier versions have only the first.
+/// The saved form is three lists: holds, silences and outdated values. Earlier versions have only the first.
 struct SavedTimers: Sendable {
     /// The entries of one alarm.
     struct Entries: Sendable {

@@ -36,7 +36,7 @@ struct FaultMachine: Sendable {
     private static let lossTime = Duration.seconds(86_400)
 
     var recorder = FaultRecorder()
-    /// For each notifier, since when each told fault is over.
+    /// The time at which each notified fault has ended, by notifier.
     private(set) var recoveries: [DutyID: [Fault.ID: Duration]] = [:]
     /// The holder of each shared relay, and since when it is that one.
     private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]

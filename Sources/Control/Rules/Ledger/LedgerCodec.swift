@@ -172,7 +172,9 @@ extension Fault {
         guard let failure else { return gateway }
         let times = [failure.initialDuration, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
         let names = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
-        let flags: Int = (failure.isInOutage ? 1 : 0) + (failure.isEstimate ? 2 : 0)
+        var flags: Int = 0
+        if failure.isInOutage { flags |= 1 }
+        if failure.isEstimate { flags |= 2 }
         return (names + times + [String(flags)]).joined(separator: "\n")
     }
 
