@@ -57,7 +57,8 @@ extension World {
         // No gateway had begun to work.
         guard site.copies.contains(where: { $0.durableAt ?? .max < message.publishedAt }) else { return true }
         if plugin.lostWithSession.contains(number) { return false }
-        // A gateway that returns alone cannot know which of these an absent peer has stored.
+        // A gateway that returns alone cannot know which of these an absent peer has stored. One whose commit lasts
+        // until its process ends counts as absent: it reads its socket no more, so it never learns of the message.
         let commit = message.publishedAt...message.publishedAt + Self.longestCommit
         let hasNoReader = !gateways.contains {
             site.record.wasConnected($0.index, throughout: commit)
