@@ -152,7 +152,8 @@ package enum HTTPConfirmation: Hashable, Sendable {
 /// The answer of a receiver that supports Covey.
 private struct Echo: Decodable {
     let hasLog: Bool
-    /// `true` for the answer of AWS Lambda after a failed function, which has status 200.
+    /// `true` for the answer of AWS Lambda after a failed function, which has status 200. Other receivers send an
+    /// empty error with each success.
     let isError: Bool
     let log: String?
     let base: UInt64?
@@ -183,7 +184,11 @@ private struct Echo: Decodable {
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: Key.self)
         hasLog = container.contains(.log)
-        isError = container.contains(.errorMessage) && !hasLog
+        let isErrorEmpty: Bool =
+            (try? container.decodeNil(forKey: .errorMessage)) == true
+            || (try? container.decode(String.self, forKey: .errorMessage)) == ""
+            || (try? container.decode(Bool.self, forKey: .errorMessage)) == false
+        isError = container.contains(.errorMessage) && !isErrorEmpty && !hasLog
         log = try? container.decode(String.self, forKey: .log)
         base = try? container.decode(UInt64.self, forKey: .base)
         count = try? container.decode(Int.self, forKey: .count)

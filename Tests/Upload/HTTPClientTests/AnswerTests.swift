@@ -37,6 +37,15 @@ import Testing
             reason(outcome(200, #"{"errorMessage":"Task timed out after 3.00 seconds"}"#)).contains("Task timed out"))
     }
 
+    @Test(arguments: ["null", "\"\"", "false"])
+    func anEmptyErrorIsNone(error: String) {
+        #expect(outcome(200, #"{"success":true,"errorMessage":\#(error)}"#) == .accepted)
+    }
+
+    @Test func anErrorNeedNotBeAString() {
+        #expect(outcome(200, #"{"errorMessage":{"code":7}}"#) != .accepted)
+    }
+
     @Test func withAConfirmationNoOtherAnswerIsAReceipt() {
         let echo = #"{"log":"\#(testLog)","base":8,"count":2}"#
         #expect(outcome(200, echo, confirmation: .echo) == .accepted)
