@@ -34,7 +34,7 @@ package struct MessageClassifier: Sendable {
         package let isFurtherCopy: Bool
         /// The broker queued it while the gateway was offline, or sends it again with another message id.
         package let isQueued: Bool
-        /// Message ids began again at 1 on this connection, within the same session.
+        /// The broker has used message ids again within the session, at this connection's beginning or since.
         package let hasRestartedID: Bool
     }
 
@@ -51,6 +51,9 @@ package struct MessageClassifier: Sendable {
     /// The first message has id 1 although earlier ones were acknowledged: the broker restarts message ids on each
     /// connection, as RabbitMQ does. With other brokers this happens by chance, once in 65,535 messages.
     private var hasRestartedIDs = false
+    /// The highest id of this connection; `nil` once an id has not grown. HiveMQ uses each id again as soon as its
+    /// message is acknowledged.
+    private var highestID: UInt16? = 0
 
     /// `receiveMaximum`: how many messages a broker can have unacknowledged, and so resend. `held`: filters that
     /// earlier links of this client have requested.
@@ -66,6 +69,7 @@ package struct MessageClassifier: Sendable {
     package mutating func connecting(away: Duration?, now: MonotonicInstant) {
         awaitsFirst = true
         hasRestartedIDs = false
+        highestID = 0
         watch.connected(sessionPresent: true)
         backlog.connected(sessionPresent: true, away: away, now: now)
     }
@@ -123,6 +127,7 @@ package struct MessageClassifier: Sendable {
         }
         var isRedelivery = isResent && !hasRestartedIDs
         if packet.qos > 0 {
+            if let highest: UInt16 = highestID { highestID = packet.messageID > highest ? packet.messageID : nil }
             if isRedelivery {
                 isRedelivery = !unstored[packet.messageID]
             } else {
@@ -135,7 +140,7 @@ package struct MessageClassifier: Sendable {
             isFurtherCopy: isFurtherCopy,
             isQueued: backlog.isQueued(qos: packet.qos, now: now, roundTrip: roundTrip)
                 || (isResent && hasRestartedIDs),
-            hasRestartedID: hasRestartedIDs)
+            hasRestartedID: hasRestartedIDs || highestID == nil)
     }
 
     /// Call it before ``classify(_:now:roundTrip:)`` if the link did not have to wait for the message.

@@ -24,6 +24,9 @@ package struct StoredMessages: Sendable {
 
     /// `place`: index of the message in its batch. `hash`: hash of topic and payload, called only if the message may be
     /// stored.
+    ///
+    /// A slow link hides where the broker's queue ends, so every message may be a replay. Only a broker that reuses
+    /// its ids sends live messages with known ids and contents, and then `isQueued` must decide.
     package mutating func add(
         at place: Int, messageID: UInt16, qos: UInt8, isRedelivery: Bool, isQueued: Bool, hasRestartedID: Bool,
         hash: () -> UInt64
@@ -31,7 +34,7 @@ package struct StoredMessages: Sendable {
         if qos > 0 { endsWithRedelivery = isRedelivery }
         if isRedelivery {
             resent.append(Suspect(place: place, name: (messageID, hash())))
-        } else if isQueued, qos > 0 {
+        } else if qos > 0, isQueued || !hasRestartedID {
             queued.append(Suspect(place: place, name: (messageID, hash())))
             if hasRestartedID { hasRestartedIDs = true }
         }

@@ -1,3 +1,4 @@
+import Environment
 import Testing
 
 @testable import MQTTSession
@@ -21,25 +22,34 @@ struct StoredMessagesTests {
             })
     }
 
-    @Test("are searched among redelivered and queued messages")
+    @Test("are searched among all messages with QoS 1, as a slow link hides the end of the queue")
     func suspects() {
         let answer = find(
             [
                 (true, true, 1), (false, true, 1), (false, false, 1), (false, true, 0), (false, true, 1),
                 (false, true, 1),
             ],
-            holds: true, replays: [true, false, nil])
-        #expect(answer.stored == [0, 1])
+            holds: true, replays: [true, true, false, nil])
+        #expect(answer.stored == [0, 1, 2])
         #expect(answer.doubtful == [5])
         let new = find([(true, false, 1)], holds: false, replays: [])
         #expect(new.stored.isEmpty && new.doubtful.isEmpty)
     }
 
-    @Test("do not exist in a batch of live messages")
-    func nothing() {
+    @Test("do not exist among the live messages of a broker that reuses its ids", arguments: [1, 3] as [UInt16])
+    func reusedIDs(next: UInt16) {
+        var classifier = MessageClassifier(clientID: "covey", receiveMaximum: 10)
+        let now = MonotonicInstant(nanoseconds: 0)
+        classifier.connecting(away: nil, now: now)
+        classifier.connected(sessionPresent: false, filters: [], now: now)
+        let kinds = [1, 2, next].map { id in
+            let packet = MessageClassifier.Packet(topic: "a", messageID: id, qos: 1, isRetained: false, identifiers: [])
+            return classifier.classify(packet, now: now) { .zero }
+        }
         var messages = StoredMessages()
         messages.add(
-            at: 0, messageID: 1, qos: 1, isRedelivery: false, isQueued: false, hasRestartedID: false, hash: { 7 })
-        #expect(messages.isEmpty)
+            at: 0, messageID: next, qos: 1, isRedelivery: false, isQueued: false,
+            hasRestartedID: kinds[2].hasRestartedID, hash: { 7 })
+        #expect(messages.isEmpty == (next == 1))
     }
 }
