@@ -1,4 +1,5 @@
 import Supervision
+import Catalogue
 import Duties
 import Environment
 import GatewayCore
@@ -32,8 +33,13 @@ struct RetainedTopics: Sendable {
         var schedule = RetainedSchedule()
         var repairs: [Publishers.Connection: RollbackRepair] = [:]
         let began = context.clock.uptime
-        let changes = Changes(of: [context.publishers.changes, site.duties.changes], clock: context.clock)
+        var retired: Set<DeviceID> = []
+        let changes = Changes(
+            of: [context.publishers.changes, site.duties.changes, context.sharedCatalogue.changes],
+            clock: context.clock)
         while await changes.next(every: lookInterval) {
+            let retiredNow: Set<DeviceID> = Set(context.sharedCatalogue.retirements.all.keys)
+            if exchange(&retired, with: retiredNow) != retiredNow { repairs = [:] }
             let absent = await context.core.read { $0.absentGateways }
             let duties = site.duties.machine
             let now = context.clock.uptime
@@ -50,7 +56,10 @@ struct RetainedTopics: Sendable {
                 let work = repairs[connection, default: RollbackRepair(period: PublishLink.repairPeriod)].step(
                     age: age, isSettled: isSettled && knowsMembers, present: duties.presentPeers, absent: absent)
                 if work.online { link.offerLatest(topic: presence.topic, payload: presence.online) }
-                if work.ownValues { await publishOwnValues(to: link) }
+                if work.ownValues {
+                    await publishOwnValues(to: link)
+                    await clearValues(of: retired, at: link)
+                }
                 if !work.offline.isEmpty {
                     Task { await publishWills(of: work.offline, to: link, at: connection.broker) }
                 }
@@ -69,6 +78,18 @@ struct RetainedTopics: Sendable {
             let device = value.reading.series.device
             return value.entry.owner == nil && !value.isOfSite
                 && (!isNamed || device == .health || directory[device] != nil)
+        }
+    }
+
+    /// Deletes the topics of retired devices. Every gateway deletes those of the site, as their owner may be gone.
+    private func clearValues(of retired: Set<DeviceID>, at link: PublishLink) async {
+        guard !retired.isEmpty else { return }
+        let entries: [LatestTable.Entry] = await context.core.read { $0.latest.allEntries + $0.copiedLatest.allEntries }
+        for entry in entries where retired.contains(entry.stored.reading.series.device) {
+            let series: Series = entry.stored.reading.series
+            let isOfSite: Bool = context.names.name != nil && context.names.isOfSite(series.device)
+            guard isOfSite || entry.owner == nil else { continue }
+            link.offerLatest(topic: link.topicRoot + topics.topic(of: series, isOfSite: isOfSite), payload: [])
         }
     }
 
