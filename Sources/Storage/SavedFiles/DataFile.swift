@@ -104,6 +104,9 @@ package struct DataFile: Hashable, Sendable {
         $0.isSecret = true
     }
     package static let lock = DataFile("lock", .plain, "the gateway's process id") { $0.worth = .replaceable }
+    package static let restoreMarker = DataFile("restored", .plain, "the marker of a restore, until the next start") {
+        $0.worth = .replaceable
+    }
     static let inventory = DataFile("files.json", .whole, "the list of expected and lost files") {
         $0.worth = .replaceable
     }
@@ -145,7 +148,7 @@ package struct DataFile: Hashable, Sendable {
         },
         crashes, lastConfiguration, inventory,
         DataFile("index/*", .plain, "the index of the ring") { $0.worth = .replaceable },
-        lock,
+        lock, restoreMarker,
         DataFile("ring.in-memory", .plain, "the marker of a ring that was created on an overlay file system") {
             $0.worth = .replaceable
         },

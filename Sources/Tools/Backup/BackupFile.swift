@@ -136,6 +136,10 @@ package final class BackupFile {
             try File.replace(stage + "/ring", with: [])
             try FileDisk.grow(stage + "/ring", to: manifest.ringBytes)
         }
+        // Living peers have read the brokers meanwhile, and tell whether anything is lost.
+        if restoresRing, case .all = extent {
+            try File.replace("\(stage)/\(DataFile.restoreMarker.pattern)", with: [])
+        }
         let archive = try ArchiveReader(descriptor: descriptor, name: path)
         while let (entry, size) = try archive.next() {
             if restoresRing, let position = Self.position(ofSegment: entry, size: size, manifest) {

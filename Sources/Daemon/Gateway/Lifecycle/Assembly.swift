@@ -83,6 +83,14 @@ struct Assembly {
 
     // MARK: Features
 
+    /// `covey restore` has stated the gap already, and a new broker lacks the session of the backup.
+    private func forgetSessionsAfterRestore(_ core: GatewayActor) async {
+        let marker: String = DataFile.restoreMarker.pattern
+        guard files.isOnDisk(marker) else { return }
+        await core.forgetBrokerSessions()
+        files.remove(marker)
+    }
+
     /// Also returns the first directives of the core, which must wait until the sinks exist.
     func makeContext() async -> (GatewayContext, [GatewayDirective]) {
         let publishers = Publishers()
@@ -94,6 +102,7 @@ struct Assembly {
         let names = SiteNames(gateway: name, directory: directory)
         let outlets = outlets(LocalTopics(names: names, publishers: publishers), directory)
         let (core, directives) = await makeCore(seed: seed, outlets: outlets, cluster: peerLink.map(clusterSetup))
+        await forgetSessionsAfterRestore(core)
         placeConfigured(in: directory)
         placeRemembered(in: directory)
         let context = GatewayContext(

@@ -190,6 +190,9 @@ actor GatewayActor {
         for stored in readings { core.recall(stored, of: owner) }
     }
 
+    /// See ``GatewayCore/forgetBrokerSessions()``.
+    func forgetBrokerSessions() { core.forgetBrokerSessions() }
+
     func read<Result: Sendable>(_ body: @Sendable (GatewayCore) -> Result) -> Result { body(core) }
 
     private func step(_ event: GatewayEvent) {

@@ -26,6 +26,13 @@ extension GatewayCore {
         for key in keys { putState(key, []) }
     }
 
+    /// Forgets which messages the brokers owe this gateway, so that none counts as lost. Call it before they are read.
+    package mutating func forgetBrokerSessions() {
+        for key in ring.states.map(\.key) where [StateKind.subscription, StateKind.brokerLosses].contains(key.kind) {
+            putState(key, [])
+        }
+    }
+
     mutating func putStampedLog() {
         guard intake.hasSubscriptions, let record = ring.currentLog.map(Self.record),
             ring.state(Self.stampedLog) != record

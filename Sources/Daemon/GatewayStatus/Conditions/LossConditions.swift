@@ -155,8 +155,7 @@ extension LossPeriod {
     fileprivate var remedy: String {
         switch cause {
         case .sessionLost:
-            "unless the board was just restored: set persistence true and autosave_interval 60 at the broker, "
-                + "and keep outages shorter than session_expiry"
+            "set persistence true and autosave_interval 60 at the broker, and keep outages shorter than session_expiry"
         case .queueEndsEarly: "keep the gateway running: the broker's queue is limited, and is saved only at intervals"
         }
     }

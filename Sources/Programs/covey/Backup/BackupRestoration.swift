@@ -63,6 +63,7 @@ struct BackupRestoration {
         )
         if keepsReadings { try report.say("the readings that this board had are still in use") }
         if peers.isEmpty {
+            if !keepsReadings { try report.say("readings from after the backup are missing, unless a sink has them") }
             try report.say("a backup has no overrides and silences: give those again that must still hold")
         }
         for damage in backup.manifest.damage {
