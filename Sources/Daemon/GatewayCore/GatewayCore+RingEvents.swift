@@ -24,9 +24,11 @@ extension GatewayCore {
             case .reused(let segment): maintenance.reuse(segment)
             case .memoryOnly(let reason):
                 isMemoryOnly = true
+                sendBrokerView()
                 report(.error, "disk not writable, buffering in memory; uploads continue from there: \(reason)")
             case .durableAgain:
                 isMemoryOnly = false
+                sendBrokerView()
                 report(.notice, "disk writable again: readings are stored")
             case .evicted(let log, let range, let isPending):
                 reportLoss(Gap(log: log, range: range, reason: isPending ? .evicted : .uploaded), now: now)

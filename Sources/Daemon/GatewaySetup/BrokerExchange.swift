@@ -12,7 +12,7 @@ extension SharedBrokerEvent {
             let pages = view.entries.map { BrokerPage(key: $0.broker, node: $0.node, bytes: $0.page) }
             self = .cluster(
                 own: view.own, present: view.present, pages: pages, twins: view.twins,
-                wasChallenged: view.wasChallenged)
+                wasChallenged: view.wasChallenged, canStore: view.canStore)
         case .message(let bytes, let node): self = .message(bytes, from: node)
         case .lost(let node): self = .lost(node)
         }

@@ -108,6 +108,7 @@ extension SharedFeed {
         phase = .serving(since: now)
         confirmedAt = nil
         resetRoles()
+        yieldRoutes()
         answers = [:]
         for index in peers.indices {
             peers[index].coversLocalAbsence = false
@@ -122,7 +123,8 @@ extension SharedFeed {
     mutating func publishEntry(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
         isCurrent = isCaughtUp(now: now)
         let entry = SharedFeedEntry(
-            epoch: epoch, fingerprints: fingerprints, routes: routes, isCurrent: isCurrent, hasSession: hasSession)
+            epoch: epoch, fingerprints: fingerprints, routes: routes, isCurrent: isCurrent, hasSession: hasSession,
+            canStore: canStore)
         out.append(.announce(entry))
     }
 

@@ -43,7 +43,7 @@ extension SharedFeed {
             return hasReadingPeers ? .process : .wait
         case .serving:
             let own = ownRank(route, topic)
-            guard others.allSatisfy({ own > $0 }) else { return .standBy }
+            guard others.allSatisfy({ own > $0 }), !isLeftToPeer(route.id) else { return .standBy }
             guard isConfirmed else { return .wait }
             // Waiting for a claim would stop all routes and new subscriptions, for seconds if a peer has just died.
             return isClaiming(route.id) ? .standBy : .process

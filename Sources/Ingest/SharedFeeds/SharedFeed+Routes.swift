@@ -15,6 +15,9 @@ import Model
 ///
 /// A gateway that *releases* a route counts as its primary until it has reported all messages that it processed.
 ///
+/// A gateway that cannot store releases each route that a storing peer has, and becomes its backup. It stays that when
+/// its card works again.
+///
 /// Legacy gateways know none of this. While one of them reads the broker, all routes are primary, and each change
 /// begins a new epoch.
 extension SharedFeed {
@@ -76,7 +79,8 @@ extension SharedFeed {
     /// Claims the backup routes that have no primary. Returns `true` if there were any.
     @discardableResult
     private mutating func claimOrphans(now: MonotonicInstant) -> Bool {
-        let orphans = routes.backup.filter { route in !peers.contains { isPresent($0.node) && $0.isPrimary(for: route) }
+        let orphans: [RouteID] = routes.backup.filter { route in
+            !isLeftToPeer(route) && !peers.contains { isPresent($0.node) && $0.isPrimary(for: route) }
         }
         guard !orphans.isEmpty else { return false }
         routes.revision += 1
@@ -91,6 +95,36 @@ extension SharedFeed {
     }
 
     func isClaiming(_ route: RouteID) -> Bool { claims.contains { $0.routes.holds(route) } }
+
+    // MARK: An unwritable card
+
+    mutating func setCanStore(_ canStore: Bool, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+        self.canStore = canStore
+        needsReview = true
+        guard case .serving = phase else { return }
+        yieldRoutes()
+        publishEntry(now: now, &out)
+    }
+
+    /// Returns `true` if this gateway cannot store, and a present peer that can has the route.
+    func isLeftToPeer(_ route: RouteID) -> Bool {
+        guard !canStore, !usesFingerprints else { return false }
+        return peers.contains { isPresent($0.node) && $0.entry.canStore && $0.entry.routes?.contains(route) == true }
+    }
+
+    /// Releases the primary routes that are left to a peer. Returns `true` if there were any.
+    @discardableResult
+    mutating func yieldRoutes() -> Bool {
+        guard !canStore else { return false }
+        let yielded: [RouteID] = routes.primary.filter(isLeftToPeer)
+        guard !yielded.isEmpty else { return false }
+        routes.revision += 1
+        routes.primary = routes.primary.subtracting(yielded)
+        routes.backup = (routes.backup + yielded).sorted()
+        releaseEnd = nextTaken
+        needsReview = true
+        return true
+    }
 
     // MARK: Routes of peers
 
@@ -144,6 +178,7 @@ extension SharedFeed {
         }
         for index in peers.indices where !peers[index].releases.isEmpty { endReleases(ofPeerAt: index, now: now) }
         guard case .serving = phase else { return }
+        if yieldRoutes() { publishEntry(now: now, &out) }
         if needsReview, claimOrphans(now: now) { publishEntry(now: now, &out) }
         guard !claims.isEmpty else { return }
         let pending = claims.filter { claim in

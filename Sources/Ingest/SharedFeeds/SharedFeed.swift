@@ -17,6 +17,7 @@ import Replication
 /// | a gateway adds a route that others read | the others; it stands by until they are gone |
 /// | a gateway adds a route that nobody reads | itself and others that add it at the same time, once all know of it |
 /// | a gateway removes a route | the others, once all messages that it processed are durable |
+/// | a gateway cannot store | the others that can; it stands by until they are gone, or cannot store either |
 /// | a gateway has just started and has not found others | nobody; the broker keeps them |
 ///
 /// - Owners of topics: `SharedFeed+Ranks.swift`
@@ -99,6 +100,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var fingerprints: [RouteID] = []
     /// A legacy gateway reads the broker, so routes are compared by their fingerprints.
     var usesFingerprints = false
+    /// `false` while this gateway's ring is not writable.
+    var canStore: Bool = true
     /// Primary routes that not all peers are known to have received.
     var claims: [RouteChange] = []
     /// The routes of the batch that waits for a decision.
@@ -159,6 +162,7 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
         case .members(let own, let present): setMembers(own, present, now: now, &out)
         case .twins(let groups): twins = groups
         case .challenged: wasChallenged = true
+        case .canStore(let canStore): setCanStore(canStore, now: now, &out)
         case .entry(let entry, let node): receiveEntry(entry, of: node, now: now)
         case .routes(let routes): setRoutes(routes, now: now, &out)
         case .linkUp(let epoch, let hasSession): linkUp(epoch, hasSession, now: now)

@@ -30,11 +30,14 @@ package struct SharedFeedEntry: Hashable, Sendable {
     let isCurrent: Bool
     /// `true` if the broker had kept the gateway's session, and so its messages from the time before the connection.
     let hasSession: Bool
+    /// `false` while the gateway's ring is not writable. Earlier versions never say so.
+    let canStore: Bool
 
     init(
         epoch: UInt64, fingerprints: [RouteID], routes: Routes?, answers: Bool = true, isCurrent: Bool = true,
-        hasSession: Bool = false
+        hasSession: Bool = false, canStore: Bool = true
     ) {
+        self.canStore = canStore
         self.hasSession = hasSession
         self.epoch = epoch
         self.fingerprints = fingerprints
@@ -50,11 +53,12 @@ package struct SharedFeedEntry: Hashable, Sendable {
     /// | epoch | 8 bytes |
     /// | pages | varint: number of pages |
     /// | count, routes | varint; 8 bytes each |
-    /// | flags | varint, may be missing; bit 0: answers; bit 1: not current; bit 2: revision; bit 3: has a session |
+    /// | flags | varint, may be missing; bit 0: answers; bit 1: not current; bit 2: revision; bit 3: has a session; bit 4: cannot store |
     /// | revision | only with bit 2: varint. There are ``routePages`` of this revision |
     /// | more | ignored: fields of later versions |
     package var pages: [[UInt8]] {
-        let flags: UInt64 = (answers ? 1 : 0) | (isCurrent ? 0 : 2) | (routes == nil ? 0 : 4) | (hasSession ? 8 : 0)
+        let bits: [Bool] = [answers, !isCurrent, routes != nil, hasSession, !canStore]
+        let flags: UInt64 = bits.indices.filter { bits[$0] }.reduce(0) { $0 | 1 << UInt64($1) }
         return paginate(fingerprints) { _ in [flags] + (routes.map { [$0.revision] } ?? []) }
     }
 
@@ -97,7 +101,7 @@ package struct SharedFeedEntry: Hashable, Sendable {
         self.init(
             epoch: first.epoch, fingerprints: parts.flatMap(\.routes).sorted(), routes: routes,
             answers: parts.allSatisfy { $0.flags & 1 != 0 }, isCurrent: parts.allSatisfy { $0.flags & 2 == 0 },
-            hasSession: first.flags & 8 != 0)
+            hasSession: first.flags & 8 != 0, canStore: first.flags & 16 == 0)
     }
 
     private struct Page {

@@ -28,6 +28,8 @@ package enum SharedFeedEvent: Sendable {
     /// The others knew this gateway at another address. They send their announcements only after they have checked
     /// that it is no clone, so its search takes the full time.
     case challenged
+    /// `false` while this gateway's ring is not writable.
+    case canStore(Bool)
     /// The announcement of another gateway; `nil` if withdrawn.
     case entry(SharedFeedEntry?, of: NodeID)
     /// The routes that this gateway reads from now on.

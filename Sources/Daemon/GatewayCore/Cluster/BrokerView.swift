@@ -17,6 +17,8 @@ package struct BrokerView: Hashable, Sendable {
     package let wasChallenged: Bool
     /// Pages of others, ascending by broker, node and page.
     package let entries: [Entry]
+    /// `false` while this gateway's ring is not writable.
+    package let canStore: Bool
 
     package struct Entry: Hashable, Sendable {
         package let broker: UInt64
@@ -60,7 +62,7 @@ package struct ServedBrokers: Sendable {
 }
 
 extension Cluster {
-    package var brokerView: BrokerView {
+    fileprivate func brokerView(canStore: Bool) -> BrokerView {
         var entries: [BrokerView.Entry] = []
         for entry in gossip.ownEntries(ClusterSpace.brokers) where entry.node != node {
             var reader = ByteReader(entry.key, 0..<entry.key.count)
@@ -70,7 +72,7 @@ extension Cluster {
         return BrokerView(
             own: node, present: announcedMembers.alive.filter { $0 != node },
             names: membership.members.map(\.identity.name).sorted(), twins: twins,
-            wasChallenged: membership.wasChallenged, entries: entries)
+            wasChallenged: membership.wasChallenged, entries: entries, canStore: canStore)
     }
 
     private var twins: [[NodeID]] {
@@ -94,6 +96,9 @@ extension Cluster {
 }
 
 extension GatewayCore {
+    /// `nil` without a cluster.
+    package var brokerView: BrokerView? { cluster?.brokerView(canStore: !isMemoryOnly) }
+
     /// Publishes the pages of a broker that this gateway reads.
     mutating func serve(_ broker: UInt64, _ pages: [[UInt8]], now: MonotonicInstant) {
         guard let entries = cluster?.servedBrokers.set(pages, of: broker) else { return }
@@ -113,6 +118,6 @@ extension GatewayCore {
     }
 
     mutating func sendBrokerView() {
-        if let view = cluster?.brokerView { directives.append(.brokers(.view(view))) }
+        if let view: BrokerView = brokerView { directives.append(.brokers(.view(view))) }
     }
 }

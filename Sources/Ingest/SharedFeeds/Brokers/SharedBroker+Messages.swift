@@ -130,7 +130,7 @@ extension SharedBroker {
         case .commitWindow(let window): stamped.commitWindow = window
         case .stopping: stamped.stop(now: now)
         // A lost frame shows by the number of the next one.
-        case .twins, .challenged, .entry, .frame, .lost, .tick: break
+        case .twins, .challenged, .canStore, .entry, .frame, .lost, .tick: break
         }
     }
 

@@ -19,8 +19,10 @@ package struct BrokerPage: Hashable, Sendable {
 package enum SharedBrokerEvent: Sendable {
     /// The id of this gateway, the other members that are present, and their pages of all brokers in a stable order.
     /// For `twins` see ``SharedFeedEvent/twins(_:)``, and for `wasChallenged` ``SharedFeedEvent/challenged``.
+    /// `canStore` is `false` while this gateway's ring is not writable.
     case cluster(
-        own: NodeID, present: [NodeID], pages: [BrokerPage], twins: [[NodeID]] = [], wasChallenged: Bool = false)
+        own: NodeID, present: [NodeID], pages: [BrokerPage], twins: [[NodeID]] = [], wasChallenged: Bool = false,
+        canStore: Bool = true)
     /// A message of another gateway. It is ignored if it concerns another broker.
     case message([UInt8], from: NodeID)
     /// Messages to that node may have been lost.
@@ -183,13 +185,14 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
     ) -> [SharedFeedEvent] {
         switch event {
-        case .cluster(let own, let present, let pages, let twins, let wasChallenged):
+        case .cluster(let own, let present, let pages, let twins, let wasChallenged, let canStore):
             if exchange(&self.present, with: present) != present { versionsRevision = nil }
             self.pages = pages
             self.twins = twins
             var events = findPeers(now: now) + [.members(own: own, present: present)]
             if !twins.isEmpty { events.append(.twins(twins)) }
             if wasChallenged { events.append(.challenged) }
+            if canStore != feed.canStore { events.append(.canStore(canStore)) }
             return events
         case .message(let bytes, let node): return open(bytes, from: node, now: now)
         case .lost(let node): return [.lost(node)]

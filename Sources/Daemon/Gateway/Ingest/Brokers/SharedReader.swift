@@ -87,7 +87,7 @@ actor SharedReader {
     func begin(takeover: @escaping Takeover, logLostSession: @escaping @Sendable () -> Void = {}) async {
         self.logLostSession = logLostSession
         self.takeover = takeover
-        guard isShared, let view = await gateway.read({ $0.cluster?.brokerView }) else { return }
+        guard isShared, let view = await gateway.read({ $0.brokerView }) else { return }
         step(.located(broker.location))
         await receive(.view(view))
     }
