@@ -29,6 +29,7 @@ extension GatewayConfiguration {
                 timeout: device.source.commandTerms?.timeout ?? .seconds(5))
             relay.protections = device.protections
             relay.address = device.relayAddress
+            relay.canBeAsked = device.mqtt?.commands?.question != nil
             // An interlock holds in both directions, whichever of the two names it.
             relay.protections.interlock = elements.filter { other in
                 (device.protections.interlock.contains(other.id) || other.protections.interlock.contains(device.id))

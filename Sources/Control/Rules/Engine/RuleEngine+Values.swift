@@ -24,6 +24,7 @@ extension RuleEngine {
                     history.append(observation)
                 }
                 guard reading.quality == .bad else { break }
+                if values[source]?.kept != nil { keep([observation], &step) }
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 reject(ValueEnd(of: reading.series.device, metric: reading.series.metric, at: reading.stamp), &step)
             case .unchanged(let reading, let actual):
@@ -170,10 +171,26 @@ extension RuleEngine {
         let ends = changed.compactMap(\.newest).map {
             Observation(source: $0.source, value: $0.value, time: end.stamp.sinceBoot, kind: .ended)
         }
-        observeAndForward(ends, &step)
-        for value in concerned.compactMap(\.current) where !mayBeOutage || value.kind != .ended {
-            values.keep(mayBeOutage ? value : nil, of: value.source)
+        if mayBeOutage {
+            keep(concerned.compactMap(\.current).filter { $0.kind != .ended }, &step)
+        } else {
+            keep(concerned.compactMap(\.kept).map(\.asEnd), &step)
         }
+        observeAndForward(ends, &step)
+    }
+
+    /// Sets the values with which running relays bridge an outage. Peers get them before the ends of these values, as
+    /// another gateway may switch the relay.
+    ///
+    /// - Parameter kept: An ended one says that its series has no such value.
+    private mutating func keep(_ kept: [Observation], _ step: inout Step) {
+        setKeptValues(kept)
+        sendToSite(.keptValues, kept, &step)
+    }
+
+    private mutating func setKeptValues(_ kept: [Observation]) {
+        for value in kept { values.keep(value.kind == .ended ? nil : value, of: value.source) }
+        if !kept.isEmpty { hasNewValues = true }
     }
 
     /// A result bridges a restart, an outage or an edit for as long as its inputs would.
@@ -326,6 +343,7 @@ extension RuleEngine {
         case .rejections(let rejections): noteRejected(rejections)
         case .returns(let returns): noteOnline(returns)
         case .history(let readings): observeHistory(readings, step)
+        case .keptValues(let kept): setKeptValues(kept)
         }
     }
 
@@ -383,9 +401,11 @@ extension RuleEngine {
         let state = content.encoded
         let dated = rules.isSite && due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
         let sleeps = dated.compactMap(values.guessedSleep)
+        let kept: [Observation] = dated.filter { $0.kind == .ended }.map { values[$0.source]?.kept ?? $0 }
         let table =
             messages(.guessedSleeps, of: sleeps.map { ($0, []) }, now: now)
             + messages(.currentValues, of: dated.map { ($0, []) }, now: now)
+            + messages(.keptValues, of: kept.map { ($0, []) }, now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
         isTooLarge = state.count > RuleMessage.stateLimit
         var directives: [Directive] = []

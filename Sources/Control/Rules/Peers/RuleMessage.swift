@@ -47,6 +47,7 @@ extension SavedRules {
 /// | 5, series whose devices send no usable value | as 2; the time is that of such a message | as 0 |
 /// | 6, series whose devices are online again | as 2; the time is that of the message that says so | as 0 |
 /// | 7, readings that are too old to be current | as 2 | as 0 |
+/// | 8, the last values before an outage | as 2; an ended one says that the series has none | as 0 |
 enum RuleMessage {
     /// Earlier versions give a reading only to the rules with these duties.
     typealias Addressed = (reading: Observation, duties: [DutyID])
@@ -82,7 +83,7 @@ enum RuleMessage {
 
     /// Raw values are part of the format.
     enum Kind: UInt8 {
-        case readings, state, currentValues, doubts, guessedSleeps, rejections, returns, history
+        case readings, state, currentValues, doubts, guessedSleeps, rejections, returns, history, keptValues
     }
 
     case readings([Observation])
@@ -96,6 +97,7 @@ enum RuleMessage {
     case rejections([Observation])
     case returns([Observation])
     case history([Observation])
+    case keptValues([Observation])
 
     /// More than the rules of a gateway.
     static let dutyLimit = 2048
@@ -166,6 +168,7 @@ enum RuleMessage {
             case .rejections: .rejections(readings)
             case .returns: .returns(readings)
             case .history: .history(readings)
+            case .keptValues: .keptValues(readings)
             case .readings, .state: .readings(readings)
             }
     }

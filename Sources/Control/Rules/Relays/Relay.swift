@@ -15,6 +15,8 @@ package struct Relay: Hashable, Sendable {
     package var protections = Protections()
     /// `true` if only the gateway that polls it gets its reports.
     package var isPolled = false
+    /// `true` if it has a message that makes it report its state.
+    package var canBeAsked: Bool = false
     /// The duty that the gateways offer which know its protections; `nil` if it has none, or is not shared.
     package var protectionDuty: DutyID?
     /// Identifies the hardware, whatever its name; `nil` if only the name does.

@@ -10,10 +10,12 @@ import Model
 /// | pursuing | a minimum time of a GPIO output | it sends again twice a second |
 /// | pursuing | a report of that state, or the end of the goal | idle |
 /// | pursuing | the duty moves | handed over, until the relay answers |
+///
+/// After a ``Takeover`` of a running relay, `on` is sent only if the relay answers that it is off.
 struct RelayDrive: Sendable {
     struct Goal: Sendable {
         let decision: RelayDecision
-        let gate: Gate
+        var gate: Gate
         /// A new one ends the pauses.
         let override: RuleLedger.EntryID?
         var maintains = true
@@ -118,6 +120,7 @@ struct RelayDrive: Sendable {
     /// Since the relay has last connected.
     private var sendings = 0
     private var pursuitCount: UInt64 = 0
+    private var takeover: Takeover = Takeover()
 
     /// - Parameter lastReport: What the ledger has of the relay.
     init(_ relay: Relay, lastReport: Bool?, now: Duration) {
@@ -156,6 +159,7 @@ struct RelayDrive: Sendable {
             if case .refused = pursuit?.answer { returnedAt = now }
             position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
             report = .fresh(isOn: isOn)
+            takeover.receiveReport()
             answers.add(isOn: isOn, now: now)
             if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
                 pursuit?.answer = .otherState
@@ -200,10 +204,11 @@ struct RelayDrive: Sendable {
         if pursuit?.attempts == 0 { pursuit = nil }
     }
 
-    /// Call it instead of ``pursue(_:run:now:)`` while another gateway switches the relay.
+    /// Call it instead of ``pursue(_:run:hasNetwork:now:)`` while another gateway switches the relay.
     ///
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func follow(_ states: [RelayState], now: Duration) -> [Action] {
+        if relay.canBeAsked { takeover.follow(states) }
         if states.contains(where: { $0.reported != nil }) { position.leaveToPeer(now: now) }
         if states.count == 1 {
             answers.follow(states[0], isPolled: relay.isPolled, now: now)
@@ -231,8 +236,22 @@ struct RelayDrive: Sendable {
 
     // MARK: Steps
 
-    /// - Parameter goal: `nil` if nobody wants a state.
-    mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
+    /// - Parameters:
+    ///   - goal: `nil` if nobody wants a state.
+    ///   - hasNetwork: `true` if a peer or another device answers this gateway.
+    mutating func pursue(_ goal: Goal?, run: UInt64, hasNetwork: Bool, now: Duration) -> [Action] {
+        if goal?.isOn == false { takeover.end() }
+        var goal: Goal? = goal
+        if takeover.takeAnswer(), reported == true, goal?.gate.hold == nil { goal?.gate = .unlessReported }
+        guard notReadyReason == nil,
+            takeover.scheduleQuestion(timeout: relay.timeout, hasNetwork: hasNetwork, now: now)
+        else { return pursue(goal, run: run, now: now) }
+        answers.expect(now: now)
+        outdateReport()
+        return [.ask] + pursue(goal, run: run, now: now)
+    }
+
+    private mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
         guard let goal, goal.maintains || !goal.unconfirmed.isEmpty else {
             reached = nil
             return abandon()
@@ -281,9 +300,9 @@ struct RelayDrive: Sendable {
 
     private mutating func attempt(_ current: Pursuit, _ goal: Goal, now: Duration) -> [Action] {
         let pause = restorations.pause(before: goal.decision, safeLevel: relay.safeLevel)
-        guard notReadyReason == nil, now >= current.pausedAt.map({ $0 + pause }) ?? current.nextAttempt else {
-            return []
-        }
+        guard notReadyReason == nil, now >= current.pausedAt.map({ $0 + pause }) ?? current.nextAttempt,
+            !takeover.awaitsAnswer
+        else { return [] }
         switch goal.gate {
         case .held: return []
         case .afterQuestion where askedAt == nil:
@@ -319,7 +338,8 @@ struct RelayDrive: Sendable {
         switch pursuit.answer {
         case .otherState: return "it reports \(pursuit.isOn ? "off" : "on")"
         case .refused(let reason): return reason
-        case nil where pursuit.attempts == 0 && reported != nil: return "something else has switched it"
+        case nil where pursuit.attempts == 0 && reported != nil && !takeover.awaitsAnswer:
+            return "something else has switched it"
         case nil: return "it has not answered"
         }
     }
@@ -330,8 +350,11 @@ struct RelayDrive: Sendable {
         return (pursuit.isOn, pursuit.since)
     }
 
-    /// `true` while the relay must go off, and nothing but itself is in the way.
-    var isStopping: Bool { pursuit?.isOn == false && pursuit?.hold == nil }
+    /// `false` while the relay must go off and nothing but itself is in the way, or may have been stopped by a peer.
+    var mayRenewTimer: Bool {
+        let isStopping: Bool = pursuit?.isOn == false && pursuit?.hold == nil
+        return !isStopping && !takeover.awaitsAnswer
+    }
 
     /// `true` if the relay itself has not followed for long.
     func isFaulty(now: Duration) -> Bool { pursuit?.hold?.isInterlock != true && trouble(now: now) != nil }

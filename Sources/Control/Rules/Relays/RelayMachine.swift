@@ -212,7 +212,8 @@ struct RelayMachine: Sendable {
         }
         let ofRequests = requests.record(decision, &step)
         guards[place].isWantedOff = decision?.isOn == false
-        let actions = drives[place].pursue(goal, run: step.run, now: step.now)
+        let actions = drives[place].pursue(
+            goal, run: step.run, hasNetwork: step.contact.isCurrent(now: step.now), now: step.now)
         perform(actions, at: place, for: decision, controls: requests.runningControls(under: decision), &step)
         askAndRenew(place, after: actions, &step)
         let isDoubted = decision != nil && goal == nil
@@ -259,7 +260,7 @@ struct RelayMachine: Sendable {
         if guards[place].scheduleQuestion(now: step.now), !actions.contains(where: \.reachesRelay) {
             step.directives.append(.askRelay(device))
         }
-        switch drives[place].isStopping ? nil : guards[place].renewTimer(now: step.now) {
+        switch drives[place].mayRenewTimer ? guards[place].renewTimer(now: step.now) : nil {
         case .ask: step.directives.append(.askRelay(device))
         case .renew: step.directives.append(.renewTimer(device))
         case nil: break

@@ -7,12 +7,12 @@ import Model
 struct CurrentValues: Sendable {
     struct Entry: Sendable {
         /// The newest reading whose time is known, or the end of the value.
-        fileprivate var dated: Observation?
+        fileprivate(set) var dated: Observation?
         /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
         fileprivate var confirmation: Observation?
         fileprivate var undated: Observation?
         /// The last value before a restart or a lost connection, until the series has a current one again.
-        fileprivate var kept: Observation?
+        fileprivate(set) var kept: Observation?
         /// Until then a change may have been lost.
         fileprivate var doubtedAt: Duration?
         /// When a broker has had this value as its retained one.
@@ -59,7 +59,7 @@ struct CurrentValues: Sendable {
             } else if observation.time >= dated?.time ?? observation.time {
                 dated = observation
                 confirmation = nil
-                kept = nil
+                if observation.kind != .ended { kept = nil }
             }
         }
     }

@@ -70,6 +70,7 @@ struct Observation: Sendable {
     var unendedValue: Value? { kind == .ended ? nil : value }
     /// The value that limits are compared with; `nil` after its end. Windows and derived series use the stored one.
     var comparedValue: Value? { kind == .ended ? nil : actual.map(Value.number) ?? value }
+    var asEnd: Observation { Observation(source: source, value: value, time: time, kind: .ended) }
     /// `nil` for a text, and after the end of a value.
     var number: Double? { unendedValue?.asNumber }
 }
