@@ -45,6 +45,8 @@ struct AlarmEvidence: Sendable {
         case inRing(hasKnownAge: Bool)
         /// It has arrived too late, or a later reading is about to replace it.
         case history
+        /// A broker retains it. It may be the sensor's last message, or an old one after a rollback.
+        case retained
     }
 
     /// After a start or an outage, the readings that have waited arrive within this time. It includes a look at the
@@ -265,7 +267,10 @@ struct AlarmEvidence: Sendable {
     /// - Parameter earliest: The first time at which it may begin an alarm.
     mutating func recall(_ newest: Observation, by rule: AlarmRule, notBefore earliest: Duration, _ step: Step) {
         if hasReading { return }
-        if case .history = stored { return }
+        switch stored {
+        case .history, .retained: return
+        case .inRing, nil: break
+        }
         // The sensor has sent after the silence was saved.
         if let savedAt: UnixTime = silenceSavedAt, newest.hasKnownAge, newest.time > step.stamp.sinceBoot(at: savedAt) {
             heardAt = step.now
@@ -295,6 +300,19 @@ struct AlarmEvidence: Sendable {
         ringOutdatedAt = step.stamp.wall
         value = nil
         stopHold()
+    }
+
+    /// Gets a retained value that differs from the newest reading. It can start a hold, but stops none.
+    mutating func observeRetained(_ retained: Observation, by rule: AlarmRule, _ step: Step) {
+        guard rule.window == nil, hold.start == nil, let number: Double = rule.number(of: retained.value),
+            rule.isViolated(by: number, isActive: false)
+        else { return }
+        stored = .retained
+        hasValueEnded = false
+        valueAt = retained.time
+        catchesUpUntil = step.now + Self.catchUpTime
+        hold.endGap(at: step.now)
+        adopt(number, measuredAt: retained.time, by: rule, step)
     }
 
     /// Gets a reading that is too old to be current, or that waits for the end of its burst. It starts and stops a
@@ -474,13 +492,17 @@ struct AlarmEvidence: Sendable {
         switch stored {
         case nil: return text
         case .inRing(hasKnownAge: false): return text + " (a stored value of unknown age)"
+        case .retained: return text + " (a retained value)"
         case .inRing, .history: return text + " (measured \((now - valueAt).wholeUnits.text) ago)"
         }
     }
 
     func measurement(_ rule: AlarmRule) -> AlarmChange.Measurement? {
-        var time: Duration? = valueAt
-        if case .inRing(hasKnownAge: false) = stored { time = nil }
+        let time: Duration? =
+            switch stored {
+            case .inRing(hasKnownAge: false), .retained: nil
+            case .inRing, .history, nil: valueAt
+            }
         return value.map {
             AlarmChange.Measurement(value: $0, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
         }
@@ -535,7 +557,8 @@ struct AlarmEvidence: Sendable {
     func write(to bytes: inout [UInt8]) {
         bytes.append(source: source)
         bytes.append(duration: heardAt)
-        bytes.append(flag: hasReading)
+        // A peer would take the value for a live one.
+        if case .retained = stored { bytes.append(flag: false) } else { bytes.append(flag: hasReading) }
         bytes.append(optional: value) { $0.append(double: $1) }
         bytes.append(optional: hold.start) { $0.append(duration: $1) }
     }

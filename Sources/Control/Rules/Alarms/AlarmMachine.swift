@@ -379,6 +379,15 @@ struct AlarmMachine: Sendable {
         }
     }
 
+    /// Gets a retained value that differs from the newest reading.
+    mutating func observeRetained(_ retained: Observation, for duties: [DutyID], _ step: Step) {
+        for index in watches.indices where duties.contains(watches[index].duty) && watches[index].rule.hasThreshold {
+            guard matches(retained.source, index, step), let place: Int = place(of: retained.source, in: index, step)
+            else { continue }
+            watches[index].alarms[place].evidence.observeRetained(retained, by: watches[index].rule, step)
+        }
+    }
+
     mutating func pauseHolds(where isUnreachable: (SiteSeries) -> Bool, now: Duration) {
         for index in watches.indices {
             for place in watches[index].alarms.indices {

@@ -53,6 +53,9 @@ extension RuleEngine {
                 let source: SiteSeries = source(of: reading.series, step)
                 values.noteRetained(reading.value, of: source, at: reading.stamp.sinceBoot)
                 alarms.noteRetained(reading.value, of: source, step)
+            case .retainedChange(let reading):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                observeRetained(reading, &step)
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 endValues(by: end, mayBeOutage: end.metric == nil, &step)
@@ -78,6 +81,19 @@ extension RuleEngine {
         }
         observeAndForward(observations, &step)
         passOnHistory(&history, &step)
+    }
+
+    /// Gives a retained value to the alarms. Signs of life no longer confirm the last reading, as that would end them.
+    private mutating func observeRetained(_ reading: Reading, _ step: inout Step) {
+        let source: SiteSeries = source(of: reading.series, step)
+        let time: Duration = reading.stamp.sinceBoot
+        // The device may not have had a peer's later reading to compare with.
+        if let last: Observation = values[source]?.dated, last.kind != .ended {
+            guard last.time < time, last.value != reading.value else { return }
+        }
+        doubt(reading.series.metric, of: reading.series.device, until: step.now, &step)
+        let retained: Observation = Observation(source: source, value: reading.value, time: time, kind: .undated)
+        alarms.observeRetained(retained, for: interests.match(reading.series, step.rules).duties, step)
     }
 
     /// Gives readings that are not current to the alarms of all gateways, as they start and stop holds. It empties the

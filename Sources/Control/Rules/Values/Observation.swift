@@ -15,6 +15,8 @@ package enum RuleInput: Sendable {
     case missedChange(DeviceID, metric: String?, Stamp)
     /// A broker retains the value of this reading.
     case retained(Reading)
+    /// A broker retains this value, which differs from the newest reading and may be later.
+    case retainedChange(Reading)
     case ended(ValueEnd)
     /// A value of this metric was rejected, or all values of the device if it is `nil`.
     case rejected(DeviceID, metric: String?, Stamp)

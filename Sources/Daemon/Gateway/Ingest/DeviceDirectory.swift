@@ -36,10 +36,15 @@ final class DeviceDirectory: Sendable {
     let pressure = RingPressure()
 
     let crashGuard: any CrashGuard
+    private let retainedMemory: any RetainedMemory
     private let report: @Sendable ([SourceReport]) -> Void
 
     /// - Parameter report: Gets those of all devices, and must not block.
-    init(crashGuard: any CrashGuard, report: @escaping @Sendable ([SourceReport]) -> Void) {
+    init(
+        crashGuard: any CrashGuard, retainedMemory: any RetainedMemory,
+        report: @escaping @Sendable ([SourceReport]) -> Void
+    ) {
+        self.retainedMemory = retainedMemory
         self.crashGuard = crashGuard
         self.report = report
     }
@@ -62,7 +67,7 @@ final class DeviceDirectory: Sendable {
             if let slot = slots[id] { return (slot.entry, false) }
             let device = Device(
                 id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now,
-                crashGuard: crashGuard, report: report)
+                crashGuard: crashGuard, retainedMemory: retainedMemory, report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return (entry, true)
@@ -79,7 +84,7 @@ final class DeviceDirectory: Sendable {
                 slots[id]?.entry.device
                 ?? Device(
                     id: id, policy: configured.policy, series: budget, pressure: pressure, createdAt: now,
-                    crashGuard: crashGuard, report: report)
+                    crashGuard: crashGuard, retainedMemory: retainedMemory, report: report)
             let entry = Entry(device, configured)
             slots[id] = Slot(entry: entry, silenceCheck: now)
             return entry

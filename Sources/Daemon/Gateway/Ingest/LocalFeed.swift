@@ -40,7 +40,9 @@ struct LocalFeed: LocalPort {
         }
         try await devices.duties.perform({ duty }) {
             heartbeat()
-            await DeviceID(validating: pattern).flatMap { context.directory[$0] }?.device.activeOnPeer(now: clock.now)
+            let device: Device? = DeviceID(validating: pattern).flatMap { context.directory[$0] }?.device
+            await device?.activeOnPeer(now: clock.now)
+            await device?.leaveToPeer(topic: nil, at: clock.stamp.uptime)
         } _: {
             try await driver.run(self)
         }

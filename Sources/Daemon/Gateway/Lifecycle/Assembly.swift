@@ -95,7 +95,9 @@ struct Assembly {
     func makeContext() async -> (GatewayContext, [GatewayDirective]) {
         let publishers = Publishers()
         for broker in configuration.publishingBrokers { publishers.add(broker, in: configuration, log: log) }
-        let directory = DeviceDirectory(crashGuard: crashes.messages) { [ruleInbox, valueEnds] reports in
+        let directory = DeviceDirectory(
+            crashGuard: crashes.messages, retainedMemory: SavedRetainedValues(store: storage.store)
+        ) { [ruleInbox, valueEnds] reports in
             ruleInbox.offer(reports)
             valueEnds.offer(contentsOf: reports.compactMap(\.end))
         }

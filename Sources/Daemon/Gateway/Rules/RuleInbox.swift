@@ -30,6 +30,7 @@ extension RuleInput {
             case .heard(let device, let stamp, let declarations): .heard(device, stamp, holds: declarations.includes)
             case .missedChange(let device, let metric, let stamp): .missedChange(device, metric: metric, stamp)
             case .retained(let reading): .retained(reading)
+            case .retainedChange(let reading): .retainedChange(reading)
             case .ended(let end): .ended(end)
             case .rejected(let device, let metric, let stamp): .rejected(device, metric: metric, stamp)
             case .mayBeAsleep(let device, let stamp): .mayBeAsleep(device, stamp)

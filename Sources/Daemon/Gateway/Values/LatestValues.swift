@@ -24,17 +24,30 @@ struct LatestValues: Sendable {
         let entries = context.entries(of: core, matching: globs, values: history)
         let clock = core.ring.clock
         let site = context.names.name
-        let shown = Set(entries.map(\.stored.reading.series))
-        let retained = retained.filter { !shown.contains($0.series) }
+        let retained: [Reading] = Self.later(of: retained, than: entries.map(\.stored.reading), clock: clock)
+        let replaced: Set<Series> = Set(retained.map(\.series))
         let own = LogOwners.Owner(node: context.node, name: context.name)
         var json = JSONWriter(reserving: entries.count * (160 + 8 * history))
         json.array { json in
             for reading in retained { reading.writeRetained(to: &json, owner: own, clock: clock) }
             for value in context.newestValues(of: core, among: entries, node: context.node) {
+                if replaced.contains(value.reading.series), value.isOfSite || value.entry.owner == nil { continue }
                 value.write(to: &json, site: site, clock: clock, withHistory: history > 0)
             }
         }
         return json.bytes
+    }
+
+    /// Returns the retained values that the newest reading of their series neither equals nor follows. A device knows
+    /// only the readings that this gateway had when the value arrived.
+    private static func later(of retained: [Reading], than readings: [Reading], clock: ClockTable) -> [Reading] {
+        guard !retained.isEmpty else { return [] }
+        let bySeries: [Series: [Reading]] = Dictionary(grouping: readings, by: \.series)
+        func time(_ reading: Reading) -> UnixTime { clock.time(of: reading.stamp).time }
+        return retained.filter { value in
+            guard let newest: Reading = bySeries[value.series]?.max(by: { time($0) < time($1) }) else { return true }
+            return newest.value != value.value && time(newest) < time(value)
+        }
     }
 
     /// Restores the newest values from before this start: those of quiet series from the key-value store, and the
@@ -63,7 +76,7 @@ struct LatestValues: Sendable {
 }
 
 extension GatewayContext {
-    /// Values that brokers retain.
+    /// Returns the values that brokers retain, and that no reading of this gateway has replaced.
     func retainedReadings(_ globs: [Glob]) async -> [Reading] {
         var readings: [Reading] = []
         let retirements = sharedCatalogue.retirements

@@ -8,14 +8,16 @@ package actor Device {
     private let budget: SeriesBudget
     private let report: @Sendable ([SourceReport]) -> Void
     private let crashGuard: (any CrashGuard)?
+    private let retainedMemory: (any RetainedMemory)?
     private var state: DeviceState
 
     /// - Parameter report: Must not block.
     package init(
         id: DeviceID, policy: DevicePolicy = DevicePolicy(), series budget: SeriesBudget = SeriesBudget(),
         pressure: RingPressure = RingPressure(), createdAt now: MonotonicInstant, crashGuard: (any CrashGuard)? = nil,
-        report: @escaping @Sendable ([SourceReport]) -> Void = { _ in }
+        retainedMemory: (any RetainedMemory)? = nil, report: @escaping @Sendable ([SourceReport]) -> Void = { _ in }
     ) {
+        self.retainedMemory = retainedMemory
         self.report = report
         self.id = id
         self.crashGuard = crashGuard
@@ -30,7 +32,7 @@ package actor Device {
     /// See ``DeviceState/adopt(_:now:)``.
     package func adopt(_ policy: DevicePolicy, now: MonotonicInstant) { state.adopt(policy, now: now) }
 
-    /// See ``DeviceState/process(_:now:crashGuard:)``.
+    /// See ``DeviceState/process(_:now:crashGuard:stored:memory:)``.
     ///
     /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:for:)``. They are seldom needed.
     package func process(
@@ -44,7 +46,9 @@ package actor Device {
             let readings = await stored()
             state.recallClock(readings)
         }
-        return reported(state.process(messages, now: now, crashGuard: crashGuard))
+        let newest: [Reading]? = state.needsNewestReadings(for: messages) ? await stored() : nil
+        return reported(
+            state.process(messages, now: now, crashGuard: crashGuard, stored: newest, memory: retainedMemory))
     }
 
     /// See ``DeviceState/process(samples:now:)``.
@@ -75,6 +79,9 @@ package actor Device {
     /// See ``DeviceState/activeOnPeer(now:)``.
     @discardableResult
     package func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? { state.activeOnPeer(now: now) }
+
+    /// See ``DeviceState/leaveToPeer(topic:at:)``.
+    package func leaveToPeer(topic: String?, at time: Microseconds) { state.leaveToPeer(topic: topic, at: time) }
 
     /// See ``DeviceState/endedOnPeer(_:)``.
     package func endedOnPeer(_ end: ValueEnd) { state.endedOnPeer(end) }

@@ -28,8 +28,11 @@ package struct DeviceState: Sendable {
     private var screen = ValueScreen()
     private var source: SourceWatch
     private var declared: DeclaredTraits
-    /// Retained values of series that have no reading yet, by slot.
+    /// Retained values that are later than the readings of their series, by slot.
     private var retained: [Int: Reading] = [:]
+    private var peerMessages: PeerMessages = PeerMessages()
+    /// `true` if a peer has received a message since the last comparison with the site's newest readings.
+    private var mayHaveNewerCopies: Bool = false
     /// Number of messages that lacked each configured path, while the path has never had a value.
     private var absences: [String: Int] = [:]
     private var mixing: DeviceNotice?
@@ -91,11 +94,25 @@ package struct DeviceState: Sendable {
     /// See ``MessageTimes/recall(_:)``.
     mutating func recallClock(_ stored: [Reading]) { times.recall(stored) }
 
-    /// Decodes and processes messages. A retained message is an old state that the broker has stored, not a new
-    /// reading. It is not counted, and shown only until there is a reading.
+    /// `true` if these messages must be compared with the site's newest readings.
+    func needsNewestReadings(for messages: [RoutedMessage]) -> Bool {
+        messages.contains { $0.message.isRetained || mayHaveNewerCopies && $0.rules.mayDropValues }
+    }
+
+    /// Decodes and processes messages. A retained message is a state that the broker has stored, not a new reading.
+    /// It is not counted, and shown only until there is a later reading.
+    ///
+    /// - Parameter stored: The newest reading of each series on each gateway, the oldest first; `nil` unless they are
+    ///   needed.
     package mutating func process(
-        _ messages: [RoutedMessage], now: MonotonicInstant, crashGuard: (any CrashGuard)? = nil
+        _ messages: [RoutedMessage], now: MonotonicInstant, crashGuard: (any CrashGuard)? = nil,
+        stored: [Reading]? = nil, memory: (any RetainedMemory)? = nil
     ) -> DeviceOutcome {
+        var newest: [Series: Reading] = [:]
+        if let stored {
+            newest = Dictionary(stored.map { ($0.series, $0) }) { $1 }
+            if exchange(&mayHaveNewerCopies, with: false) { series.markOutdated(by: newest) }
+        }
         var outcome = DeviceOutcome()
         outcome.readings.reserveCapacity(messages.count)
         outcome.ends.reserveCapacity(messages.count)
@@ -120,7 +137,7 @@ package struct DeviceState: Sendable {
             let rules = input.rules.apply(to: &decoded)
             declared.add(decoded.traits, rules: input.rules)
             if input.message.isRetained {
-                remember(decoded, input.stamp)
+                remember(decoded, rules, input, newest: newest, memory: memory, &outcome)
             } else {
                 accept(decoded, rules, input, &outcome, now)
             }
@@ -278,8 +295,9 @@ package struct DeviceState: Sendable {
                     &outcome, now)
                 continue
             }
-            if !rules.isEmpty, !series[slot].hasEnded,
-                let reason = rules[index]?.reasonToDrop(reading, after: sibling ?? series[slot].latest)
+            if !rules.isEmpty, !series[slot].isOutdated, let last: Reading = sibling ?? series[slot].latest,
+                let reason: DropReason = rules[index]?.reasonToDrop(reading, after: last),
+                !peerMessages.mayHaveReplaced(last, on: input.message.topic)
             {
                 drop(reading, in: slot, for: reason, &outcome)
                 markActive(age: moment.age, &outcome, now)
@@ -298,14 +316,18 @@ package struct DeviceState: Sendable {
         }
     }
 
-    /// Stores retained values of series that have no reading yet.
-    private mutating func remember(_ decoded: Decoded, _ stamp: Stamp) {
+    /// Keeps the retained values that are later than the readings of their series.
+    private mutating func remember(
+        _ decoded: Decoded, _ rules: [ValueRule?], _ input: RoutedMessage, newest: [Series: Reading],
+        memory: (any RetainedMemory)?, _ outcome: inout DeviceOutcome
+    ) {
+        let stamp: Stamp = input.stamp
         if let first = decoded.measurements.first, first.metric == Zigbee2MQTTTopic.bridgeState.metric,
             case .flag(let isOnline) = first.value
         {
             retainedState = (isOnline, stamp.wall)
         }
-        for measurement in decoded.measurements.prefix(Limits.valuesPerMessage)
+        for (index, measurement) in decoded.measurements.prefix(Limits.valuesPerMessage).enumerated()
         where measurement.value.fault(metric: measurement.metric) == nil {
             let slot: Int
             switch series.find(metric: measurement.metric, unit: measurement.unit, value: measurement.value, after: nil)
@@ -313,11 +335,41 @@ package struct DeviceState: Sendable {
             case .slot(let known), .added(let known, _): slot = known
             case .rejected, .credential: continue
             }
-            guard series[slot].latest == nil else { continue }
-            retained[slot] = Reading(
-                series: series[slot].series, stamp: stamp, value: measurement.value, quality: .stale,
+            let name: Series = series[slot].series
+            let arrived: Reading = Reading(
+                series: name, stamp: stamp, value: measurement.value, quality: .stale,
                 deviceTime: measurement.deviceTime)
+            let last: Reading? = [series[slot].latest, newest[name]].compactMap(\.self).max {
+                $0.stamp.wall < $1.stamp.wall
+            }
+            // A will has no stamp, and stays at a broker that its sensor has left long ago.
+            guard !input.message.hasWillPayload, measurement.timing != .history, measurement.quality != .bad else {
+                if last == nil { retained[slot] = arrived }
+                continue
+            }
+            let value: RetainedValue = RetainedValue(
+                arrived, hasStamp: input.delay != nil, earlier: memory?.value(of: name), newest: last,
+                rule: rules.isEmpty ? nil : rules[index])
+            adopt(value, in: slot, memory: memory, &outcome)
         }
+    }
+
+    private mutating func adopt(
+        _ value: RetainedValue, in slot: Int, memory: (any RetainedMemory)?, _ outcome: inout DeviceOutcome
+    ) {
+        let reading: Reading = value.reading
+        // Each board of a site has a broker, and an older message of one must not displace that of another.
+        if let shown: Reading = retained[slot], reading.stamp.uptime < shown.stamp.uptime { return }
+        switch value.outcome {
+        case .outdated: return
+        case .stored: retained[slot] = nil
+        case .onlyValue: retained[slot] = reading
+        case .changed:
+            retained[slot] = reading
+            series[slot].isOutdated = true
+            outcome.sourceReports.append(.retainedChange(reading))
+        }
+        memory?.setValue(retained[slot], of: reading.series)
     }
 
     /// A path that is missing now and then is no fault. One that is always missing may be misspelt and is reported. If
@@ -444,7 +496,7 @@ package struct DeviceState: Sendable {
     private mutating func setLatest(_ reading: Reading, in slot: Int) {
         if let latest = series[slot].latest, reading.predates(latest) { return }
         series[slot].latest = reading
-        series[slot].hasEnded = false
+        series[slot].isOutdated = false
         if !retained.isEmpty { retained[slot] = nil }
     }
 
@@ -496,12 +548,20 @@ package struct DeviceState: Sendable {
     /// Records that another gateway of the cluster received a reading of this device.
     package mutating func activeOnPeer(now: MonotonicInstant) -> DeviceNotice? {
         activeOnPeerAt = now
+        mayHaveNewerCopies = true
         times.isClockCurrent = false
         source.forgetFailures()
         failedLoops = [:]
         guard staleSince != nil else { return nil }
         staleSince = nil
         return .fresh
+    }
+
+    /// Records that another gateway may have stored a message at this uptime. The next one is then stored too.
+    ///
+    /// - Parameter topic: `nil` stands for all messages of the device until then.
+    package mutating func leaveToPeer(topic: String?, at time: Microseconds) {
+        peerMessages.note(topic: topic, at: time)
     }
 
     /// Reports that the device has been silent for longer than expected, once per silence. It does not create a
@@ -530,7 +590,7 @@ package struct DeviceState: Sendable {
             failedLoop: failedLoops.min { $0.key < $1.key }?.value, retainedState: retainedState)
     }
 
-    /// Retained values of series that have no reading yet.
+    /// Retained values that are later than the readings of their series, as far as this gateway knows.
     package var retainedReadings: [Reading] { retained.values.sorted { $0.series < $1.series } }
 
     /// What is declared about each metric that has had a reading since the start.

@@ -31,8 +31,9 @@ struct SeriesTable: Sendable {
     struct Slot: Sendable {
         let series: Series
         var latest: Reading?
-        /// `true` if the value of ``latest`` has ended. The next one is then stored, however little it differs.
-        var hasEnded = false
+        /// `true` if the value of ``latest`` has ended, or another one is known. The next one is then stored, however
+        /// little it differs.
+        var isOutdated: Bool = false
         /// The uptime of the last ``SourceReport/unchanged(_:)``.
         var reportedUnchangedAt: Microseconds?
         var type = SeriesType.unknown
@@ -85,7 +86,15 @@ struct SeriesTable: Sendable {
         // The words that a device sends in place of the value have not ended.
         let words = end.metric.map { $0 + ".text" }
         for slot in slots.indices where end.concerns(slots[slot].series.metric) && slots[slot].series.metric != words {
-            slots[slot].hasEnded = true
+            slots[slot].isOutdated = true
+        }
+    }
+
+    /// Marks the series whose newest reading in the site has another value than the last one here.
+    mutating func markOutdated(by newest: [Series: Reading]) {
+        for slot in slots.indices {
+            guard let own: Reading = slots[slot].latest, let other: Reading = newest[own.series] else { continue }
+            if other.value != own.value { slots[slot].isOutdated = true }
         }
     }
 

@@ -13,6 +13,8 @@ package enum SourceReport: Hashable, Sendable {
     case missedChange(DeviceID, metric: String?, Stamp)
     /// The broker retains this value.
     case retained(Reading)
+    /// The broker retains this value, which differs from the site's newest reading and may be later.
+    case retainedChange(Reading)
     case ended(ValueEnd)
     /// The device has sent a value of this metric that was rejected. `nil` stands for several unreadable messages.
     case rejected(DeviceID, metric: String?, Stamp)
@@ -28,7 +30,9 @@ package enum SourceReport: Hashable, Sendable {
         switch self {
         case .ended(let end): end
         case .unreachable(let device, let stamp): ValueEnd(of: device, at: stamp)
-        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .rejected, .mayBeAsleep, .online: nil
+        case .unchanged, .stillHolds, .heard, .missedChange, .retained, .retainedChange, .rejected, .mayBeAsleep,
+            .online:
+            nil
         }
     }
 }

@@ -187,3 +187,8 @@ extension Double {
     /// The number that the sender of a 32-bit value meant: 23.1 and not 23.100000381469727.
     package init(decimal value: Float) { self = Double(value.description) ?? Double(value) }
 }
+
+extension [ValueRule] {
+    /// `true` if a rule compares values with the last reading.
+    package var mayDropValues: Bool { contains { $0.deadband != nil || $0.minimumInterval != nil } }
+}

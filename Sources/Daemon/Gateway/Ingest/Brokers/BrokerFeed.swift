@@ -102,7 +102,7 @@ actor BrokerFeed {
         begin()
         defer { end() }
         await sessionLoss.withLock { $0.take() }?.value
-        if hasReconnected.exchange(false, ordering: .acquiring) { sparkplug.reconnected() }
+        if hasReconnected.exchange(false, ordering: .acquiring) { await noteMissedMessages() }
         await waitForAnnouncements(batch)
         let usesStamps = batch.messages.contains { $0.stamp != nil } ? await reader.usesStamps : false
         let stored = await findStored(batch, usesStamps: usesStamps)
@@ -120,6 +120,16 @@ actor BrokerFeed {
         await commit(work, batch, leaving: share.stoodBy, usesStamps: usesStamps)
         if let taken = share.taken { await reader.finished(taken) }
         return true
+    }
+
+    private func noteMissedMessages() async {
+        sparkplug.reconnected()
+        guard reader.isShared else { return }
+        let now: Microseconds = clock.stamp.uptime
+        let patterns: Set<String> = Set(routes.filter(\.device.rules.mayDropValues).map(\.device.id))
+        for (_, entry) in directory.all where patterns.contains(entry.pattern) {
+            await entry.device.leaveToPeer(topic: nil, at: now)
+        }
     }
 
     private func times(of batch: LinkBatch) async -> [MessageTime] {
@@ -287,6 +297,9 @@ actor BrokerFeed {
                 if share.repeated.insert(claim.place).inserted { work.countDuplicate(claim.device ?? Ledger.unrouted) }
             } else if reader.isShared {
                 devicesOnPeers.formUnion(claim.deaths + [claim.device].compactMap(\.self))
+                guard let device: DeviceID = claim.device, claim.route.device.rules.mayDropValues else { continue }
+                await directory[device]?.device.leaveToPeer(
+                    topic: claim.inbound.message.topic, at: claim.time.stamp.uptime)
             }
         }
         guard !others.isEmpty else { return share }

@@ -25,7 +25,11 @@ struct MessageTime: Sendable {
             let arrival = stamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000))
             guard let received = inbound.stamp else { return MessageTime(stamp: arrival, isQueued: inbound.isQueued) }
             guard let time = received.time(arrival: arrival, anchors: anchors) else {
-                return MessageTime(stamp: arrival, isQueued: true)
+                guard inbound.message.isRetained else { return MessageTime(stamp: arrival, isQueued: true) }
+                // It gives no reading, and must not seem new because it is too old to be dated exactly.
+                let age: Int64 = max(0, arrival.wall.rawValue - received.stamp.time.rawValue)
+                return MessageTime(
+                    stamp: arrival.earlier(by: Microseconds(age * 1000)), isQueued: true, delay: .milliseconds(age))
             }
             let delay = Duration.microseconds(max(0, arrival.uptime.rawValue - time.uptime.rawValue))
             let isQueued = received.age == nil || delay > (inbound.isQueued ? queueTime : lateness)
